@@ -65,6 +65,7 @@ pub mod swarm;
 pub mod syscalls;
 #[cfg(feature = "tools")]
 pub mod threads;
+#[cfg(feature = "tools")]
 pub mod transactions;
 pub mod workload;
 pub mod world;
