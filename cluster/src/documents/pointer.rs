@@ -52,6 +52,11 @@ impl Pointer {
         other.0.len() > self.0.len() && other.0.starts_with(&self.0)
     }
 
+    /// Whether both name the same value, or one names a part of the other's.
+    pub(super) fn overlaps(&self, other: &Self) -> bool {
+        self.0.starts_with(&other.0) || other.0.starts_with(&self.0)
+    }
+
     /// The value that is there.
     pub(super) fn find<'j, 'a>(
         &self,

@@ -19,6 +19,9 @@ use super::pointer::Pointer;
 /// Changes that one step of a migration may have.
 const CHANGES_MAX: usize = 16;
 
+/// How many objects and arrays a document may nest: the limit of the JSON parser.
+const DEPTH_MAX: usize = 127;
+
 /// A change, and its opposite.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
@@ -69,7 +72,43 @@ impl Reshape {
                 "a step is a list of changes, such as [{{\"move\": {{\"from\": \"a\", \"to\": \"b\"}}}}]: {error}"
             ))
         })?;
-        Self::check(&changes).map(|()| changes)
+        Self::check_new(&changes).map(|()| changes)
+    }
+
+    /// Validates a step before it is proposed. A step is reapplied on every read, so one change must not consume the result of another.
+    ///
+    /// These rules are not part of [`Self::check`], which members run on committed entries and must decide alike in every version.
+    pub(crate) fn check_new(changes: &[Self]) -> Result<(), DocumentError> {
+        Self::check(changes)?;
+        let mut earlier: Vec<(usize, &str, Pointer)> = Vec::new();
+        for (number, change) in (1..).zip(changes) {
+            for path in change.paths() {
+                let pointer = Pointer::of_path(path)?;
+                // The other changes put a container at the path, or their inverse does.
+                let depth = pointer.steps().len() + usize::from(!matches!(change, Self::Move { .. }));
+                if depth > DEPTH_MAX {
+                    return Err(DocumentError::Malformed(format!(
+                        "change {number} needs {depth} levels of nesting; a document has at most {DEPTH_MAX}"
+                    )));
+                }
+                let conflict = earlier
+                    .iter()
+                    .find(|(first, _, other)| other.overlaps(&pointer) && !change.wraps_target_of(&changes[first - 1]));
+                if let Some((first, other, _)) = conflict {
+                    return Err(DocumentError::Malformed(format!(
+                        "changes {first} and {number} have overlapping paths (`{other}` and `{path}`), which can destroy values; \
+                         run them as separate steps, and close each before the next"
+                    )));
+                }
+                earlier.push((number, path, pointer));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether this wraps the value that `earlier` moves. That pair is idempotent, and so is its inverse.
+    fn wraps_target_of(&self, earlier: &Self) -> bool {
+        matches!((earlier, self), (Self::Move { to, .. }, Self::Wrap { at }) if to == at)
     }
 
     /// Refuses a step that could not be undone.
@@ -81,7 +120,7 @@ impl Reshape {
         for change in changes {
             let paths = change.paths().into_iter().map(Pointer::of_path).collect::<Result<Vec<_>, _>>()?;
             if let [from, to] = &paths[..]
-                && (from == to || from.holds(to) || to.holds(from))
+                && from.overlaps(to)
             {
                 return refuse("a value cannot move into itself");
             }
@@ -261,6 +300,39 @@ mod tests {
             r#"{"address":"none","town":"Rome"}"#,
             "it does not fit"
         );
+    }
+
+    fn moved(from: &str, to: &str) -> Reshape {
+        Reshape::Move { from: from.to_string(), to: to.to_string() }
+    }
+
+    #[test]
+    fn overlapping_changes_cannot_be_proposed_but_committed_ones_still_apply() {
+        let wrap = |at: &str| Reshape::Wrap { at: at.to_string() };
+        for step in [
+            vec![moved("name", "login"), moved("full", "name")],
+            vec![moved("a", "t"), moved("b", "a"), moved("t", "b")],
+            vec![moved("a", "c"), moved("b", "c")],
+            vec![moved("a.b", "x"), moved("y", "/a/b")],
+            vec![moved("a", "b.c"), wrap("b")],
+            vec![wrap("b"), moved("a", "b")],
+            vec![moved("a", "b"), wrap("b"), wrap("b")],
+        ] {
+            assert!(Reshape::check_new(&step).unwrap_err().to_string().contains("overlapping paths"), "{step:?}");
+            assert!(Reshape::check(&step).is_ok(), "{step:?}");
+        }
+        assert!(Reshape::check_new(&[moved("a", "x.a"), moved("ab", "x.ab")]).is_ok());
+    }
+
+    #[test]
+    fn a_path_is_refused_exactly_when_its_result_is_too_deep_for_a_document() {
+        for (depth, fits) in [(DEPTH_MAX, true), (DEPTH_MAX + 1, false)] {
+            let step = [moved("a", &vec!["b"; depth].join("."))];
+            assert_eq!(json::check(shape(r#"{"a":1}"#, &step).as_bytes()).is_ok(), fits);
+            assert_eq!(Reshape::check_new(&step).is_ok(), fits);
+            assert_eq!(Reshape::check_new(&undone(&step)).is_ok(), fits);
+            assert_eq!(Reshape::check_new(&[Reshape::Wrap { at: "/b".repeat(depth - 1) }]).is_ok(), fits);
+        }
     }
 
     #[test]

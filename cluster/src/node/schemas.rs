@@ -14,8 +14,8 @@ use bytes::Bytes;
 use super::Shared;
 use super::keyspaces::Addressed;
 use crate::coordinator::Failure;
-use crate::documents::{Schema, check};
-use crate::metadata::{Command, KeyspaceSchema, Keyspaces, Kind, Request};
+use crate::documents::{Reshape, Schema, check};
+use crate::metadata::{Command, KeyspaceSchema, Keyspaces, Kind, MigrationStep, Request};
 use crate::world::ClusterWorld;
 
 /// Schemas as they were compiled, by the entries that set them: the latest of each keyspace. `None` for one that this build cannot read.
@@ -35,11 +35,14 @@ impl Schemas {
     }
 }
 
-/// Refuses a schema that is none, before the cluster agrees on it.
+/// Refuses an invalid schema or migration step before it reaches the metadata log.
 pub(super) fn check_command(request: &Request) -> Result<(), Failure> {
     match request {
         Request::Change(Command::SetSchema { schema: Some(schema), .. }) => {
             Schema::new(&schema.text).map(drop).map_err(|error| Failure::bad_request(error.to_string()))
+        }
+        Request::Change(Command::Migrate { step: MigrationStep::Begin { changes }, .. }) => {
+            Reshape::check_new(changes).map_err(Failure::bad_request)
         }
         _ => Ok(()),
     }
@@ -63,5 +66,22 @@ impl<W: ClusterWorld> Shared<W> {
             }
             faults => Ok(faults),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_validates_migration_steps_from_any_client() {
+        let begin = |paths: &[&str]| {
+            let changes = paths.iter().map(|at| Reshape::Wrap { at: at.to_string() }).collect();
+            let step = MigrationStep::Begin { changes };
+            check_command(&Request::Change(Command::Migrate { keyspace: "users".to_string(), step }))
+        };
+        assert_eq!(begin(&["a", "b"]), Ok(()));
+        assert!(begin(&["a", "a.b"]).unwrap_err().reason.contains("overlapping paths"));
+        assert!(begin(&[&"/a".repeat(30_000)]).unwrap_err().reason.contains("at most 127"));
     }
 }

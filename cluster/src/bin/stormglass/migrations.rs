@@ -38,7 +38,8 @@ pub(crate) enum Migrations {
     after_help = "Examples:\n  stormglass keyspace migration begin people '[{\"move\": {\"from\": \"town\", \"to\": \"address.city\"}}]'\n  stormglass keyspace \
     migration begin people '[{\"move\": {\"from\": \"phone\", \"to\": \"phones\"}}, {\"wrap\": {\"at\": \"phones\"}}]'\n  stormglass keyspace migration \
     begin people '[{\"split\": {\"at\": \"name\", \"by\": \" \", \"into\": [\"first\", \"last\"]}}]'\n\nThe changes are move, wrap and unwrap (\"x\" and \
-    [\"x\"]), split and join. Each can be undone. Clients that still write the old shape go on: it becomes the new one. An index on a value that \
+    [\"x\"]), split and join. Each can be undone. The paths of a step must not overlap, except that a wrap may follow a move to the \
+    same path. Clients that still write the old shape go on: it becomes the new one. An index on a value that \
     changes must be dropped before, and made again when the step is closed."
 )]
 pub(crate) struct Begin {
