@@ -115,6 +115,50 @@ pub async fn backup_with<W: World>(
     db: &Db<W>,
     backups: &Path,
     number: Option<u32>,
+    progress: impl FnMut(u64, u64),
+    others: impl AsyncFnOnce(u32) -> Result<(), Error>,
+) -> Result<Made, Error> {
+    copy(db, None, backups, number, progress, others).await
+}
+
+/// A state of a database that can be backed up later. Its tables keep their disk space until it is dropped.
+pub struct Checkpoint<W: World> {
+    db: Db<W>,
+    held: Held<W>,
+}
+
+impl<W: World> Checkpoint<W> {
+    /// Fixes a state that contains everything committed before this call. It flushes, and copies nothing.
+    ///
+    /// # Errors
+    ///
+    /// Those of `Db::flush`.
+    pub async fn of(db: &Db<W>) -> Result<Self, Error> {
+        Ok(Self { db: db.clone(), held: db.hold_tables().await? })
+    }
+
+    /// Like [`backup_with`], for this state.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`backup_with`].
+    pub async fn back_up(
+        self,
+        backups: &Path,
+        number: Option<u32>,
+        progress: impl FnMut(u64, u64),
+        others: impl AsyncFnOnce(u32) -> Result<(), Error>,
+    ) -> Result<Made, Error> {
+        copy(&self.db, Some(self.held), backups, number, progress, others).await
+    }
+}
+
+/// Without `held`, the state is fixed once the folder is locked, so that a higher number means a later state.
+async fn copy<W: World>(
+    db: &Db<W>,
+    held: Option<Held<W>>,
+    backups: &Path,
+    number: Option<u32>,
     mut progress: impl FnMut(u64, u64),
     others: impl AsyncFnOnce(u32) -> Result<(), Error>,
 ) -> Result<Made, Error> {
@@ -126,7 +170,10 @@ pub async fn backup_with<W: World>(
     }
     let last = entries.iter().filter_map(|entry| backup_number(&entry.name)).max().unwrap_or(0);
     let number = number.or(last.checked_add(1)).ok_or_else(|| numbers_used_up(backups))?;
-    let Held { state, tables } = db.hold_tables().await?;
+    let Held { state, tables } = match held {
+        Some(held) => held,
+        None => db.hold_tables().await?,
+    };
     let (mut tables_copied, mut bytes_copied, mut bytes_done) = (0, 0, 0);
     for table in &tables {
         let record = table.record();
