@@ -12,15 +12,24 @@
 //! so that its node comes back as one that knows its cluster and has another disk (`metadata/participant/restored.rs`).
 //!
 //! Earlier versions backed up the rows alone. Such backups are listed and restored like any other.
+//!
+//! A backup of a whole cluster also has a [`Manifest`]; `client/backups.rs` drives it.
+
+mod coverage;
+mod manifest;
+mod protocol;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use engine::backup::{self as parts, Removed};
+use engine::backup::{self as parts, Checkpoint, Removed};
 use engine::world::{DiskErrorKind, World};
 use engine::{Db, Error, Options};
 use serde::Serialize;
 
+pub use self::coverage::Coverage;
+pub use self::manifest::Manifest;
+pub(crate) use self::protocol::{BackupReply, BackupRequest};
 use crate::metadata::{FOLDER, mark_restored};
 use crate::replica::is_of_group;
 
@@ -82,33 +91,59 @@ async fn backup_with_metadata<W: World>(
     directory: &Path,
     backups: &Path,
 ) -> Result<Made, Error> {
-    let metadata = match open(world, &directory.join(FOLDER)).await {
-        Err(Error::Missing { .. }) => return backup_open((rows, None), backups, None, |_, _| ()).await,
+    let copy = async |metadata: Option<&Db<W>>| {
+        let checkpoint = NodeCheckpoint::of(Checkpoint::of(rows).await?, metadata).await?;
+        checkpoint.back_up(&world, backups, None, None, |_, _| ()).await
+    };
+    let metadata = match open(world.clone(), &directory.join(FOLDER)).await {
+        Err(Error::Missing { .. }) => return copy(None).await,
         opened => opened?,
     };
-    let made = backup_open((rows, Some(&metadata)), backups, None, |_, _| ()).await;
+    let made = copy(Some(&metadata)).await;
     metadata.close().await?;
     made
 }
 
-/// Backs up what somebody has open, who goes on with it. What the cluster agrees on is of a later moment than the rows: it knows all of
-/// their keyspaces.
-pub(crate) async fn backup_open<W: World>(
-    (rows, metadata): (&Db<W>, Option<&Db<W>>),
-    backups: &Path,
-    number: Option<u32>,
-    progress: impl FnMut(u64, u64),
-) -> Result<Made, Error> {
-    let mut made_of_metadata = None;
-    let made = parts::backup_with(rows, backups, number, progress, async |number| {
-        if let Some(metadata) = metadata {
-            let folder = backups.join(FOLDER);
-            let made = parts::backup_with(metadata, &folder, Some(number), |_, _| (), async |_| Ok(()));
-            made_of_metadata = Some(made.await?);
-        }
-        Ok(())
-    });
-    Ok(Made { rows: made.await?, metadata: made_of_metadata })
+/// The rows and metadata of a node, both fixed before either is copied.
+pub(crate) struct NodeCheckpoint<W: World> {
+    rows: Checkpoint<W>,
+    metadata: Option<Checkpoint<W>>,
+}
+
+impl<W: World> NodeCheckpoint<W> {
+    /// Fixes the metadata after the rows, so that it knows all their keyspaces.
+    pub(crate) async fn of(rows: Checkpoint<W>, metadata: Option<&Db<W>>) -> Result<Self, Error> {
+        let metadata = match metadata {
+            Some(db) => Some(Checkpoint::of(db).await?),
+            None => None,
+        };
+        Ok(Self { rows, metadata })
+    }
+
+    /// Copies both parts. The manifest is durable before the backup can be listed.
+    pub(crate) async fn back_up(
+        self,
+        world: &W,
+        backups: &Path,
+        number: Option<u32>,
+        manifest: Option<&Manifest>,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<Made, Error> {
+        let (Self { rows, metadata }, mut made_of_metadata) = (self, None);
+        let made = rows.back_up(backups, number, progress, async |number| {
+            if let Some(metadata) = metadata {
+                let folder = backups.join(FOLDER);
+                made_of_metadata = Some(metadata.back_up(&folder, Some(number), |_, _| (), async |_| Ok(())).await?);
+            }
+            match manifest {
+                Some(manifest) => manifest.store(world.disk(), backups).await?,
+                // An interrupted backup of this number may have left one.
+                None => Manifest::remove(world.disk(), backups, number).await?,
+            }
+            Ok(())
+        });
+        Ok(Made { rows: made.await?, metadata: made_of_metadata })
+    }
 }
 
 /// Opens a directory to copy it: nothing is merged on the way.
@@ -117,7 +152,8 @@ async fn open<W: World>(world: W, directory: &Path) -> Result<Db<W>, Error> {
     Ok(Db::open(world, directory, options).await?.0)
 }
 
-/// The backups in a folder, the oldest first; with `verify` every byte of them is read.
+/// The backups in a folder, the oldest first; with `verify` every byte of them is read. An incomplete cluster backup is listed with
+/// the error `NotThis`; its [`Manifest`] has the reason.
 ///
 /// # Errors
 ///
@@ -125,12 +161,16 @@ async fn open<W: World>(world: W, directory: &Path) -> Result<Db<W>, Error> {
 pub async fn list<W: World>(world: &W, backups: &Path, verify: bool) -> Result<Vec<Listed>, Error> {
     let mut metadata = list_part(world, &backups.join(FOLDER), verify).await.or_else(absent)?;
     let rows = list_part(world, backups, verify).await?;
-    let together = |(number, rows): (u32, Result<parts::Backup, Error>)| {
+    let mut listed = Vec::new();
+    for (number, rows) in rows {
         let metadata = metadata.remove(&number).transpose();
-        let backup = rows.and_then(|rows| Ok(Backup { rows, metadata: metadata? }));
-        Listed { number, backup }
-    };
-    Ok(rows.into_iter().map(together).collect())
+        let mut backup = rows.and_then(|rows| Ok(Backup { rows, metadata: metadata? }));
+        if backup.is_ok() {
+            backup = Manifest::require_complete(world.disk(), backups, number).await.and(backup);
+        }
+        listed.push(Listed { number, backup });
+    }
+    Ok(listed)
 }
 
 type Part = BTreeMap<u32, Result<parts::Backup, Error>>;
@@ -164,6 +204,7 @@ pub async fn remove<W: World>(world: &W, backups: &Path, number: u32) -> Result<
     let rows = parts::remove(world.disk(), backups, number).await?;
     // Where a crash leaves only this part, the next backup of its number takes its place.
     let metadata = parts::remove(world.disk(), &backups.join(FOLDER), number).await.or_else(absent)?;
+    Manifest::remove(world.disk(), backups, number).await?;
     Ok(Removed { tables: rows.tables + metadata.tables, bytes: rows.bytes + metadata.bytes })
 }
 
@@ -171,8 +212,28 @@ pub async fn remove<W: World>(world: &W, backups: &Path, number: u32) -> Result<
 ///
 /// # Errors
 ///
-/// Those of [`parts::restore`].
+/// Those of [`parts::restore`]; `NotThis` for an incomplete cluster backup.
 pub async fn restore<W: World>(
+    world: W,
+    backups: &Path,
+    mut number: Option<u32>,
+    directory: &Path,
+) -> Result<Restored, Error> {
+    if number.is_none() {
+        number = parts::list(world.disk(), backups).await?.last().map(|listed| listed.number);
+    }
+    if let Some(number) = number {
+        Manifest::require_complete(world.disk(), backups, number).await?;
+    }
+    restore_incomplete(world, backups, number, directory).await
+}
+
+/// Like [`restore`], but also accepts an incomplete cluster backup, which may lack acknowledged writes.
+///
+/// # Errors
+///
+/// Those of [`parts::restore`].
+pub async fn restore_incomplete<W: World>(
     world: W,
     backups: &Path,
     number: Option<u32>,

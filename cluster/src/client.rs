@@ -8,12 +8,14 @@
 //! whether that is all right. A reply to an earlier request that was given up is dropped. Whoever names no level gets the
 //! one of the keyspace.
 
+mod backups;
 mod cells;
 mod changes;
 mod documents;
 mod queries;
 mod session;
 mod system;
+mod topology;
 
 use std::time::Duration;
 
@@ -29,6 +31,7 @@ use crate::wire::{self, BackupState, Body, ClientReply, HotState, RepairState, S
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
+pub use backups::{ClusterBackup, back_up_cluster};
 pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;

@@ -5,8 +5,9 @@
 mod support;
 
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
-use support::{ClusterFiles, Printed, Server, stormglass, wait_until};
+use support::{ClusterFiles, Printed, STORMGLASS, Server, stormglass, wait_until};
 
 /// Three nodes, with a folder of backups for each.
 struct Cluster {
@@ -17,8 +18,12 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Self {
+        Self::founded_with("")
+    }
+
+    fn founded_with(settings: &str) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let files = ClusterFiles::new(folder.path(), 3, "");
+        let files = ClusterFiles::new(folder.path(), 3, settings);
         std::fs::create_dir(folder.path().join("backups")).unwrap();
         let mut cluster = Self { files, servers: [None, None, None], _folder: folder };
         cluster.start(&[1, 2, 3]);
@@ -32,6 +37,41 @@ impl Cluster {
 
     fn start(&mut self, nodes: &[usize]) {
         nodes.iter().for_each(|node| self.servers[node - 1] = Some(self.files.serve(*node)));
+    }
+
+    /// Restarts a node with a delay before each sync; with `only`, before the syncs of that path.
+    fn restart_with_slow_syncs(&mut self, node: usize, millis: u32, only: Option<&Path>) {
+        self.stop(&[node]);
+        let mut command = Command::new("strace");
+        command.args(["-D", "-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fsync,fdatasync", "-e"]);
+        command.arg(format!("inject=fsync,fdatasync:delay_enter={}", millis * 1_000));
+        command.args(only.iter().flat_map(|path| ["-P", text(path)]));
+        command.args([STORMGLASS, "serve", "--config"]).arg(self.files.config(node));
+        self.servers[node - 1] = Some(Server::start(&mut command));
+        wait_until("it serves again", || self.ask(node, "put plain 1 --consistency all").code == 0);
+    }
+
+    /// Runs `cluster backup`, and `meanwhile` repeatedly until that has ended.
+    fn back_up_during(&self, mut meanwhile: impl FnMut()) -> Printed {
+        let mut command = Command::new(STORMGLASS);
+        command.args(["cluster", "backup", "--json", "--node", &self.files.address(1)]);
+        let mut backup = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        wait_until("the backup ends", || {
+            meanwhile();
+            backup.try_wait().unwrap().is_some()
+        });
+        support::printed(backup.wait_with_output().unwrap())
+    }
+
+    /// Removes the data of stopped nodes, and runs `cluster restore` for them.
+    fn restore_together(&self, nodes: &[usize], options: &[&str]) -> Printed {
+        let mut command = Command::new(STORMGLASS);
+        command.args(["cluster", "restore"]).args(options);
+        for node in nodes {
+            let _ = std::fs::remove_dir_all(self.files.data(*node));
+            command.arg(self.files.config(*node));
+        }
+        support::printed(command.output().unwrap())
     }
 
     fn stop(&mut self, nodes: &[usize]) {
@@ -242,4 +282,96 @@ fn rows_and_metadata_are_listed_checked_and_removed_together() {
     assert!(listed.code == 0 && listed.out.contains("none"), "{listed:?}");
     let restored = stormglass(&["restore", folder, new]);
     assert!(restored.code == 0 && restored.err.contains("an earlier version made this backup"), "{restored:?}");
+}
+
+#[test]
+fn a_backup_fails_and_leaves_nothing_when_the_placement_changes_during_its_checkpoints() {
+    let mut cluster = Cluster::new();
+    cluster.does(1, "keyspace create users --kind document");
+    cluster.does(1, r#"keyspace migration begin users [{"wrap":{"at":"a"}}]"#);
+    cluster.restart_with_slow_syncs(3, 50, None);
+    let mut report = serde_json::Value::Null;
+    // On a busy machine an attempt may fit between two epochs, and rightly succeed.
+    wait_until("a backup fails", || {
+        // Each reversal of the migration starts an epoch.
+        let made = cluster.back_up_during(|| drop(cluster.ask(1, "keyspace migration undo users")));
+        report = serde_json::from_str(&made.out).unwrap_or_default();
+        made.code == 1
+    });
+    assert!(report["complete"] == false && report.to_string().contains("the placement changed"), "{report}");
+    cluster.stop(&[1, 2, 3]);
+    for node in 1..=3 {
+        let restored = cluster.restore_together(&[node], &["--backup", &report["number"].to_string()]);
+        assert!(restored.code != 0 && !cluster.files.data(node).exists(), "{restored:?}");
+    }
+}
+
+#[test]
+fn data_that_moves_while_a_backup_is_copied_is_restored() {
+    let mut cluster = Cluster::founded_with("replication: 1\n");
+    cluster.does(1, "cluster backup");
+    cluster.restart_with_slow_syncs(3, 3_000, Some(&cluster.backups(3)));
+    cluster.does(1, "bench --operations 200 --timeout 10s");
+    let rows = cluster.does(1, "scan --all --timeout 10s");
+    let mut is_drained = false;
+    let made = cluster.back_up_during(|| {
+        if !is_drained && cluster.backups(1).join("cluster-0000000002.json").exists() {
+            cluster.does(1, "cluster drain n3");
+            is_drained = true;
+        }
+    });
+    assert!(made.code == 0 && is_drained, "{made:?}");
+    cluster.stop(&[1, 2, 3]);
+    assert_eq!(cluster.restore_together(&[1, 2, 3], &[]).out.matches("is backup 2").count(), 3);
+    cluster.start(&[1, 2, 3]);
+    wait_until("every row is back", || cluster.ask(1, "scan --all").out == rows);
+}
+
+#[test]
+fn a_backup_that_fails_on_one_node_is_incomplete_on_all() {
+    let mut cluster = Cluster::new();
+    cluster.does(1, "cluster backup");
+    // n3 cannot create its manifest.
+    std::fs::create_dir(cluster.backups(3).join("cluster.json.tmp")).unwrap();
+    let failed = cluster.ask(1, "cluster backup");
+    assert!(failed.code == 1 && failed.out.starts_with("n3: NO BACKUP"), "{failed:?}");
+    cluster.stop(&[1, 2, 3]);
+    let (backups, new) = (cluster.backups(1), cluster.files.folder.join("new"));
+    let listed = stormglass(&["backups", text(&backups)]);
+    assert!(listed.code == 1 && listed.out.contains("2  INCOMPLETE"), "{listed:?}");
+    let refused = stormglass(&["restore", text(&backups), text(&new)]);
+    assert!(refused.code == 1 && refused.err.contains("INCOMPLETE") && !new.exists(), "{refused:?}");
+    assert_eq!(cluster.restore_together(&[1], &["--backup", "2"]).code, 1);
+    let earlier = cluster.restore_together(&[1], &[]);
+    assert!(earlier.out.contains("is backup 1") && earlier.err.contains("skipping backup 2"), "{earlier:?}");
+    assert!(cluster.restore_together(&[1], &["--allow-incomplete"]).out.contains("is backup 2"));
+
+    assert_eq!(stormglass(&["backups", text(&backups), "--remove", "2"]).code, 0);
+    assert_eq!(stormglass(&["backups", text(&backups), "--verify"]).code, 0);
+}
+
+#[test]
+fn a_backup_without_a_node_names_what_it_covers_and_fails_if_it_lacks_partitions() {
+    let cluster = Cluster::new();
+    let covered = cluster.does(1, "cluster backup --without n3");
+    assert!(covered.contains("2 of 3 replicas (quorum, all)"), "{covered}");
+    cluster.does(1, "keyspace create cache --replication 1");
+    let failed = cluster.ask(1, "cluster backup --without n3");
+    assert!(failed.code == 1 && failed.err.contains("INCOMPLETE: keyspace `cache`"), "{failed:?}");
+    assert!(stormglass(&["backups", text(&cluster.backups(2))]).out.contains("2  INCOMPLETE"));
+}
+
+#[test]
+fn a_node_of_another_cluster_at_the_address_of_a_member_is_not_backed_up() {
+    let mut cluster = Cluster::new();
+    cluster.stop(&[3]);
+    let config = format!("node: n3\ndata: other\nnodes: {{ n3: \"{}\" }}\n", cluster.files.address(3));
+    std::fs::write(cluster.files.config(3), config).unwrap();
+    cluster.stop(&[1, 2]);
+    cluster.start(&[3]);
+    wait_until("it has its own cluster", || cluster.ask(3, "put other 1").code == 0);
+    cluster.start(&[1, 2]);
+    let refused = cluster.ask(1, "cluster backup");
+    assert!(refused.code == 3 && refused.err.contains("answers at its address"), "{refused:?}");
+    assert!(!cluster.backups(1).exists());
 }

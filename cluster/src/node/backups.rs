@@ -1,24 +1,31 @@
-//! Backups of this node while it serves. Whoever asks gives the number, so that the backups of one cluster have the same.
+//! This node's part in a backup, while it serves. The client gives the number, so that all nodes use the same.
 //!
 //! ```text
-//!   ClientBackup { 0 }  ▶ last 6                               what there is, and how far the one is that is being made
-//!   ClientBackup { 7 }  ▶ last 6, making 7                     a task: backups/n1 ◀─ rows, metadata
-//!   ClientBackup { 0 }  ▶ last 6, making 7, 40 of 90 bytes ... last 7  |  last 6, failed: why
+//!   BackupRequest       checkpoint ─▶ wait for Copy ─▶ copy ─▶ wait for Commit ─▶ commit the manifest
+//!   ClientBackup { 7 }  checkpoint ─▶ copy                     a backup of this node alone, without a manifest
+//!   ClientBackup { 0 }  the last number, and the progress of a running backup
 //! ```
+
+mod job;
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use engine::Error;
-use engine::world::{Disk, DiskError, DiskErrorKind, Tasks};
+use engine::backup::Checkpoint;
+use engine::world::{Clock, Disk, DiskError, DiskErrorKind, Tasks};
 
+use self::job::{Job, Stage};
 use super::clients::failed;
 use super::{Node, Shared};
-use crate::backup::{self, backup_open};
+use crate::backup::{self, BackupReply, BackupRequest, Manifest, NodeCheckpoint};
 use crate::coordinator::Failure;
 use crate::wire::{BackupState, Body, ClientReply, Message};
 use crate::world::{ClientId, ClusterWorld};
+
+/// How often a job looks whether it may enter its next stage.
+const POLL: Duration = Duration::from_millis(20);
 
 /// The folder beside the data directories of a machine, with one folder of backups for each node.
 const FOLDER: &str = "backups";
@@ -31,11 +38,13 @@ const AGREED: Duration = Duration::from_secs(2);
 pub(super) struct Backups {
     folder: PathBuf,
     state: BackupState,
+    /// The latest cluster backup.
+    job: Option<Job>,
 }
 
 impl Backups {
     pub(super) fn of(data: &Path) -> Self {
-        Self { folder: data.parent().unwrap_or(data).join(FOLDER), state: BackupState::default() }
+        Self { folder: data.parent().unwrap_or(data).join(FOLDER), state: BackupState::default(), job: None }
     }
 }
 
@@ -72,10 +81,94 @@ impl<W: ClusterWorld> Shared<W> {
             };
             shared.reply(client, request, reply);
             if begun {
-                shared.make_backup(number).await;
+                let made = shared.back_up_alone(number).await;
+                shared.end_backup(made);
             }
         };
         drop(self.world.tasks().spawn("a backup", part));
+    }
+
+    /// Starts or advances a cluster backup, and reports how far it is.
+    pub(super) fn serve_backup(self: &Arc<Self>, request: BackupRequest) -> ClientReply {
+        let (now, mut guard) = (self.world.clock().now(), self.backups());
+        let backups = &mut *guard;
+        let reply = match (&mut backups.job, request) {
+            (Some(job), request) if job.id() == request.id() => job.ask(Stage::of(&request), now),
+            (job, BackupRequest::Checkpoint { manifest }) => {
+                if backups.state.making != 0 || job.as_ref().is_some_and(Job::is_writing) {
+                    BackupReply::Failed("another backup is running; wait for it to finish".to_string())
+                } else {
+                    *job = Some(Job::new(manifest.id, now));
+                    drop(self.world.tasks().spawn("a cluster backup", Arc::clone(self).run_job(manifest)));
+                    BackupReply::Working
+                }
+            }
+            _ => BackupReply::Failed("the node restarted, or another backup began".to_string()),
+        };
+        let metadata = serde_json::to_vec(&reply).expect("a reply is plain values").into();
+        ClientReply { metadata, backup: Some(backups.state.clone()), ..Default::default() }
+    }
+
+    async fn run_job(self: Arc<Self>, manifest: Manifest) {
+        let id = manifest.id;
+        if let Err(reply) = self.run_stages(manifest).await {
+            self.with_job(id, |job| job.fail(reply));
+        }
+    }
+
+    async fn run_stages(&self, manifest: Manifest) -> Result<(), BackupReply> {
+        let (id, number) = (manifest.id, manifest.number);
+        self.require_placement(&manifest)?;
+        let checkpoint = self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        self.require_placement(&manifest)?;
+        self.finish_stage(id, Stage::Checkpoint).await?;
+
+        self.begin_backup(number).await.map_err(BackupReply::Failed)?;
+        let pending = Manifest { is_committed: false, ..manifest };
+        let made = self.copy(checkpoint, number, Some(&pending)).await.map_err(|error| error.to_string());
+        self.end_backup(made.clone());
+        made.map_err(BackupReply::Failed)?;
+        self.finish_stage(id, Stage::Copy).await?;
+
+        let committed = Manifest { is_committed: true, ..pending };
+        let stored = committed.store(self.world.disk(), &self.own_backups()).await;
+        stored.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        self.with_job(id, |job| job.finish(Stage::Commit));
+        Ok(())
+    }
+
+    /// Both the applied metadata and the placement that decides which rows are deleted must be those of the manifest.
+    fn require_placement(&self, manifest: &Manifest) -> Result<(), BackupReply> {
+        let agrees = self.group.as_ref().is_some_and(|group| {
+            let status = &group.view().status;
+            status.cluster == manifest.cluster
+                && manifest.nodes.get(&status.node) == Some(&status.disk)
+                && status.epoch == manifest.epoch
+                && group.placement().epoch() == manifest.epoch
+        });
+        if agrees { Ok(()) } else { Err(BackupReply::PlacementChanged) }
+    }
+
+    /// Records that a stage is done, and waits until the client asks for the next one.
+    async fn finish_stage(&self, id: u64, stage: Stage) -> Result<(), BackupReply> {
+        let clock = self.world.clock();
+        self.with_job(id, |job| job.finish(stage));
+        loop {
+            match self.with_job(id, |job| (job.is_writing(), job.is_abandoned(clock.now()))) {
+                Some((true, _)) => return Ok(()),
+                Some((false, false)) => clock.sleep_until(clock.now() + POLL).await,
+                _ => return Err(BackupReply::Failed("the node timed out waiting for the client".to_string())),
+            }
+        }
+    }
+
+    /// `None` if another job has replaced this one.
+    fn with_job<T>(&self, id: u64, action: impl FnOnce(&mut Job) -> T) -> Option<T> {
+        self.backups().job.as_mut().filter(|job| job.id() == id).map(action)
+    }
+
+    fn own_backups(&self) -> PathBuf {
+        self.backups().folder.join(self.config.node.to_string())
     }
 
     /// Refuses while another one is made, and to take the place of one that there is.
@@ -88,10 +181,10 @@ impl<W: ClusterWorld> Shared<W> {
             std::mem::replace(state, BackupState { making: number, ..state.clone() })
         };
         let begun = match self.list_backups().await {
-            Ok((last, folder)) if last < number => {
-                Ok(BackupState { last, folder, making: number, ..Default::default() })
+            Ok(listed) if listed.last < number => Ok(BackupState { making: number, failure: String::new(), ..listed }),
+            Ok(BackupState { last, .. }) => {
+                Err(format!("there is a backup {last} already: give a higher number than {number}"))
             }
-            Ok((last, _)) => Err(format!("there is a backup {last} already: give a higher number than {number}")),
             Err(error) => Err(error.to_string()),
         };
         self.backups().state = begun.clone().unwrap_or(before);
@@ -104,22 +197,25 @@ impl<W: ClusterWorld> Shared<W> {
         if state.making != 0 {
             return Ok(state);
         }
-        let (last, folder) = self.list_backups().await?;
-        Ok(BackupState { last, folder, ..state })
+        let BackupState { last, folder, failure, .. } = self.list_backups().await?;
+        let failure = if state.failure.is_empty() { failure } else { state.failure };
+        Ok(BackupState { last, folder, failure, ..state })
     }
 
-    /// The last one, and the folder where they are.
-    async fn list_backups(&self) -> Result<(u32, String), Error> {
-        let folder = self.backups().folder.join(self.config.node.to_string());
+    /// The folder, its last backup, and why that cannot be restored, if it cannot.
+    async fn list_backups(&self) -> Result<BackupState, Error> {
+        let folder = self.own_backups();
         let listed = match backup::list(&self.world, &folder, false).await {
             Err(Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Vec::new(),
             listed => listed?,
         };
-        Ok((listed.last().map_or(0, |listed| listed.number), folder.display().to_string()))
+        let last = listed.last().map_or(0, |listed| listed.number);
+        let failure = listed.last().and_then(|listed| listed.backup.as_ref().err());
+        let failure = failure.map(ToString::to_string).unwrap_or_default();
+        Ok(BackupState { last, folder: folder.display().to_string(), failure, ..Default::default() })
     }
 
-    async fn make_backup(&self, number: u32) {
-        let made = self.try_backup(number).await;
+    fn end_backup(&self, made: Result<backup::Made, String>) {
         let state = &mut self.backups().state;
         state.making = 0;
         match made {
@@ -129,23 +225,40 @@ impl<W: ClusterWorld> Shared<W> {
                 state.bytes_total = made.rows.backup.bytes + metadata(|made| made.backup.bytes);
                 state.bytes_done = state.bytes_total;
             }
-            Err(error) => state.failure = error.to_string(),
+            Err(reason) => state.failure = reason,
         }
     }
 
-    async fn try_backup(&self, number: u32) -> Result<backup::Made, Error> {
-        let folder = self.backups().folder.clone();
-        make_for_good(self.world.disk(), &folder).await?;
+    async fn back_up_alone(&self, number: u32) -> Result<backup::Made, String> {
+        let epoch = self.coordinator().placement().epoch();
+        let checkpoint = self.checkpoint().await.map_err(|error| error.to_string())?;
+        if self.coordinator().placement().epoch() != epoch {
+            return Err("the placement changed during the checkpoint; run the backup again".to_string());
+        }
+        self.copy(checkpoint, number, None).await.map_err(|error| error.to_string())
+    }
+
+    async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, Error> {
+        let rows = Checkpoint::of(self.coordinator().replica().db()).await?;
         if let Some(group) = &self.group {
             group.keep_agreed(AGREED).await;
         }
-        let coordinator = self.coordinator();
-        let (rows, metadata) = (coordinator.replica().db(), self.group.as_ref().map(|group| group.db()));
+        NodeCheckpoint::of(rows, self.group.as_ref().map(|group| group.db())).await
+    }
+
+    async fn copy(
+        &self,
+        checkpoint: NodeCheckpoint<W>,
+        number: u32,
+        manifest: Option<&Manifest>,
+    ) -> Result<backup::Made, Error> {
+        let folder = self.backups().folder.clone();
+        make_for_good(self.world.disk(), &folder).await?;
         let progress = |done, all| {
             let state = &mut self.backups().state;
             (state.bytes_done, state.bytes_total) = (done, all);
         };
-        backup_open((rows, metadata), &folder.join(self.config.node.to_string()), Some(number), progress).await
+        checkpoint.back_up(&self.world, &self.own_backups(), Some(number), manifest, progress).await
     }
 }
 

@@ -14,6 +14,7 @@ use engine::world::{Clock, Tasks};
 use super::Node;
 use super::clients::failed;
 use super::health::STOPPING;
+use crate::backup::BackupRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Failure, FailureKind};
 use crate::wire::{self, Body, ClientReply, Message};
@@ -147,6 +148,11 @@ impl<W: ClusterWorld> Node<W> {
         }
         if matches!(message.body, Body::ClientBackup(_)) {
             return shared.back_up(client, message);
+        }
+        if let Body::ClientMetadata(ask) = &message.body
+            && let Ok(request) = serde_json::from_slice::<BackupRequest>(&ask.request)
+        {
+            return shared.reply(client, message.request, shared.serve_backup(request));
         }
         if let Body::ClientRepair(ask) = &message.body {
             let state = shared.tell_repairs(ask.begin);

@@ -19,12 +19,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use cluster::backup;
-use cluster::client::Client;
+use cluster::backup::{self, Manifest};
+use cluster::client::{Client, back_up_cluster};
 use cluster::config::NodeConfig;
 use cluster::coordinator::{Failure, Level};
 use cluster::world::{ClientId, NodeId};
-use engine::world::{Rng, TaskHandle as _};
+use engine::world::{Rng, TaskHandle as _, World as _};
 use reports::facts::{ExpectationFact, Held};
 
 use super::machine::{Beginning, Machine};
@@ -160,6 +160,29 @@ impl Keeper {
 
     /// Has every node make a backup of the next number; says why one has none.
     async fn back_up(&mut self) -> Result<u32, String> {
+        if !self.plan.cluster.metadata {
+            return self.back_up_fixed_ring().await;
+        }
+        let began_micros = self.laboratory.now_micros() - self.zero;
+        let backup = async {
+            let first = self.clients.values_mut().next().expect("a cluster has nodes");
+            let cluster = first.topology(TIMEOUT, true).await?.cluster();
+            back_up_cluster(cluster, &mut self.clients, &[], TIMEOUT, |_, _| ()).await
+        };
+        let made = tokio::select! {
+            biased;
+            made = backup => made.map_err(|failure| failure.reason)?,
+            () = self.laboratory.sleep_micros(MAKING_MICROS) => return Err("the backup takes too long".to_string()),
+        };
+        let (number, defect) = (made.manifest.number, made.manifest.defect());
+        let ended_micros = defect.is_none().then(|| self.laboratory.now_micros() - self.zero);
+        self.made.insert(number, Made { began_micros, ended_micros });
+        let failed = made.nodes.iter().find(|(_, state)| !state.failure.is_empty());
+        failed.map(|(node, state)| format!("{node}: {}", state.failure)).or(defect).map_or(Ok(number), Err)
+    }
+
+    /// Without a metadata group the placement never changes, and each node makes a backup of its own.
+    async fn back_up_fixed_ring(&mut self) -> Result<u32, String> {
         let mut last = 0;
         for (node, client) in &mut self.clients {
             let state = client.backup(0, TIMEOUT).await.map_err(|failure| format!("{node}: {failure}"))?;
@@ -264,15 +287,24 @@ impl Keeper {
     }
 
     /// The latest backup that all nodes have, or of each node any one of its own; nothing where some have none. A backup that was
-    /// finished must be there.
+    /// finished must be there. Only backups with the same partition owners are mixed: one from before a partition arrived and one from
+    /// after it left have no copy of it between them.
     async fn choose(&mut self, nodes: &[NodeId]) -> Result<BTreeMap<NodeId, u32>, String> {
-        let mut found = BTreeMap::new();
+        let (mut found, mut owners) = (BTreeMap::new(), BTreeMap::new());
         for node in nodes {
             let folder = Path::new(BACKUPS).join(node.to_string());
             let list = async move |world: NodeWorld| backup::list(&world, &folder, false).await;
             let listed = self.run_on(*node, list).await.unwrap_or_default();
             let mut numbers = BTreeSet::new();
             for listed in listed {
+                let (folder, number) = (Path::new(BACKUPS).join(node.to_string()), listed.number);
+                let load = async move |world: NodeWorld| Manifest::load(world.disk(), &folder, number).await;
+                if let Some(manifest) = self.run_on(*node, load).await.map_err(|error| format!("{node}: {error}"))? {
+                    if !manifest.is_committed && listed.backup.is_err() {
+                        continue;
+                    }
+                    owners.insert(number, manifest.owners);
+                }
                 let sound = listed.backup.map_err(|error| format!("{node}, backup {}: {error}", listed.number))?;
                 numbers.insert(sound.rows.number);
             }
@@ -284,6 +316,8 @@ impl Keeper {
         }
         let is_common = |number: &&u32| found.values().all(|numbers| numbers.contains(number));
         let latest = found.values().next().and_then(|numbers| numbers.iter().rev().find(is_common).copied());
+        let wanted = latest.and_then(|latest| owners.get(&latest));
+        found.values_mut().for_each(|numbers| numbers.retain(|number| owners.get(number) == wanted));
         let are_apart = self.rng.chance(1, 2);
         let mut choose = |numbers: &BTreeSet<u32>| match are_apart {
             true => self.rng.pick(&numbers.iter().copied().collect::<Vec<_>>()).copied(),

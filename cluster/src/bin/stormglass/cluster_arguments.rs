@@ -98,11 +98,11 @@ pub(crate) enum Cluster {
     after_help = "Each node writes into a folder of its own: `backups/n1` beside its data directory, or below the folder that `stormglass \
     serve --backups` names, which is better on another disk. A backup copies only the tables that are new since the last one, and has \
     the members, keyspaces and settings, too. All that was acknowledged before the command is in it.\n\nExamples:\n  stormglass cluster \
-    backup --node 10.0.0.1:7101\n  stormglass backups --verify data/backups/n1      # on the machine of n1\n\nExit code 1: a node could \
-    not make its backup, and says why; 3: a node does not answer, and nothing was begun."
+    backup --node 10.0.0.1:7101\n  stormglass backups --verify data/backups/n1      # on the machine of n1\n\nExit code 1: the backup is \
+    incomplete, and is marked so; 3: a node does not answer or is not the expected member, and nothing was begun."
 )]
 pub(crate) struct BackupCluster {
-    /// Leave this node out: it is away. What a majority of the replicas has is enough.
+    /// Leave out a node that is down. The output names the write levels that the backup still covers.
     #[arg(long, value_name = "NODE")]
     pub(crate) without: Vec<NodeId>,
     #[command(flatten)]
@@ -114,8 +114,8 @@ pub(crate) struct BackupCluster {
     after_help = "Stop the nodes and move their data directories away first: nothing is written over. On each machine, name the \
     configurations of its nodes; with nodes on several machines give all the same `--backup`, as `stormglass cluster backup` printed it. \
     Then start the nodes: they go on together as soon as all are there.\n\nExamples:\n  stormglass cluster restore n1.yaml n2.yaml \
-    n3.yaml\n  stormglass cluster restore n1.yaml --backups /mnt/backups --backup 7\n\nExit code 1: the backup is damaged, and file and \
-    offset are named."
+    n3.yaml\n  stormglass cluster restore n1.yaml --backups /mnt/backups --backup 7\n\nExit code 1: the backup is incomplete, or it is \
+    damaged, and file and offset are named."
 )]
 pub(crate) struct RestoreCluster {
     /// The configurations of the nodes.
@@ -124,9 +124,12 @@ pub(crate) struct RestoreCluster {
     /// The folder with a folder of backups for each node, as `serve --backups` had it; default: `backups` beside the data.
     #[arg(long, value_name = "DIR")]
     pub(crate) backups: Option<PathBuf>,
-    /// Which; default: the latest that all of these nodes have.
+    /// Which; default: the latest complete one that all of these nodes have.
     #[arg(long, value_name = "NUMBER")]
     pub(crate) backup: Option<u32>,
+    /// Also restore a cluster backup that is INCOMPLETE. DATA LOSS: it may lack acknowledged writes.
+    #[arg(long)]
+    pub(crate) allow_incomplete: bool,
 }
 
 #[derive(Debug, Args)]

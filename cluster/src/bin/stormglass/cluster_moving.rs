@@ -12,7 +12,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use cluster::client::Client;
-use cluster::metadata::{Answer, Balance, Command, Metadata, Planned, Request};
+use cluster::metadata::{Balance, Command, Planned, Request};
 use cluster::world::NodeId;
 use cluster::world::real::RealClusterWorld;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -29,13 +29,10 @@ const LOOK: Duration = Duration::from_millis(200);
 /// How long a node that was added may take to answer the cluster.
 const MEETING: Duration = Duration::from_secs(10);
 
-/// What the group must be known to hold for a plan.
-const PREFIXES: [&str; 6] = ["cluster", "member/", "placement", "keyspace/", "balance", "weight/"];
-
 pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitCode, Failed> {
     let Rebalance { plan, pause, stop, detach, asked } = rebalance;
     let mut client = connect(&asked.address).await?;
-    let metadata = metadata_of(&mut client, asked.timeout, false).await?;
+    let metadata = client.topology(asked.timeout, false).await?;
     if *plan {
         let planned = metadata.planned(Balance { evenly: true, is_paused: false });
         return show(&planned, &mut client, asked, json).await;
@@ -54,30 +51,6 @@ pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitC
     }
     client.metadata(&Request::Change(command), asked.timeout).await?;
     follow(&mut client, asked, json).await
-}
-
-/// All that a placement is made of, and a plan for the next one: as the group has it, or else as the asked node knows it.
-pub(crate) async fn metadata_of(
-    client: &mut Client<RealClusterWorld>,
-    timeout: Duration,
-    is_stale: bool,
-) -> Result<Metadata, Failed> {
-    let mut all = BTreeMap::new();
-    for prefix in PREFIXES {
-        let mut after = String::new();
-        loop {
-            // The first answer is the group's, and the node has as much from then on.
-            let stale = is_stale || !all.is_empty();
-            let read = Request::Read { prefix: prefix.to_string(), after, stale };
-            let Answer::Documents { documents, .. } = client.metadata(&read, timeout).await? else {
-                return Err(Failed::environment("the node's answer makes no sense here"));
-            };
-            let Some(last) = documents.keys().next_back().cloned() else { break };
-            all.extend(documents);
-            after = last;
-        }
-    }
-    Metadata::told(all).map_err(|error| Failed::environment(format!("{error}: upgrade this build")))
 }
 
 /// Takes a node out, dead or alive, and another one in: what the first held goes to the second.
@@ -107,7 +80,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     }
     let mut told = usize::MAX;
     loop {
-        let metadata = metadata_of(&mut client, asked.timeout, false).await?;
+        let metadata = client.topology(asked.timeout, false).await?;
         let placement = metadata.placement().ok_or_else(|| Failed::environment("there is no cluster"))?;
         let held = placement.all().filter(|partition| placement.concerned(*partition).contains(old)).count();
         if held == 0 {
@@ -224,7 +197,7 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
     );
     let (mut most, mut told) = (0, usize::MAX);
     loop {
-        let metadata = metadata_of(client, asked.timeout, false).await?;
+        let metadata = client.topology(asked.timeout, false).await?;
         let (balance, planned) = (metadata.balance(), metadata.planned(Balance { evenly: true, is_paused: false }));
         let left: usize = planned.nodes.values().map(|node| node.arrive).sum();
         most = most.max(left);
@@ -258,7 +231,7 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
 /// Says so where nothing moves away from a node that was just told to leave.
 pub(crate) async fn warn_if_paused(asked: &Asked) {
     let Ok(mut client) = connect(&asked.address).await else { return };
-    if metadata_of(&mut client, asked.timeout, true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
+    if client.topology(asked.timeout, true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
         say("nothing moves: that was paused, and `stormglass cluster rebalance` goes on");
     }
 }

@@ -19,7 +19,6 @@ use serde_json::{Value, json};
 use crate::client_commands::connect;
 use crate::cluster_arguments::Asked;
 use crate::cluster_commands::members;
-use crate::cluster_moving::metadata_of;
 use crate::output::{Failed, print, readable, wrapped};
 use crate::values::object_of_key;
 
@@ -117,7 +116,7 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
             None => away.push(node),
         }
     }
-    let placement = metadata_of(&mut client, asked.timeout, true).await?.placement();
+    let placement = client.topology(asked.timeout, true).await?.placement();
     let placement = placement.ok_or_else(|| Failed::environment("there is no cluster"))?;
     let replicas = |partition: u32| {
         let partition = PartitionId(partition as u16);

@@ -142,6 +142,9 @@ pub(crate) struct Restore {
     /// Which one; the latest without.
     #[arg(long, value_name = "N")]
     pub(crate) backup: Option<u32>,
+    /// Also restore a cluster backup that is INCOMPLETE. DATA LOSS: it may lack acknowledged writes.
+    #[arg(long)]
+    pub(crate) allow_incomplete: bool,
 }
 
 #[derive(Debug, Args)]

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
-use cluster::backup::{Listed, Restored};
+use cluster::backup::{Listed, Manifest, Restored};
 use engine::world::World;
 use engine::world::real::RealWorld;
 use engine::{Db, Options};
@@ -97,8 +97,51 @@ pub(crate) async fn backups(wanted: &Backups, json: bool) -> Result<ExitCode, Fa
         print(&format!("{:>6}  {:<20}{:>14}{:>8}{:>12}  metadata", "backup", "made", "sequence", "tables", "size"));
     }
     let is_sound = listed.iter().all(|listed| listed.backup.is_ok());
-    listed.iter().for_each(|listed| show_backup(listed, json));
+    for listed in &listed {
+        match defect_of(&wanted.backups, listed).await {
+            None => show_backup(listed, json),
+            Some(defect) if json => {
+                print(&json!({ "number": listed.number, "complete": false, "error": defect }).to_string())
+            }
+            Some(defect) => print(&format!("{:>6}  INCOMPLETE: {defect}", listed.number)),
+        }
+    }
     Ok(if is_sound { ExitCode::SUCCESS } else { ExitCode::from(1) })
+}
+
+/// Why a backup whose data is intact does not count as a complete cluster backup.
+pub(crate) async fn defect_of(backups: &Path, listed: &Listed) -> Option<String> {
+    let Err(engine::Error::NotThis { .. }) = &listed.backup else { return None };
+    match Manifest::load(RealWorld::new().disk(), backups, listed.number).await {
+        Ok(manifest) => manifest?.defect(),
+        Err(error) => Some(error.to_string()),
+    }
+}
+
+/// Restores one data directory. An incomplete cluster backup is refused, or with `allow_incomplete` restored with a warning.
+pub(crate) async fn restore_directory(
+    backups: &Path,
+    number: Option<u32>,
+    directory: &Path,
+    allow_incomplete: bool,
+) -> Result<Restored, Failed> {
+    let world = RealWorld::new();
+    let all = cluster::backup::list(&world, backups, false).await.map_err(checked)?;
+    if let Some(listed) = all.iter().rfind(|listed| number.is_none_or(|number| number == listed.number))
+        && let Some(defect) = defect_of(backups, listed).await
+    {
+        let problem = format!("backup {} is INCOMPLETE: {defect}", listed.number);
+        if !allow_incomplete {
+            return Err(Failed::check(format!(
+                "{problem}. Choose another with `--backup`, or pass `--allow-incomplete`"
+            )));
+        }
+        say(&format!("stormglass: {problem}"));
+        return cluster::backup::restore_incomplete(world, backups, Some(listed.number), directory)
+            .await
+            .map_err(checked);
+    }
+    cluster::backup::restore(world, backups, number, directory).await.map_err(checked)
 }
 
 fn show_backup(listed: &Listed, json: bool) {
@@ -118,8 +161,8 @@ fn show_backup(listed: &Listed, json: bool) {
 }
 
 pub(crate) async fn restore(restore: &Restore, json: bool) -> Result<ExitCode, Failed> {
-    let restored = cluster::backup::restore(RealWorld::new(), &restore.backups, restore.backup, &restore.new).await;
-    let Restored { backup, lacks_metadata } = restored.map_err(checked)?;
+    let Restored { backup, lacks_metadata } =
+        restore_directory(&restore.backups, restore.backup, &restore.new, restore.allow_incomplete).await?;
     print(&if json {
         json!({ "directory": restore.new, "backup": backup }).to_string()
     } else {

@@ -21,7 +21,6 @@ use serde_json::{Value, json};
 use crate::client_commands::connect;
 use crate::cluster_arguments::Asked;
 use crate::cluster_commands::members;
-use crate::cluster_moving::metadata_of;
 use crate::output::{Failed, print, say, size};
 
 /// Between two looks at how far the nodes are.
@@ -161,7 +160,7 @@ async fn look(nodes: &mut Clients, mut away: Vec<NodeId>, asked: &Asked) -> Resu
             }
         }
     }
-    let metadata = metadata_of(&mut connect(&asked.address).await?, asked.timeout, true).await?;
+    let metadata = connect(&asked.address).await?.topology(asked.timeout, true).await?;
     let partitions = metadata.placement().map_or(0, |placement| placement.partitions() as usize);
     Ok(Seen { passes, partitions: partitions * (1 + metadata.keyspaces().names().count()), away })
 }

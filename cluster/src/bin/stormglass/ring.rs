@@ -21,7 +21,6 @@ use serde_json::{Value, json};
 use crate::arguments::{Explain, usual_node};
 use crate::client_commands::connect;
 use crate::cluster_commands::members;
-use crate::cluster_moving::metadata_of;
 use crate::output::{Failed, print, readable, said_text};
 use crate::serve::load_config;
 use crate::values::{object_of_key, typed_key};
@@ -168,7 +167,7 @@ async fn ring_of(address: &str) -> Result<Ring, Failed> {
     let mut client = connect(address).await?;
     let facts: BTreeMap<String, String> = client.status(TIMEOUT).await?.into_iter().collect();
     // Partitions move: only the group's documents say where they are. Where the members are fixed, there is no group.
-    let told = metadata_of(&mut client, TIMEOUT, true).await.ok().and_then(|metadata| metadata.placement());
+    let told = client.topology(TIMEOUT, true).await.ok().and_then(|metadata| metadata.placement());
     let placement = told.or_else(|| placement(&facts)).ok_or_else(|| {
         Failed::environment(format!("the node at {address} does not say how it places keys: upgrade it"))
     })?;

@@ -26,7 +26,6 @@ use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
 use crate::client_commands::connect;
 use crate::cluster_commands::members;
-use crate::cluster_moving::metadata_of;
 use crate::output::Failed;
 
 #[derive(Debug, Args)]
@@ -149,12 +148,12 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
             change(Command::DrainNode { node: NodeId(node) }).await?;
             shared.asked.lock().unwrap_or_else(PoisonError::into_inner).retain(|asked| *asked != NodeId(node));
         }
-        let before = metadata_of(&mut connect(&group).await?, ANSWER, false).await?;
+        let before = connect(&group).await?.topology(ANSWER, false).await?;
         let started = Instant::now();
         drop(shared.seen());
         change(evenly.clone()).await?;
         let after = loop {
-            let metadata = metadata_of(&mut connect(&group).await?, ANSWER, false).await?;
+            let metadata = connect(&group).await?.topology(ANSWER, false).await?;
             if !metadata.balance().evenly {
                 break metadata;
             }
@@ -176,7 +175,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         missing += writer.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))?;
     }
     missing += count_missing(arguments, &shared, json).await?;
-    let placement = metadata_of(&mut connect(&group).await?, ANSWER, false).await?;
+    let placement = connect(&group).await?.topology(ANSWER, false).await?;
     let held: Vec<usize> = placement.planned(Balance::default()).nodes.values().map(|node| node.held).collect();
     let share = held.iter().sum::<usize>() as f64 / held.len() as f64;
     let off = held.iter().map(|held| (*held as f64 / share - 1.0).abs()).fold(0.0, f64::max);

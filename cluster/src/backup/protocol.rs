@@ -1,0 +1,43 @@
+//! The messages of a cluster backup, between the client that drives it and each node.
+//!
+//! ```text
+//!   Checkpoint ─▶ all nodes fix rows and metadata in one epoch ─▶ Copy ─▶ all have their part ─▶ Commit
+//! ```
+//!
+//! Requests are idempotent: the client repeats one to poll. They travel as JSON in `ClientMetadata`, so a node that predates them
+//! refuses at once, as a bad request.
+
+use serde::{Deserialize, Serialize};
+
+use super::Manifest;
+
+/// What the client asks of a node. Each names the id of the manifest.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) enum BackupRequest {
+    #[serde(rename = "backup_checkpoint")]
+    Checkpoint { manifest: Manifest },
+    #[serde(rename = "backup_copy")]
+    Copy { id: u64 },
+    #[serde(rename = "backup_commit")]
+    Commit { id: u64 },
+}
+
+impl BackupRequest {
+    pub(crate) fn id(&self) -> u64 {
+        match self {
+            Self::Checkpoint { manifest } => manifest.id,
+            Self::Copy { id } | Self::Commit { id } => *id,
+        }
+    }
+}
+
+/// How far a node is with a request.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum BackupReply {
+    Working,
+    Done,
+    /// The node was not in the manifest's epoch throughout its checkpoint.
+    PlacementChanged,
+    Failed(String),
+}

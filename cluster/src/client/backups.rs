@@ -1,0 +1,297 @@
+//! Drives a backup of a whole cluster. `stormglass cluster backup` and the simulator both run this.
+//!
+//! ```text
+//!   identify the nodes ─▶ read the placement ─▶ checkpoint on all ─▶ copy on all ─▶ commit the manifest on all
+//!                                ╰──── the epoch changed ────╯
+//! ```
+//!
+//! Rows are only meaningful with the placement they were stored under, so all checkpoints must be of one epoch. Data may move during
+//! the copy. A node that predates checkpoints fixes its rows when it copies them; with such a node the epoch must not change until the end.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use engine::world::Clock;
+
+use super::{Client, malformed, micros};
+use crate::backup::{BackupReply, BackupRequest, Coverage, Manifest};
+use crate::coordinator::{Failure, FailureKind};
+use crate::metadata::{Answer, GroupStatus, Metadata, Request};
+use crate::wire::{BackupState, Body, ClientMetadata, ClientReply};
+use crate::world::{ClusterWorld, NodeId};
+
+/// Between two polls of the nodes.
+const POLL: Duration = Duration::from_millis(50);
+
+/// How often checkpoints are attempted while the placement keeps changing. The pause grows by `BACKOFF` each time.
+const ATTEMPTS_MAX: u32 = 10;
+const BACKOFF: Duration = Duration::from_millis(100);
+
+/// Consecutive unanswered polls after which a node counts as failed.
+const TIMEOUTS_MAX: u32 = 3;
+
+/// The result of a cluster backup that was started.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct ClusterBackup {
+    /// The backup succeeded if [`Manifest::defect`] is `None`.
+    pub manifest: Manifest,
+    /// What each node copied, or why it failed.
+    pub nodes: BTreeMap<NodeId, BackupState>,
+    /// Nodes of an earlier version. They store no manifest, so their part of a failed backup is not marked as incomplete.
+    pub legacy: BTreeSet<NodeId>,
+}
+
+/// Backs up the cluster with the id `cluster`. `clients` has one client for every member that is not in `without`. `timeout` applies to
+/// each request, and `progress` receives the bytes done and their total.
+///
+/// # Errors
+///
+/// Nothing was started: a node is unreachable or is not the expected member. Later failures are reported in the result.
+pub async fn back_up_cluster<W: ClusterWorld>(
+    cluster: u64,
+    clients: &mut BTreeMap<NodeId, Client<W>>,
+    without: &[NodeId],
+    timeout: Duration,
+    mut progress: impl FnMut(u64, u64),
+) -> Result<ClusterBackup, Failure> {
+    let first = clients.values().next().ok_or_else(|| Failure::bad_request("no node is left to back up"))?;
+    let world = first.world.clone();
+    let mut ids = world.rng(&format!("backup after request {}", first.last_request));
+    let mut parts = Vec::new();
+    for (node, client) in clients {
+        let part = Part::identify(cluster, *node, client, timeout).await;
+        parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.reason)))?);
+    }
+    let last = parts.iter().map(|part| part.state.last.max(part.state.making)).max().unwrap_or(0);
+    let number = last.checked_add(1).ok_or_else(|| Failure::bad_request("all backup numbers are used up"))?;
+    let mut driver = Driver { world, parts };
+
+    let mut attempts = 0;
+    let mut manifest = loop {
+        let manifest = driver.describe(ids.next_u64(), number, without).await?;
+        driver.run(&BackupRequest::Checkpoint { manifest: manifest.clone() }, &manifest, &mut |_, _| ()).await;
+        attempts += 1;
+        if attempts == ATTEMPTS_MAX || !driver.parts.iter().any(|part| part.reply == BackupReply::PlacementChanged) {
+            break manifest;
+        }
+        driver.sleep(BACKOFF * attempts).await;
+    };
+    for request in [BackupRequest::Copy { id: manifest.id }, BackupRequest::Commit { id: manifest.id }] {
+        if driver.is_done() {
+            driver.run(&request, &manifest, &mut progress).await;
+        }
+    }
+    manifest.is_committed = driver.is_done();
+    let legacy = driver.parts.iter().filter(|part| part.legacy.is_some()).map(|part| part.node).collect();
+    Ok(ClusterBackup { manifest, legacy, nodes: driver.parts.into_iter().map(Part::into_result).collect() })
+}
+
+fn refused(reason: impl ToString) -> Failure {
+    Failure::not_applied(FailureKind::Refused, reason.to_string())
+}
+
+struct Driver<'a, W: ClusterWorld> {
+    world: W,
+    parts: Vec<Part<'a, W>>,
+}
+
+impl<W: ClusterWorld> Driver<'_, W> {
+    /// The manifest of a backup in the current placement.
+    async fn describe(&mut self, id: u64, number: u32, without: &[NodeId]) -> Result<Manifest, Failure> {
+        let metadata = self.parts[0].topology().await?;
+        let placement = metadata.placement().ok_or_else(|| refused("the node belongs to no cluster"))?;
+        let nodes: BTreeMap<NodeId, u64> = self.parts.iter().map(|part| (part.node, part.disk)).collect();
+        let members = metadata.members();
+        for (node, member) in members.iter().filter(|(node, _)| placement.members().contains(node)) {
+            match nodes.get(node) {
+                None if !without.contains(node) => return Err(refused(format!("{node} has just joined; try again"))),
+                Some(disk) if ![0, *disk].contains(&member.disk) => {
+                    return Err(refused(format!("{node} has a disk that the cluster has not accepted yet")));
+                }
+                _ => {}
+            }
+        }
+        let excluded = members.into_keys().filter(|node| !nodes.contains_key(node)).collect();
+        let coverage = Coverage::of_cluster(&placement, metadata.keyspaces(), &excluded).map_err(refused)?;
+        let (cluster, epoch, owners) = (placement.cluster(), placement.epoch(), placement.owners().to_vec());
+        Ok(Manifest { id, number, cluster, epoch, owners, nodes, excluded, coverage, is_committed: false })
+    }
+
+    /// Polls until every node has finished the request or failed. Finished nodes are polled too, or they would time the client out.
+    async fn run(&mut self, request: &BackupRequest, manifest: &Manifest, progress: &mut impl FnMut(u64, u64)) {
+        self.parts.iter_mut().for_each(|part| part.reply = BackupReply::Working);
+        loop {
+            for part in &mut self.parts {
+                part.poll(request, manifest).await;
+            }
+            let states = self.parts.iter().map(|part| &part.state);
+            progress(states.clone().map(|state| state.bytes_done).sum(), states.map(|state| state.bytes_total).sum());
+            if self.parts.iter().all(|part| part.reply != BackupReply::Working) {
+                return;
+            }
+            self.sleep(POLL).await;
+        }
+    }
+
+    fn is_done(&self) -> bool {
+        self.parts.iter().all(|part| part.reply == BackupReply::Done)
+    }
+
+    async fn sleep(&self, time: Duration) {
+        self.world.clock().sleep_until(self.world.clock().now() + time).await;
+    }
+}
+
+/// The progress of a node that only knows `ClientBackup`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Legacy {
+    Idle,
+    Copying,
+    Copied,
+}
+
+/// One node's part in the backup.
+struct Part<'a, W: ClusterWorld> {
+    node: NodeId,
+    disk: u64,
+    client: &'a mut Client<W>,
+    timeout: Duration,
+    timeouts: u32,
+    state: BackupState,
+    reply: BackupReply,
+    legacy: Option<Legacy>,
+}
+
+impl<'a, W: ClusterWorld> Part<'a, W> {
+    /// An address is no identity: another node may be listening there.
+    async fn identify(
+        cluster: u64,
+        node: NodeId,
+        client: &'a mut Client<W>,
+        timeout: Duration,
+    ) -> Result<Self, Failure> {
+        let found = group_status(client, timeout).await?;
+        if (found.cluster, found.node) != (cluster, node) {
+            let of =
+                if found.cluster == 0 { "no cluster".to_string() } else { format!("cluster {:016x}", found.cluster) };
+            return Err(refused(format!("{} of {of} answers at its address", found.node)));
+        }
+        let state = client.backup(0, timeout).await?;
+        Ok(Self {
+            node,
+            disk: found.disk,
+            client,
+            timeout,
+            timeouts: 0,
+            state,
+            reply: BackupReply::Working,
+            legacy: None,
+        })
+    }
+
+    /// A cluster without a metadata leader can still be backed up: every node checks the epoch against its own.
+    async fn topology(&mut self) -> Result<Metadata, Failure> {
+        match self.client.topology(self.timeout, false).await {
+            Err(_) => self.client.topology(self.timeout, true).await,
+            found => found,
+        }
+    }
+
+    async fn poll(&mut self, request: &BackupRequest, manifest: &Manifest) {
+        let is_committed = self.reply == BackupReply::Done && matches!(request, BackupRequest::Commit { .. });
+        if is_committed || !matches!(self.reply, BackupReply::Working | BackupReply::Done) {
+            return;
+        }
+        let reply = match (self.legacy, request) {
+            (None, _) => self.ask(request).await,
+            (Some(Legacy::Idle | Legacy::Copying), BackupRequest::Copy { .. }) => self.copy_legacy(manifest).await,
+            (Some(_), _) => Ok(BackupReply::Done),
+        };
+        self.timeouts = if reply.is_ok() { 0 } else { self.timeouts + 1 };
+        match reply {
+            Ok(reply) => self.reply = reply,
+            Err(failure) if !failure.unknown => self.reply = BackupReply::Failed(failure.reason),
+            Err(_) if self.timeouts >= TIMEOUTS_MAX => {
+                self.reply = BackupReply::Failed("the node stopped answering".into())
+            }
+            Err(_) => {}
+        }
+    }
+
+    async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Failure> {
+        let json = serde_json::to_vec(request).expect("a request is plain values").into();
+        let body = Body::ClientMetadata(ClientMetadata { request: json, timeout_micros: micros(self.timeout) });
+        let read =
+            |reply: ClientReply| serde_json::from_slice(&reply.metadata).ok().zip(reply.backup).ok_or_else(malformed);
+        match (self.client.ask(body, self.timeout, read).await.result, request) {
+            (Err(failure), BackupRequest::Checkpoint { .. }) if failure.kind == FailureKind::BadRequest => {
+                self.legacy = Some(Legacy::Idle);
+                Ok(BackupReply::Done)
+            }
+            (Ok((reply, state)), BackupRequest::Copy { .. }) => {
+                self.state = state;
+                Ok(reply)
+            }
+            (result, _) => result.map(|(reply, _)| reply),
+        }
+    }
+
+    async fn copy_legacy(&mut self, manifest: &Manifest) -> Result<BackupReply, Failure> {
+        let begins = self.legacy.replace(Legacy::Copying) == Some(Legacy::Idle);
+        self.state = self.client.backup(if begins { manifest.number } else { 0 }, self.timeout).await?;
+        let reply = legacy_reply(&self.state, manifest.number);
+        if reply == BackupReply::Done {
+            let applied = group_status(self.client, self.timeout).await?.epoch;
+            let current = self.topology().await?.plan().map(|plan| plan.epoch);
+            if applied != manifest.epoch || current != Some(manifest.epoch) {
+                return Ok(BackupReply::PlacementChanged);
+            }
+            self.legacy = Some(Legacy::Copied);
+        }
+        Ok(reply)
+    }
+
+    fn into_result(self) -> (NodeId, BackupState) {
+        let failure = match self.reply {
+            BackupReply::Working | BackupReply::Done => String::new(),
+            BackupReply::PlacementChanged => {
+                "the placement changed during the backup, or this node lags behind it; try again when data has stopped moving".into()
+            }
+            BackupReply::Failed(reason) => reason,
+        };
+        (self.node, BackupState { failure, ..self.state })
+    }
+}
+
+async fn group_status<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<GroupStatus, Failure> {
+    match client.metadata(&Request::Status, timeout).await? {
+        Answer::Status(status) => Ok(*status),
+        _ => Err(malformed()),
+    }
+}
+
+/// A node that restarted during its copy reports no failure, and has no backup either.
+fn legacy_reply(state: &BackupState, number: u32) -> BackupReply {
+    if state.making == number {
+        BackupReply::Working
+    } else if !state.failure.is_empty() {
+        BackupReply::Failed(state.failure.clone())
+    } else if state.last < number {
+        BackupReply::Failed("the node restarted during the backup".to_string())
+    } else {
+        BackupReply::Done
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_restarted_during_its_copy_has_no_backup() {
+        let reply = |last, making| legacy_reply(&BackupState { last, making, ..Default::default() }, 7);
+        assert_eq!((reply(6, 7), reply(7, 0)), (BackupReply::Working, BackupReply::Done));
+        assert!(matches!(reply(6, 0), BackupReply::Failed(_)));
+    }
+}
