@@ -8,10 +8,12 @@ use std::path::{Path, PathBuf};
 use reports::facts::Verdict;
 use sim::{run, scenario};
 
-const PAGES: [&str; 8] = [
+const PAGES: [&str; 10] = [
     "README.md",
     ".github/CONTRIBUTING.md",
     "cluster/README.md",
+    "cluster/BACKUPS.md",
+    "cluster/UPGRADING.md",
     "engine/README.md",
     "scenarios/README.md",
     "scenarios/campaigns/README.md",
