@@ -142,8 +142,12 @@ fn sessions(history: &TransactionHistory, committed: &[bool], edges: &mut Vec<Ed
         if !committed[number as usize] {
             continue;
         }
-        if let Some(before) = last.insert(transaction.process, number) {
-            edges.push(Edge::order(before, number, EdgeKind::Session));
+        if let Some(before) = last.get(&transaction.process) {
+            edges.push(Edge::order(*before, number, EdgeKind::Session));
+        }
+        // A transaction that timed out may commit after the later ones of its process.
+        if transaction.outcome == TransactionOutcome::Committed {
+            last.insert(transaction.process, number);
         }
     }
 }

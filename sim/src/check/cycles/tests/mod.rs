@@ -7,10 +7,13 @@ use super::*;
 use crate::history::transactions::specimen::TransactionSpecimen;
 use crate::history::transactions::{Step, TransactionHistory, TransactionModel};
 
-/// A history of lines like `0..5 ok: append x 1, r y [2 3], r z nil, w k 4`; the line's number is its process.
+/// A history of lines like `0..5 ok: append x 1, r y [2 3], r z nil, w k 4`; the line's number is its process,
+/// unless the line starts with one, as in `7@0..5 ok: ...`.
 pub(super) fn history(lines: &[&str]) -> TransactionHistory {
     let mut history = TransactionHistory::default();
     for (process, line) in lines.iter().enumerate() {
+        let (process, line) =
+            line.split_once('@').map_or((process, *line), |(own, rest)| (own.parse().expect("a process"), rest));
         let (head, operations) = line.split_once(':').expect("a head and operations");
         let (events, outcome) = head.split_once(' ').expect("events and an outcome");
         let (invoked, completed) = events.split_once("..").expect("two places");
@@ -235,4 +238,10 @@ fn the_same_history_is_told_the_same_way() {
     let history = random::history(5, 12, TransactionModel::ListAppend);
     let told = || serde_json::to_string(&check_transactions(&history, Level::STRICT_SERIALIZABLE)).expect("JSON");
     assert_eq!(told(), told());
+}
+
+#[test]
+fn a_timed_out_transaction_may_commit_after_the_next_one_of_its_process() {
+    let lines = ["7@0..1 info: w x 1", "7@2..3 ok: r x nil", "7@4..5 ok: r x 1"];
+    assert!(found("strong-session-serializable", &lines).is_empty());
 }
