@@ -5,7 +5,7 @@
 //!   T1: r 1 [2], append 1 4 │ T2: r 1 [2], append 1 5    both began from the same version: one update is lost
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::evidence::{Anomaly, Found};
 use super::graph::NOTHING;
@@ -102,6 +102,31 @@ fn tell(history: &TransactionHistory, number: u32, key: u32, expected: &str) -> 
         history.key_name(key)
     );
     Anomaly::new(history, AnomalyKind::plain(Phenomenon::Internal), vec![number], explanation)
+}
+
+/// Reports reads of a value that the same transaction writes only later: a G1c cycle of one transaction.
+pub(super) fn future_reads(ledger: &Ledger<'_>, found: &mut Found) {
+    let history = ledger.history;
+    for (number, transaction) in ledger.committed() {
+        let mut later: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
+        for operation in history.operations_of(transaction).iter().rev() {
+            let values = match operation {
+                MicroOperation::ReadList { first, end, .. } => history.elements(*first, *end),
+                MicroOperation::ReadValue { value, .. } => std::slice::from_ref(value),
+                _ => {
+                    later.entry(operation.key()).or_default().extend(operation.written());
+                    continue;
+                }
+            };
+            let Some(written) = later.get(&operation.key()) else { continue };
+            let Some(value) = values.iter().find(|value| written.contains(value)) else { continue };
+            found.add(Phenomenon::G1c, || {
+                let (key, value) = (history.key_name(operation.key()), history.value_name(*value));
+                let explanation = format!("T{number} read {value} in key {key} before it wrote that value itself");
+                Anomaly::new(history, AnomalyKind::plain(Phenomenon::G1c), vec![number], explanation)
+            });
+        }
+    }
 }
 
 /// Tells of transactions that read the same version of a key, and both wrote over it.

@@ -128,7 +128,7 @@ impl List<'_, '_> {
         self.unseen(places, last.map(|place| (appenders.at(place), order[place])), &whole, edges);
     }
 
-    /// Tells of values of one transaction that stand in another order than it appended them in.
+    /// Tells of values of one transaction that are out of order, or that lack an earlier append of it.
     fn check_own_order(&self, order: &[u32], found: &mut Found) {
         let written = order.iter().filter_map(|value| self.ledger.find(self.key, *value));
         let mut several: Vec<(u32, usize, u32)> = written
@@ -138,16 +138,16 @@ impl List<'_, '_> {
             .map(|(at, write)| (write.transaction, at, write.place))
             .collect();
         several.sort_unstable();
-        let is_wrong = |pair: &&[(u32, usize, u32)]| pair[0].0 == pair[1].0 && pair[0].2 > pair[1].2;
-        if let Some(pair) = several.windows(2).find(is_wrong) {
-            let (reader, writer) = (self.longest.transaction, pair[0].0);
+        let is_wrong = |own: &&[(u32, usize, u32)]| {
+            own[0].2 > 0 || own.windows(2).any(|pair| !(pair[0].2..=pair[0].2 + 1).contains(&pair[1].2))
+        };
+        if let Some(own) = several.chunk_by(|one, other| one.0 == other.0).find(is_wrong) {
+            let (reader, writer) = (self.longest.transaction, own[0].0);
             found.add(Phenomenon::IncompatibleOrder, || {
                 let history = self.ledger.history;
                 let (key, list) = (history.key_name(self.key), super::words::list(history, order));
-                let explanation = format!(
-                    "T{reader} read key {key} as {list}, where the values of T{writer} stand in another order than it appended \
-                     them in"
-                );
+                let explanation =
+                    format!("T{reader} read key {key} as {list}, which skips or reorders the appends of T{writer}");
                 let kind = AnomalyKind::plain(Phenomenon::IncompatibleOrder);
                 Anomaly::new(history, kind, vec![reader, writer], explanation)
             });

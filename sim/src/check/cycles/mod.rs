@@ -107,6 +107,7 @@ pub fn check_transactions(history: &TransactionHistory, level: Level) -> CycleRe
     let ledger = Ledger::new(history);
     let (mut found, mut edges) = (Found::default(), Vec::new());
     internal::internal(&ledger, &mut found);
+    internal::future_reads(&ledger, &mut found);
     internal::lost_updates(&ledger, &mut found);
     match history.model() {
         Some(TransactionModel::RwRegister) => rw_register::infer(&ledger, level.order, &mut edges, &mut found),

@@ -158,11 +158,15 @@ impl Register<'_, '_> {
     }
 
     fn seen_writes(&self, edges: &mut Vec<Edge>) {
-        for touch in self.touches {
-            let Some(value) = touch.read else { continue };
+        let mut previous = None;
+        for read in self.ledger.reads_of(self.key) {
+            let Seen::Value(value) = read.seen else { continue };
+            if previous.replace((read.transaction, value)) == Some((read.transaction, value)) {
+                continue;
+            }
             let Some(from) = self.writer(value) else { continue };
             let kind = EdgeKind::WriteRead;
-            edges.push(Edge { from, to: touch.transaction, kind, key: self.key, before: value, after: NOTHING });
+            edges.push(Edge { from, to: read.transaction, kind, key: self.key, before: value, after: NOTHING });
         }
     }
 

@@ -245,3 +245,11 @@ fn a_timed_out_transaction_may_commit_after_the_next_one_of_its_process() {
     let lines = ["7@0..1 info: w x 1", "7@2..3 ok: r x nil", "7@4..5 ok: r x 1"];
     assert!(found("strong-session-serializable", &lines).is_empty());
 }
+
+#[test]
+fn read_committed_checks_repeated_reads_future_reads_and_skipped_appends() {
+    let has = |name: &str, lines: &[&str]| found("read-committed", lines).contains(&name.to_string());
+    assert!(has("G1c", &["0..9 ok: w x 1, r y nil, r y 2", "1..8 ok: w y 2, r x nil, r x 1"]));
+    assert!(has("G1c", &["0..9 ok: r x 2, w x 1, w x 2"]));
+    assert!(has("incompatible order", &["0..1 ok: append x 1, append x 2", "2..3 ok: r x [2]"]));
+}
