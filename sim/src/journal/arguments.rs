@@ -3,6 +3,7 @@
 //! ```text
 //!   :value 5     write 5          :value [3 4]    cas 3 to 4          :value [:k 5]    write 5 to key :k
 //!   :value nil   add 1, for increment              :value #{1 2}      the elements that a set returned
+//!   :value [:k [3 4]]  or  [:k 3 4]                cas 3 to 4 on key :k
 //! ```
 
 use super::join::Joiner;
@@ -34,7 +35,10 @@ impl Joiner {
             KeyStyle::Field => Ok((self.journal.values.of(text, &event.key)?, event.value)),
             KeyStyle::Tuple => match pair(text, event.value, self.journal.values.dialect) {
                 Some([key, payload]) => Ok((self.journal.values.of(text, &key)?, payload)),
-                None => Err(Fault::NotATuple { found: show(text, &event.value) }),
+                None => match flat_cas(text, event, self.journal.values.dialect) {
+                    Some([key, ..]) => Ok((self.journal.values.of(text, &key)?, event.value)),
+                    None => Err(Fault::NotATuple { found: show(text, &event.value) }),
+                },
             },
         }
     }
@@ -44,7 +48,7 @@ impl Joiner {
         &mut self,
         text: &[u8],
         function: Function,
-        sign: i8,
+        event: &Event,
         payload: Form,
     ) -> Result<(Value, Value), Fault> {
         let nothing = Value::NIL;
@@ -53,7 +57,7 @@ impl Joiner {
             Function::Read | Function::Dequeue | Function::Acquire | Function::Release | Function::Delete => {
                 Ok((nothing, nothing))
             }
-            Function::Cas => match pair(text, payload, self.journal.values.dialect) {
+            Function::Cas => match self.old_and_new(text, event, payload) {
                 Some([old, new]) => Ok((self.journal.values.of(text, &old)?, self.journal.values.of(text, &new)?)),
                 None => {
                     let found = show(text, &payload);
@@ -61,7 +65,7 @@ impl Joiner {
                 }
             },
             Function::Add if self.journal.model == ModelName::Counter => {
-                Ok((self.amount(text, sign, &payload)?, nothing))
+                Ok((self.amount(text, event.sign, &payload)?, nothing))
             }
             Function::Write if payload.kind == FormKind::Nil => Ok((nothing, nothing)),
             _ if payload.is_nothing() => {
@@ -70,6 +74,15 @@ impl Joiner {
             }
             _ => Ok((self.journal.values.of(text, &payload)?, nothing)),
         }
+    }
+
+    /// The expected and the new value of a cas.
+    fn old_and_new(&self, text: &[u8], event: &Event, payload: Form) -> Option<[Form; 2]> {
+        let dialect = self.journal.values.dialect;
+        pair(text, payload, dialect).or_else(|| {
+            let [_, old, new] = flat_cas(text, event, dialect)?;
+            (self.keys == KeyStyle::Tuple).then_some([old, new])
+        })
     }
 
     /// What a counter is given: `increment` and `decrement` may leave it out.
@@ -167,6 +180,15 @@ fn style(text: &[u8], event: &Event, dialect: Dialect) -> KeyStyle {
         Some([_, given]) if event.function != Some(Function::Cas) || given.kind == FormKind::Sequence => {
             KeyStyle::Tuple
         }
+        None if flat_cas(text, event, dialect).is_some() => KeyStyle::Tuple,
         _ => KeyStyle::None,
     }
+}
+
+/// The parts of a cas that is written as `[key old new]`.
+fn flat_cas(text: &[u8], event: &Event, dialect: Dialect) -> Option<[Form; 3]> {
+    if event.function != Some(Function::Cas) || event.value.kind != FormKind::Sequence {
+        return None;
+    }
+    items(text, event.value, dialect).try_into().ok()
 }

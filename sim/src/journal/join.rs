@@ -140,7 +140,7 @@ impl Joiner {
         }
         let function = self.function(text, event)?;
         let (key, payload) = self.key_and_payload(text, event)?;
-        let (argument, second) = self.arguments(text, function, event.sign, payload)?;
+        let (argument, second) = self.arguments(text, function, event, payload)?;
         let key = self.key_number(key)?;
         self.journal.becomes_nil |= match function {
             Function::Delete => true,
@@ -195,7 +195,7 @@ impl Joiner {
             }
         } else if !payload.is_nothing() && ending == Ending::Ok {
             // Clients may return more than they were given (the new sum of a counter), but no other value than they wrote.
-            let same = match self.arguments(text, function, event.sign, payload) {
+            let same = match self.arguments(text, function, event, payload) {
                 Ok((argument, second)) => (argument, second) == (invoked.argument, invoked.second),
                 Err(_) => false,
             };

@@ -278,3 +278,15 @@ fn the_same_specification_gives_the_same_bytes() {
         assert_ne!(draw(1), draw(2));
     }
 }
+
+#[test]
+fn a_cas_may_be_written_as_key_old_new() {
+    let edn = "{:process 0 :type :invoke :f :cas :value CAS} {:process 0 :type :ok :f :cas :value CAS}
+               {:process 1 :type :invoke :f :read :value [7 nil]} {:process 1 :type :ok :f :read :value [7 4]}";
+    let json = r#"{"process":0,"type":"invoke","f":"cas","value":CAS}"#;
+    for text in [edn, json] {
+        let calls = |cas| parse(&text.replace("CAS", cas), ModelName::CasRegister).map(|journal| told(&journal));
+        assert_eq!(calls("[7,3,4]").unwrap(), calls("[7,[3,4]]").unwrap());
+        assert!(calls("[7,[2,3,4]]").is_err() && calls("[7,2,3,4]").is_err());
+    }
+}
