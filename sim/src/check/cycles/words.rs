@@ -9,7 +9,9 @@ use super::evidence::Anomaly;
 use super::graph::{Edge, EdgeKind, Graph, NOTHING};
 use super::level::{AnomalyKind, Order, Phenomenon};
 use super::search::Cycle;
-use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionModel, TransactionOutcome};
+use crate::history::transactions::{
+    ANONYMOUS, MicroOperation, TransactionHistory, TransactionModel, TransactionOutcome,
+};
 
 /// Values of a list that are spelled out at each end.
 const VALUES_AT_ENDS: usize = 6;
@@ -35,7 +37,12 @@ pub(super) fn transaction(history: &TransactionHistory, number: u32) -> String {
         TransactionOutcome::Unknown => "unknown",
     };
     let line = if one.line == 0 { String::new() } else { format!(", line {}", one.line) };
-    format!("T{number}: {}; {outcome}, process {}{line}", done.join(", "), one.process)
+    let process = if (ANONYMOUS..2 * ANONYMOUS).contains(&one.process) {
+        String::new()
+    } else {
+        format!(", process {}", one.process)
+    };
+    format!("T{number}: {}; {outcome}{process}{line}", done.join(", "))
 }
 
 fn operation(history: &TransactionHistory, operation: &MicroOperation) -> String {

@@ -10,6 +10,8 @@
 //! `:type` is `:invoke`, then `:ok`, `:fail` (it did not happen) or `:info` (nobody knows); an invocation without a second
 //! event is unknown too. A completion is joined to its invocation by `:process`, and must repeat its functions, keys and
 //! written values. Before the first invocation, a completion is a transaction by itself, which began at an unknown time.
+//! `:f` is ignored. In a history without `:process`, each transaction is its own session, and a completion is joined to
+//! the one pending invocation with the same operations.
 //! What the checks could not judge is refused, with its line.
 
 use std::collections::BTreeMap;
@@ -173,6 +175,8 @@ struct Begun {
 
 /// Processes without a number get one from here on.
 const NAMELESS: u64 = 1 << 32;
+/// Transactions without a process get one each from here on.
+pub(crate) const ANONYMOUS: u64 = 2 * NAMELESS;
 
 /// Joins events into transactions.
 struct Joiner {
@@ -180,6 +184,8 @@ struct Joiner {
     dialect: Dialect,
     in_flight: BTreeMap<u64, Begun>,
     clients: BTreeMap<Vec<u8>, u64>,
+    /// Pending invocations without a process, by the key and written value of each operation.
+    anonymous: BTreeMap<Vec<(u32, Option<u32>)>, u64>,
     /// The processes that called, numbered.
     processes: BTreeMap<u64, u32>,
     events: u64,
@@ -196,6 +202,7 @@ impl Joiner {
             dialect,
             in_flight: BTreeMap::new(),
             clients: BTreeMap::new(),
+            anonymous: BTreeMap::new(),
             processes: BTreeMap::new(),
             events: 0,
             has_invocations: false,
@@ -211,10 +218,7 @@ impl Joiner {
                 let wanted = "is a number from 0 on, or the name of a client or of the nemesis";
                 u64::try_from(process).map(Some).map_err(|_| ReadFault::Field { field: "process", wanted })
             }
-            Who::Missing if event.phase == Phase::Invoke || self.has_invocations => {
-                Err(ReadFault::Field { field: "process", wanted: "is missing" })
-            }
-            Who::Missing => Ok(Some(2 * NAMELESS + self.events)),
+            Who::Missing => self.anonymous_process(text, event).map(Some),
             Who::Named { begin, end } => {
                 let name = &text[begin as usize..end as usize];
                 let known = self.clients.get(name).copied();
@@ -224,6 +228,40 @@ impl Joiner {
                 }
                 let next = NAMELESS + self.clients.len() as u64;
                 Ok(Some(known.unwrap_or_else(|| *self.clients.entry(name.to_vec()).or_insert(next))))
+            }
+        }
+    }
+
+    /// Assigns a process to an event that names none.
+    fn anonymous_process(&mut self, text: &[u8], event: &Event) -> Result<u64, ReadFault> {
+        let fresh = ANONYMOUS + self.events;
+        let refuse = |wanted| ReadFault::Field { field: "process", wanted };
+        if event.phase != Phase::Invoke && !self.has_invocations {
+            return Ok(fresh);
+        }
+        if self.processes.range(..ANONYMOUS).next().is_some() {
+            return Err(refuse("is missing, although earlier events have one"));
+        }
+        let unmatched = || refuse("is missing, and the operations do not identify a pending invocation");
+        if event.phase != Phase::Invoke && event.value.kind != FormKind::Sequence {
+            let only = self.anonymous.pop_first().filter(|_| self.anonymous.is_empty());
+            return only.map(|(_, process)| process).ok_or_else(unmatched);
+        }
+        let operations = self.steps(text, event, false)?.into_iter().map(|step| match step {
+            Step::Append(key, value) | Step::Write(key, value) => (key, Some(value)),
+            Step::ReadList(key, _) | Step::ReadValue(key, _) | Step::ReadNothing(key) | Step::ReadUnknown(key) => {
+                (key, None)
+            }
+        });
+        let operations: Vec<_> = operations.collect();
+        if event.phase != Phase::Invoke {
+            return self.anonymous.remove(&operations).ok_or_else(unmatched);
+        }
+        // Guessing which of two equal invocations completes first could invent or hide a real-time anomaly.
+        match self.anonymous.insert(operations, fresh) {
+            None => Ok(fresh),
+            Some(_) => {
+                Err(refuse("is missing, and is needed to tell concurrent transactions with equal operations apart"))
             }
         }
     }
@@ -360,10 +398,6 @@ impl Sink for Joiner {
         let next = self.processes.len() as u32;
         let number = *self.processes.entry(process).or_insert(next);
         self.order.event(number, event.time, event.unit);
-        let is_transaction = event.name.is_nothing() || event.name.text(text).ends_with(b"txn");
-        if !is_transaction {
-            return Err(ReadFault::Field { field: "f", wanted: "is `txn` in a history of transactions" });
-        }
         match event.phase {
             Phase::Invoke => self.begin(text, event, process, line)?,
             Phase::Ok => self.complete(text, event, process, line, TransactionOutcome::Committed)?,

@@ -87,7 +87,7 @@ fn bad_events_are_refused_with_their_line_and_what_is_wrong() {
         ("{:type :invoke, :f :txn, :value [[:append 1 2]], :process 1}", "value 2 is written to key 1 twice"),
         ("{:type :invoke, :f :txn, :value [[:w 1 3]], :process 1}", "`w` is an operation of rw-register"),
         ("{:type :done, :f :txn, :value [], :process 0}", "`type` must be invoke, ok, fail or info; found `done`"),
-        ("{:type :ok, :f :read, :value [], :process 0}", "`f` is `txn`"),
+        ("{:type :invoke, :f :write, :value 3, :process 1}", "`value` is a list of operations"),
         ("{:type :invoke, :f :txn, :value nil, :process 1}", "`value` is a list of operations"),
         (
             "{:type :invoke, :f :txn, :value [[:append 1]], :process 1}",
@@ -124,4 +124,24 @@ fn garbage_of_any_length_is_refused_early() {
     }
     let objects = format!("{{\"a\":{}", "[".repeat(5 << 20));
     assert!(refusal(&objects).contains("this is no history"));
+}
+
+#[test]
+fn a_transaction_may_have_any_function_name() {
+    for name in [":read", ":write", ":transfer"] {
+        assert_eq!(written(&read(&EDN.replace(":txn", name))), written(&read(EDN)));
+    }
+}
+
+#[test]
+fn events_without_a_process_are_joined_by_their_operations_unless_that_is_ambiguous() {
+    let pending = "{:type :invoke :value [[:w :a 5]]} {:type :invoke :value [[:r :a nil]]}";
+    let history = read(&format!("{pending} {{:type :ok :value [[:r :a 5]]}} {{:type :fail}}"));
+    let [writer, reader] = history.transactions() else { panic!("{history:?}") };
+    assert_eq!((writer.outcome, writer.completed), (TransactionOutcome::Aborted, Some(3)));
+    assert_eq!((reader.outcome, reader.completed), (TransactionOutcome::Committed, Some(2)));
+    assert_ne!(writer.process, reader.process);
+    for last in ["{:type :fail}", "{:type :ok :value [[:w :a 6]]}", "{:type :invoke :value [[:r :a nil]]}"] {
+        assert!(refusal(&format!("{pending} {last}")).contains("`process` is missing"), "{last}");
+    }
 }
