@@ -97,3 +97,17 @@ fn a_campaign_counts_what_it_did_and_its_histories_can_be_judged_again() {
     let (code, printed, _) = storm(&["check", &file, "--isolation", "strict-serializable"]);
     assert!(code == 0, "{printed}");
 }
+
+#[test]
+fn an_incomplete_search_is_undecided_and_ends_with_four() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = path(folder.path(), "registers.jsonl");
+    assert_eq!(storm(&["generate", &file, "--model", "rw-register", "--transactions", "500"]).0, 0);
+    let (code, printed, _) = storm(&["check", &file, "--search-steps", "10"]);
+    assert!(code == 4 && printed.starts_with("UNDECIDED serializable"), "{printed}");
+    assert!(printed.contains("found no anomaly") && printed.contains("the search was incomplete"), "{printed}");
+    let (code, printed, _) = storm(&["check", &file, "--search-steps", "10", "--json"]);
+    let result: serde_json::Value = serde_json::from_str(&printed).unwrap();
+    assert!(code == 4 && result["verdict"] == "undecided" && result["search"]["complete"] == false, "{result}");
+    assert_eq!(storm(&["check", &file]).0, 0);
+}

@@ -19,7 +19,7 @@ mod plan;
 mod play;
 mod record;
 
-use crate::check::cycles::{CycleReport, Level, check_transactions};
+use crate::check::cycles::{CycleReport, Level, TransactionVerdict, Verification, verify_transactions};
 use crate::history::transactions::{TransactionHistory, TransactionModel};
 pub use engine::Isolation as EngineIsolation;
 pub use layout::Layout;
@@ -55,7 +55,7 @@ pub struct Trial {
     pub history: TransactionHistory,
     /// The verdict of the cycles.
     pub report: CycleReport,
-    /// What went wrong besides: an error that nothing explains, or a panic.
+    /// What went wrong besides: an error that nothing explains, a panic, or a check that stayed undecided.
     pub failure: Option<String>,
 }
 
@@ -89,7 +89,9 @@ pub fn try_seed(seed: u64, settings: &Settings) -> Trial {
         EngineIsolation::Snapshot => Level::STRONG_SNAPSHOT,
         EngineIsolation::Serializable => Level::STRICT_SERIALIZABLE,
     };
-    let report = check_transactions(&played.history, level);
+    let Verification { verdict, report, .. } = verify_transactions(&played.history, level, None);
+    let undecided = (verdict == TransactionVerdict::Undecided)
+        .then(|| "undecided: no forbidden anomaly was found, but the search was incomplete".to_string());
     Trial {
         seed,
         isolation: plan.isolation,
@@ -99,6 +101,6 @@ pub fn try_seed(seed: u64, settings: &Settings) -> Trial {
         tally: played.tally,
         history: played.history,
         report,
-        failure: played.failure,
+        failure: played.failure.or(undecided),
     }
 }

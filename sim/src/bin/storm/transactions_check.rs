@@ -11,7 +11,9 @@ use std::time::Instant;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
-use sim::check::cycles::{CycleReport, Level, TransactionAnomaly, check_transactions};
+use sim::check::cycles::{
+    CycleReport, Level, TransactionAnomaly, TransactionVerdict, Verification, verify_transactions,
+};
 use sim::history::transactions::specimen::TransactionSpecimen;
 use sim::history::transactions::{
     ReadFault, TransactionModel, read_transactions, read_transactions_file, write_transactions,
@@ -27,8 +29,8 @@ const MODELS: [&str; 2] = ["list-append", "rw-register"];
     history has two events a transaction, one after the other in time, as Jepsen writes them:\n  {:type :invoke, :f :txn, \
     :value [[:append 1 2] [:r 3 nil]], :process 0}\n  {:type :ok, :f :txn, :value [[:append 1 2] [:r 3 [4 5]]], :process 0}\nor \
     the same as JSON, one event a line or in one array. Events without an :invoke before them are transactions by themselves. Functions are append and r for lists, w and r for registers. No value is written to a \
-    key twice.\n\nExit codes: 0 the level is kept as far as can be seen; 1 it is not, or nothing could be seen; 2 the history \
-    cannot be judged."
+    key twice.\n\nExit codes: 0 the level is proven to hold; 1 it is violated, or no read could have shown a violation; \
+    2 the history cannot be read; 4 undecided: no anomaly was found, but the search was incomplete."
 )]
 pub(crate) struct Check {
     /// The history; `-` reads what is piped in.
@@ -40,6 +42,10 @@ pub(crate) struct Check {
     /// The level that it is held against.
     #[arg(long, default_value = "serializable", value_parser = PossibleValuesParser::new(Level::ALL.map(Level::name)))]
     pub(crate) isolation: String,
+    /// Bound of the search for a version order; past it the verdict is UNDECIDED. Default: 200 million plus 1,000 per
+    /// operation.
+    #[arg(long, value_name = "N")]
+    pub(crate) search_steps: Option<u64>,
 }
 
 #[derive(Debug, Args)]
@@ -92,25 +98,35 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
             "{file}: its operations are of {model}, not of {wanted}: give --model {model}"
         )));
     }
-    let report = check_transactions(&history, level);
+    let Verification { verdict, report, search_steps_max, .. } =
+        verify_transactions(&history, level, arguments.search_steps);
     let seconds = started.elapsed().as_secs_f64();
-    let verdict = match (report.holds(), report.is_vacuous()) {
-        (false, _) => "fails",
-        (true, true) => "vacuous",
-        (true, false) => "holds",
+    let is_complete = verdict != TransactionVerdict::Undecided;
+    let (verdict, code) = match verdict {
+        TransactionVerdict::Fails => ("fails", 1),
+        TransactionVerdict::Holds if report.is_vacuous() => ("vacuous", 1),
+        TransactionVerdict::Holds => ("holds", 0),
+        _ => ("undecided", 4),
     };
     if json {
         let ruled_out: Vec<&str> = report.ruled_out().into_iter().map(Level::name).collect();
         let value = json!({
             "file": file.to_string(), "verdict": verdict, "level": level.name(), "ruled_out": ruled_out,
             "read_seconds": read_seconds, "seconds": seconds, "report": report,
+            "search": { "complete": is_complete, "steps_max": search_steps_max },
         });
         print(&value.to_string());
     } else {
         show(&report, &file.to_string(), verdict);
+        if !is_complete {
+            print(&format!(
+                "found no anomaly that {level} forbids, but the search was incomplete: it is limited to \
+                 {search_steps_max} steps; raise --search-steps"
+            ));
+        }
         print(&format!("read in {read_seconds:.2} s, judged in {:.2} s", seconds - read_seconds));
     }
-    Ok(ExitCode::from(u8::from(verdict != "holds")))
+    Ok(ExitCode::from(code))
 }
 
 fn show(report: &CycleReport, file: &str, verdict: &str) {

@@ -103,7 +103,7 @@ pub enum Phenomenon {
     DuplicateElements,
     /// Two reads of a list agree on no order of its values.
     IncompatibleOrder,
-    /// No order of a register's values fits what was read and when.
+    /// No order of the keys' versions fits what was read and when.
     CyclicVersions,
     /// Writes of several transactions overwrite each other in a circle.
     G0,

@@ -42,6 +42,11 @@ fn values<'h>(ledger: &Ledger<'h>, read: &ReadOf) -> &'h [u32] {
     }
 }
 
+/// The longest list that was read from a key; empty for a register.
+pub(super) fn longest_read<'h>(ledger: &Ledger<'h>, key: u32) -> &'h [u32] {
+    ledger.reads_of(key).iter().map(|read| values(ledger, read)).max_by_key(|list| list.len()).unwrap_or_default()
+}
+
 /// The first of the longest reads.
 fn longest(ledger: &Ledger<'_>, reads: &[ReadOf]) -> ReadOf {
     let mut longest = reads[0];

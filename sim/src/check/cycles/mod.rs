@@ -7,14 +7,12 @@
 //!           ─▶ graph      and sessions, and time, where the level keeps their order
 //!           ─▶ components ─▶ search          the shortest cycle of each kind in each strongly connected component
 //!           ─▶ words      a sentence, and the smallest part of the history that shows it
+//!           ─▶ versions   if no forbidden anomaly was found: inference and search over the open version orders
 //! ```
 //!
-//! After Elle (Kingsbury & Alvaro, VLDB 2020) and Adya (1999). Nothing that it tells is a guess: the order of a list is
-//! read off the list, that of a register is inferred only as far as it is certain. What it does not find may still be
-//! there: nobody saw it. For lists whose every key was read at the end, nothing found means that an order exists.
-//!
-//! The work is linear in the operations and in the values read, but for the search for the shortest cycle, which has a
-//! bound. Whether the level is kept does not depend on that bound.
+//! The cycle checks follow Elle (Kingsbury & Alvaro, VLDB 2020) and Adya (1999). They use only dependencies that are
+//! certain, so every anomaly is real, but finding none does not prove snapshot isolation or serializability. `versions`
+//! then finds a schedule, proves that none exists, or reaches its bound: see [`TransactionVerdict`].
 
 mod components;
 mod evidence;
@@ -27,6 +25,7 @@ mod rw_register;
 mod search;
 #[cfg(test)]
 mod tests;
+mod versions;
 mod words;
 
 use std::collections::BTreeMap;
@@ -39,6 +38,35 @@ use evidence::Found;
 use graph::{EdgeKind, Graph};
 use ledger::Ledger;
 pub use level::{AnomalyKind as TransactionAnomalyKind, Isolation, Level, Order, Phenomenon};
+use versions::Decision;
+
+/// The default bound of the search is this many steps, plus [`SEARCH_STEPS_PER_OPERATION`] for each read and write.
+const SEARCH_STEPS_BASE: u64 = 200_000_000;
+const SEARCH_STEPS_PER_OPERATION: u64 = 1_000;
+
+/// What was proven about a history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum TransactionVerdict {
+    /// The history satisfies the level.
+    Holds,
+    /// It does not; the report has the anomalies.
+    Fails,
+    /// No forbidden anomaly was found, but the search for a version order was incomplete.
+    Undecided,
+}
+
+/// The result of [`verify_transactions`].
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Verification {
+    /// What was proven.
+    pub verdict: TransactionVerdict,
+    /// The anomalies, and what was examined.
+    pub report: CycleReport,
+    /// The bound that applied to the search, in steps.
+    pub search_steps_max: u64,
+}
 
 /// What the transactions of a history came to.
 #[derive(Debug, Clone, Serialize)]
@@ -86,7 +114,8 @@ pub struct Examined {
 }
 
 impl CycleReport {
-    /// Whether nothing was found that the level forbids.
+    /// Whether nothing was found that the level forbids. This is also true after an incomplete search, which
+    /// [`verify_transactions`] tells apart.
     pub fn holds(&self) -> bool {
         self.counts.keys().all(|kind| !self.level.forbids(*kind))
     }
@@ -102,8 +131,17 @@ impl CycleReport {
     }
 }
 
-/// Judges a history.
+/// Finds the anomalies of a history. Use [`verify_transactions`] to learn whether the search was complete.
 pub fn check_transactions(history: &TransactionHistory, level: Level) -> CycleReport {
+    verify_transactions(history, level, None).report
+}
+
+/// Proves or refutes that a history satisfies a level.
+///
+/// `search_steps_max` bounds the search for a version order. The default is 200 million plus 1,000 per operation.
+pub fn verify_transactions(history: &TransactionHistory, level: Level, search_steps_max: Option<u64>) -> Verification {
+    let search_steps_max =
+        search_steps_max.unwrap_or(SEARCH_STEPS_BASE + SEARCH_STEPS_PER_OPERATION * history.operations() as u64);
     let ledger = Ledger::new(history);
     let (mut found, mut edges) = (Found::default(), Vec::new());
     internal::internal(&ledger, &mut found);
@@ -114,9 +152,26 @@ pub fn check_transactions(history: &TransactionHistory, level: Level) -> CycleRe
         _ => list_append::infer(&ledger, &mut edges, &mut found),
     }
     let graph = Graph::new(history, &ledger.committed, edges, level.order);
-    for cycle in search::cycles(&graph, level.order) {
+    for mut cycle in search::cycles(&graph, level.order) {
+        if cycle.edges.iter().any(|edge| rw_register::is_inferred_from_time(history, graph.edge(*edge))) {
+            cycle.kind.order = level.order;
+        }
         found.add_kind(cycle.kind, || words::circle(history, &graph, &cycle));
     }
+    let examined = examined(&ledger, &graph);
+    drop(graph);
+    let verdict = if found.counts.keys().any(|kind| level.forbids(*kind)) {
+        TransactionVerdict::Fails
+    } else {
+        match versions::decide(&ledger, level, search_steps_max) {
+            Decision::Valid => TransactionVerdict::Holds,
+            Decision::Undecided => TransactionVerdict::Undecided,
+            Decision::Invalid(anomaly) => {
+                found.add_kind(anomaly.kind, || anomaly);
+                TransactionVerdict::Fails
+            }
+        }
+    };
     let Found { counts, mut anomalies } = found;
     anomalies.sort_by(|one, other| {
         let rank = |anomaly: &TransactionAnomaly| {
@@ -124,7 +179,7 @@ pub fn check_transactions(history: &TransactionHistory, level: Level) -> CycleRe
         };
         rank(one).cmp(&rank(other))
     });
-    CycleReport { level, examined: examined(&ledger, &graph), counts, anomalies }
+    Verification { verdict, report: CycleReport { level, examined, counts, anomalies }, search_steps_max }
 }
 
 fn examined(ledger: &Ledger<'_>, graph: &Graph) -> Examined {

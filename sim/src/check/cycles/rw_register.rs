@@ -13,7 +13,8 @@
 //! A register shows only its present value, so that less is known than of a list, and less is found. An order of values
 //! that contradicts itself is wrong where time made it; otherwise information went in a circle, which the reads show.
 //!
-//! Of several values that follow the same one a read is held against the first 64 only.
+//! Of several values that follow the same one a read is held against the first 64 only. `versions` decides what
+//! this pass leaves open.
 
 use std::collections::BTreeMap;
 
@@ -22,29 +23,37 @@ use super::evidence::{Anomaly, Evidence, Found};
 use super::graph::{Edge, EdgeKind, Graph, Kinds, NOTHING};
 use super::ledger::{Ledger, Seen, Written};
 use super::level::{AnomalyKind, Order, Phenomenon};
-use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionOutcome};
+use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionModel, TransactionOutcome};
 
 /// Values behind another which a read of it is held against.
 const FOLLOWERS_MAX: usize = 64;
 
 /// Infers what each key tells.
 pub(super) fn infer(ledger: &Ledger<'_>, order: Order, edges: &mut Vec<Edge>, found: &mut Found) {
-    let mut touches = touches(ledger);
-    touches.sort_by_key(|touch| touch.key);
-    for touches in touches.chunk_by(|one, other| one.key == other.key) {
+    for touches in touches(ledger).chunk_by(|one, other| one.key == other.key) {
         Register { ledger, key: touches[0].key, touches }.infer(order, edges, found);
     }
 }
 
+/// Whether an edge rests on a version order that only real time shows. A cycle through it rules out no weaker level.
+pub(super) fn is_inferred_from_time(history: &TransactionHistory, edge: &Edge) -> bool {
+    let read = MicroOperation::ReadValue { key: edge.key, value: edge.before };
+    history.model() == Some(TransactionModel::RwRegister)
+        && matches!(edge.kind, EdgeKind::WriteWrite | EdgeKind::ReadWrite)
+        && edge.before != NOTHING
+        && history.operations_of(&history.transactions()[edge.to as usize]).iter().find(|one| one.key() == edge.key)
+            != Some(&read)
+}
+
 /// What a committed transaction did to a key, as others see it.
 #[derive(Debug, Clone, Copy)]
-struct Touch {
-    key: u32,
-    transaction: u32,
+pub(super) struct Touch {
+    pub(super) key: u32,
+    pub(super) transaction: u32,
     /// What it read before it wrote: a value, or `NOTHING`; `None` when it did not read.
-    read: Option<u32>,
+    pub(super) read: Option<u32>,
     /// What it wrote last.
-    wrote: Option<u32>,
+    pub(super) wrote: Option<u32>,
 }
 
 impl Touch {
@@ -59,7 +68,8 @@ impl Touch {
     }
 }
 
-fn touches(ledger: &Ledger<'_>) -> Vec<Touch> {
+/// Sorted by key, then by transaction. A list is represented by its last value.
+pub(super) fn touches(ledger: &Ledger<'_>) -> Vec<Touch> {
     let mut touches: Vec<Touch> = Vec::new();
     let mut places: BTreeMap<u32, usize> = BTreeMap::new();
     for (transaction, one) in ledger.committed() {
@@ -73,13 +83,17 @@ fn touches(ledger: &Ledger<'_>) -> Vec<Touch> {
             let touch = &mut touches[place];
             let is_first = touch.read.is_none() && touch.wrote.is_none();
             match *operation {
-                MicroOperation::Write { value, .. } => touch.wrote = Some(value),
+                MicroOperation::Write { value, .. } | MicroOperation::Append { value, .. } => touch.wrote = Some(value),
+                MicroOperation::ReadList { first, end, .. } if is_first => {
+                    touch.read = ledger.history.elements(first, end).last().copied();
+                }
                 MicroOperation::ReadValue { value, .. } if is_first => touch.read = Some(value),
                 MicroOperation::ReadNothing { .. } if is_first => touch.read = Some(NOTHING),
                 _ => {}
             }
         }
     }
+    touches.sort_by_key(|touch| touch.key);
     touches
 }
 

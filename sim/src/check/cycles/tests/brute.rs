@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::*;
 use super::random;
+use super::store::Store;
 use crate::history::transactions::{MicroOperation, Transaction, TransactionHistory, TransactionModel};
 
 /// What every key holds: of a register the last value only.
@@ -21,7 +22,7 @@ type Moment = (u32, BTreeMap<usize, BTreeSet<u32>>, State);
 
 struct Search<'h> {
     history: &'h TransactionHistory,
-    in_time: bool,
+    order: Order,
     /// From where there is no way on.
     tried: RefCell<BTreeSet<Moment>>,
 }
@@ -70,15 +71,16 @@ impl<'h> Search<'h> {
         Some(state)
     }
 
-    /// Whether `number` may come when only `done` have, as far as time goes.
+    /// Whether `number` may come when only `done` have, as far as sessions and time go.
     fn is_its_time(&self, number: usize, done: u32) -> bool {
         let began = self.one(number).invoked;
         let is_early = |other: usize| {
             let other_one = self.one(other);
             let is_awaited = self.must() & 1 << other != 0 && done & 1 << other == 0;
-            is_awaited && other != number && other_one.completed.is_some_and(|ended| ended < began)
+            let is_ordered = self.order == Order::RealTime || other_one.process == self.one(number).process;
+            is_awaited && is_ordered && other != number && other_one.completed.is_some_and(|ended| ended < began)
         };
-        !self.in_time || !(0..self.history.transactions().len()).any(is_early)
+        self.order == Order::Any || !(0..self.history.transactions().len()).any(is_early)
     }
 
     fn is_serializable(&self, done: u32, state: &State) -> bool {
@@ -154,46 +156,52 @@ impl<'h> Search<'h> {
     }
 }
 
-/// Holds the cycles against brute force. Returns how many histories were allowed, and how many were not.
-fn compare(model: TransactionModel, seeds: std::ops::Range<u64>, level: Level, is_exact: bool) -> (u32, u32) {
-    let (mut allowed, mut refused) = (0, 0);
-    for seed in seeds {
-        let history = random::history(seed, 2 + seed % 4, model);
-        let in_time = level.order == Order::RealTime;
-        let search = Search { history: &history, in_time, tried: RefCell::default() };
-        let report = check_transactions(&history, level);
-        let told = || {
-            let lines: Vec<String> =
-                (0..history.transactions().len()).map(|number| words::transaction(&history, number as u32)).collect();
-            format!("{model:?}, seed {seed}, {level}: {:?}\n{}", report.anomalies, lines.join("\n"))
+/// Compares the checker with brute force at every level above read committed. Returns how many failures needed
+/// version-order inference or search.
+fn compare(seeds: u64, generate: impl Fn(u64) -> TransactionHistory) -> u32 {
+    let (mut outcomes, mut searched) = (BTreeMap::new(), 0);
+    for seed in 0..seeds {
+        let history = generate(seed);
+        let allows = |level: &Level| {
+            Search { history: &history, order: level.order, tried: RefCell::default() }.allows(level.isolation)
         };
-        if search.allows(level.isolation) {
-            assert!(report.holds(), "an order exists, and the cycles deny it: {}", told());
-            allowed += 1;
-        } else {
-            assert!(!is_exact || !report.holds(), "no order exists, and the cycles miss it: {}", told());
-            refused += u32::from(!report.holds());
+        let allowed: Vec<Level> = Level::ALL[1..].iter().copied().filter(allows).collect();
+        for &level in &Level::ALL[1..] {
+            let Verification { verdict, report, .. } = verify_transactions(&history, level, None);
+            let context = || {
+                let lines: Vec<String> = (0..history.transactions().len())
+                    .map(|number| words::transaction(&history, number as u32))
+                    .collect();
+                format!("seed {seed}, {level}: {:?}\n{}", report.anomalies, lines.join("\n"))
+            };
+            let is_allowed = allowed.contains(&level);
+            let expected = if is_allowed { TransactionVerdict::Holds } else { TransactionVerdict::Fails };
+            assert_eq!((verdict, report.holds()), (expected, is_allowed), "{}", context());
+            assert!(report.ruled_out().iter().all(|level| !allowed.contains(level)), "{}", context());
+            *outcomes.entry((level.name(), is_allowed)).or_insert(0) += 1;
+            searched += u32::from(report.anomalies.iter().any(|one| one.explanation.contains("explains the reads")));
         }
     }
-    (allowed, refused)
+    assert!(outcomes.len() == 12 && outcomes.values().all(|count| *count > 100), "{outcomes:?}");
+    searched
 }
 
-const LEVELS: [&str; 4] = ["snapshot", "serializable", "strong-snapshot", "strict-serializable"];
-
-#[test]
-fn lists_have_a_cycle_exactly_when_no_order_explains_them() {
-    for level in LEVELS {
-        let level = Level::named(level).expect("a level");
-        let (allowed, refused) = compare(TransactionModel::ListAppend, 0..1_500, level, true);
-        assert!(allowed > 100 && refused > 100, "{level}: {allowed} allowed, {refused} refused");
-    }
+/// Up to eight transactions in three sessions, some of which read stale or inconsistent snapshots.
+fn nearly_valid(seed: u64, model: TransactionModel) -> TransactionHistory {
+    let store =
+        Store { model, clients: 3, keys: 2 + seed % 2, lag: seed % 3, stale_reads_percent: 25, is_serializable: false };
+    store.run(seed, 4 + seed % 5)
 }
 
 #[test]
-fn registers_have_a_cycle_only_when_no_order_explains_them() {
-    for level in LEVELS {
-        let level = Level::named(level).expect("a level");
-        let (allowed, refused) = compare(TransactionModel::RwRegister, 0..1_500, level, false);
-        assert!(allowed > 100 && refused > 100, "{level}: {allowed} allowed, {refused} refused");
-    }
+fn a_list_history_holds_exactly_when_some_order_explains_it() {
+    compare(1_500, |seed| random::history(seed, 2 + seed % 4, TransactionModel::ListAppend));
+    compare(1_500, |seed| nearly_valid(seed, TransactionModel::ListAppend));
+}
+
+#[test]
+fn a_register_history_holds_exactly_when_some_order_explains_it() {
+    compare(1_500, |seed| random::history(seed, 2 + seed % 4, TransactionModel::RwRegister));
+    let searched = compare(3_000, |seed| nearly_valid(seed, TransactionModel::RwRegister));
+    assert!(searched > 100, "only {searched} failures were beyond the cycle checks");
 }

@@ -2,6 +2,8 @@
 
 mod brute;
 mod random;
+mod store;
+mod version_orders;
 
 use super::*;
 use crate::history::transactions::specimen::TransactionSpecimen;
