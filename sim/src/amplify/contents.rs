@@ -1,7 +1,7 @@
 //! What a table holds, without holding it: which part of the keys in its range, written when.
 //!
 //! ```text
-//!   loaded    part of the keys that were written once each, at the beginning          0 to 1
+//!   loaded    part of the keys that were written once each, at the beginning          0 to 1 on average
 //!   writes    writes after that, to the whole key space, as many as its range saw of  0 on
 //!   deletes   the newest of them among which tombstones are still there               0 to `writes`
 //!
@@ -46,7 +46,9 @@ impl Contents {
     /// This and what is older.
     pub(super) fn over(self, older: Self) -> Self {
         Self {
-            loaded: (self.loaded + older.loaded).min(1.0),
+            // The load writes each key once, so the inputs hold different keys. A table spreads its keys evenly over its
+            // range, which can lift the sum above 1 in one place and lowers it elsewhere: a cap would lose those keys.
+            loaded: self.loaded + older.loaded,
             writes: self.writes + older.writes,
             // What is older is purged only where nothing is below it, so its purged part stays the oldest.
             deletes: self.writes + older.deletes,

@@ -16,7 +16,7 @@ use super::contents::Contents;
 use super::pace::{Paced, simulate_paced};
 use super::popularity::{Distribution, Popularity};
 use super::real::{self, Measures};
-use super::simulate::{Outcome, simulate};
+use super::simulate::{Outcome, simulate_flushed};
 use super::workload::{Load, Workload};
 
 /// Changes that are told.
@@ -37,7 +37,7 @@ pub fn facts(
     let paced = config.pace.as_ref().map(|pace| simulate_paced(&config.workload, &options, &measures, pace));
     let outcome = match &paced {
         Some(paced) => paced.outcome.clone(),
-        None => simulate(&config.workload, &options, &measures),
+        None => simulate_flushed(&config.workload, &options, &measures),
     };
     let live_bytes = live_bytes(&config.workload, &measures);
     let budget = paced.map(|paced| budget(config, &outcome, paced));
@@ -159,7 +159,7 @@ fn changes(config: &Config, measures: &Measures, live_bytes: u64, now: &Outcome)
 fn effect(change: String, changed: &Config, was: &Config, measures: &Measures, live_bytes: u64) -> ChangeFact {
     // What a memtable takes grows with it.
     let measures = measures.of_memtables(changed.memtable_bytes as f64 / was.memtable_bytes as f64);
-    let outcome = simulate(&changed.workload, &options(changed), &measures);
+    let outcome = simulate_flushed(&changed.workload, &options(changed), &measures);
     let reads = reads(&outcome, live_bytes);
     ChangeFact {
         change,
@@ -289,4 +289,33 @@ fn strategy_sentence(config: &Config) -> String {
 fn mib(bytes: u64) -> String {
     let text = format!("{:.2}", bytes as f64 / 1_048_576.0);
     text.trim_end_matches('0').trim_end_matches('.').to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[track_caller]
+    fn assert_each_key_is_stored_once(config: &str) {
+        let config = Config::parse(config).expect("a config");
+        let facts = facts(&config, String::new(), None).expect("the engine runs");
+        let space = facts.levels.iter().map(|level| level.bytes).sum::<u64>() as f64 / facts.live_bytes as f64;
+        assert!((0.9999..1.02).contains(&space), "{space}");
+    }
+
+    #[test]
+    fn merges_lose_no_keys_when_compaction_falls_behind() {
+        assert_each_key_is_stored_once(
+            "workload: { keys: 40k, value_bytes: 6000, rate: 8k }\n\
+             engine: { memtable: 150KB, strategy: { kind: leveled, base_bytes: 300KB, table_bytes: 40KB } }\n\
+             disk: { rate: 70MB }",
+        );
+    }
+
+    #[test]
+    fn the_keys_of_the_last_memtable_take_space_too() {
+        let config = "workload: { keys: 1500, value_bytes: 1000 }\nengine: { memtable: 1MiB }";
+        assert_each_key_is_stored_once(config);
+        assert_each_key_is_stored_once(&format!("{config}\ndisk: {{ rate: 100MB }}"));
+    }
 }

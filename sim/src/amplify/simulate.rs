@@ -62,9 +62,19 @@ impl Outcome {
     }
 }
 
-/// Simulates a workload to which compactions always keep up.
+/// Simulates a workload to which compactions always keep up. As in a running engine, the writes that do not fill the last
+/// memtable stay in memory.
 pub fn simulate(workload: &Workload, options: &Options, measures: &Measures) -> Outcome {
-    let mut loading = Loading::new(workload, measures);
+    run(Loading { flushes_whole_load: false, ..Loading::new(workload, measures) }, options)
+}
+
+/// Like [`simulate`], but every key reaches a table, so that table bytes can be compared with live bytes.
+pub(super) fn simulate_flushed(workload: &Workload, options: &Options, measures: &Measures) -> Outcome {
+    run(Loading::new(workload, measures), options)
+}
+
+fn run(mut loading: Loading<'_>, options: &Options) -> Outcome {
+    let workload = loading.workload;
     let mut tree = loading.tree(options);
     while let Some(memtable) = loading.next_memtable(&tree) {
         tree.now_micros += memtable.writes * 1_000_000 / workload.rate;
@@ -100,12 +110,14 @@ pub(super) struct Loading<'a> {
     measures: &'a Measures,
     loaded: u64,
     overwritten: u64,
+    /// Whether the last memtable of the load is flushed even if it never fills.
+    flushes_whole_load: bool,
 }
 
 impl<'a> Loading<'a> {
     pub(super) fn new(workload: &'a Workload, measures: &'a Measures) -> Self {
         let loaded = if matches!(workload.load, Load::Found(_)) { workload.keys } else { 0 };
-        Self { workload, measures, loaded, overwritten: 0 }
+        Self { workload, measures, loaded, overwritten: 0, flushes_whole_load: true }
     }
 
     /// The tree that it fills.
@@ -119,12 +131,12 @@ impl<'a> Loading<'a> {
         tree
     }
 
-    /// The next memtable that gets full; what does not fill one stays in memory.
+    /// The next memtable to flush. Overwrites that do not fill one stay in memory.
     pub(super) fn next_memtable(&mut self, tree: &Tree) -> Option<Memtable> {
         let Workload { keys, overwrites, lives_micros, .. } = *self.workload;
         if self.loaded < keys {
             let writes = libm::round(self.measures.keys_a_memtable).max(1.0) as u64;
-            if writes > keys - self.loaded && overwrites == 0 {
+            if writes > keys - self.loaded && overwrites == 0 && !self.flushes_whole_load {
                 return None;
             }
             let writes = writes.min(keys - self.loaded);
