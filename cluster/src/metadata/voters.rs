@@ -49,7 +49,11 @@ pub(super) fn next_membership(
         most = SAFE;
     }
     let count = most.min(odd(candidates.len()).max(voting.len()));
-    let voters: BTreeSet<NodeId> = candidates.into_iter().take(count).collect();
+    let mut voters: BTreeSet<NodeId> = candidates.into_iter().take(count).collect();
+    if voters.is_empty() {
+        // Draining voters stay until a successor has the log, which it gets only as a learner.
+        voters = &now.voters & &usable;
+    }
     if voters.is_empty() {
         return None;
     }
@@ -120,6 +124,14 @@ mod tests {
         let grown = status(&[1, 2, 3], &[4, 5, 6, 7], &held);
         assert_eq!(next(&seven, &[], &grown), Some((vec![1, 2, 3, 4, 5], vec![6, 7])));
         assert_eq!(next(&seven, &[], &status(&[3, 4, 5, 6, 7], &[1, 2], &held)), None, "who votes goes on");
+    }
+
+    #[test]
+    fn a_sole_voter_that_is_draining_takes_in_its_successors() {
+        let mut all = members(&[1, 2]);
+        all.get_mut(&NodeId(1)).unwrap().is_draining = true;
+        assert_eq!(next(&all, &[], &status(&[1], &[], &[])), Some((vec![1], vec![2])));
+        assert_eq!(next(&all, &[], &status(&[1], &[2], &[(2, 1_000)])), Some((vec![2], vec![1])));
     }
 
     #[test]
