@@ -26,6 +26,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use names::Names;
+#[cfg(feature = "tools")]
 pub(crate) use read::ANONYMOUS;
 pub use read::{EdnFault, ReadFault, TransactionReadError, read_transactions, read_transactions_file};
 pub use write::write_transactions;
