@@ -198,8 +198,15 @@ impl Reshape {
             }
             _ => *paths[0].find(&mut root, &mut work)? = Json::Text(&new),
         }
-        root.to_text(&mut work).map(Some)
+        let changed = root.to_text(&mut work)?;
+        // A document that an earlier version made too deep can still be changed back.
+        Ok((!is_too_deep(&changed) || is_too_deep(text)).then_some(changed))
     }
+}
+
+/// Whether otherwise valid JSON nests deeper than a document may. Counting brackets first spares most documents the parser.
+fn is_too_deep(text: &str) -> bool {
+    text.bytes().filter(|byte| matches!(byte, b'[' | b'{')).count() > DEPTH_MAX && json::check(text.as_bytes()).is_err()
 }
 
 /// Puts a value where a path leads, and makes the objects on the way; `false` when something else is there.
@@ -328,11 +335,19 @@ mod tests {
     fn a_path_is_refused_exactly_when_its_result_is_too_deep_for_a_document() {
         for (depth, fits) in [(DEPTH_MAX, true), (DEPTH_MAX + 1, false)] {
             let step = [moved("a", &vec!["b"; depth].join("."))];
-            assert_eq!(json::check(shape(r#"{"a":1}"#, &step).as_bytes()).is_ok(), fits);
+            assert_eq!(reshaped(&Bytes::from(r#"{"a":1}"#), &step).is_some(), fits);
             assert_eq!(Reshape::check_new(&step).is_ok(), fits);
             assert_eq!(Reshape::check_new(&undone(&step)).is_ok(), fits);
             assert_eq!(Reshape::check_new(&[Reshape::Wrap { at: "/b".repeat(depth - 1) }]).is_ok(), fits);
         }
+    }
+
+    #[test]
+    fn a_document_that_would_become_too_deep_stays_as_it_is() {
+        let step = [moved("a", &vec!["b"; DEPTH_MAX].join("."))];
+        assert_eq!(shape(r#"{"a":[1]}"#, &step), r#"{"a":[1]}"#);
+        let too_deep = shape(r#"{"a":1}"#, &step).replace('1', "[1]");
+        assert_eq!(shape(&too_deep, &undone(&step)), r#"{"a":[1]}"#);
     }
 
     #[test]
