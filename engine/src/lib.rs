@@ -70,9 +70,9 @@ pub use cache::{CachePolicy, CacheStatistics};
 pub use cost::ReadCost;
 pub use db::{
     Backlog, BacklogPart, Batch, Change, ChangeKind, Changes, Db, Direction, Durability, Entry, Expected, ExplainStep,
-    Explanation, Isolation, Iter, IterateOptions, JobReport, Keyspace, LatencyStatistics, LevelStatistics,
-    MergeStatistics, Options, ScanLimits, ScanPage, Snapshot, Statistics, TableSetAside, Transaction, all_keys,
-    prefix_range,
+    Explanation, Isolation, Iter, IterateOptions, JobReport, Keyspace, LatencyStatistics, LevelStatistics, LiveTable,
+    MergeStatistics, Options, QuarantinedBlock, Reclaimer, ScanLimits, ScanPage, Snapshot, Statistics, TableSetAside,
+    Transaction, all_keys, prefix_range,
 };
 pub use error::{Error, Outcome};
 pub use format::{Compression, Fault, Sequence};

@@ -246,6 +246,11 @@ impl Claim {
         }
     }
 
+    /// Also keeps other jobs from writing to this range of a level.
+    pub(crate) fn with_output(self, level: usize, smallest: Bytes, end: Bytes) -> Self {
+        Self { output: Some((level, Place::InPlace)), smallest, end, ..self }
+    }
+
     /// Whether a table is an input of the job.
     pub fn uses(&self, number: u64) -> bool {
         self.tables.binary_search(&number).is_ok()

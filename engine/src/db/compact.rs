@@ -34,7 +34,7 @@ use crate::version::{OpenTable, RunCursor, Source, VersionEdit};
 use crate::world::{Clock, Disk, DiskErrorKind, Instant, Tasks, World, linger};
 
 /// Bytes that a merge reads from a table at once.
-const READAHEAD_BYTES: usize = 256 * 1024;
+pub(super) const READAHEAD_BYTES: usize = 256 * 1024;
 
 /// Jobs that are remembered for the statistics.
 const RECENT_JOBS: usize = 32;
@@ -112,8 +112,21 @@ impl JobReport {
 }
 
 impl Schedule {
+    /// Registers a job that must wait for [`Self::may_start`]. No conflicting job is picked from now on.
+    pub(super) fn reserve(&mut self, claim: Claim) -> u64 {
+        self.jobs_begun += 1;
+        self.running.push((self.jobs_begun, claim));
+        self.jobs_begun
+    }
+
+    /// Whether all earlier jobs that conflict with a reserved one have ended.
+    pub(super) fn may_start(&self, number: u64) -> bool {
+        let mut jobs = self.running.iter().rev().skip_while(|(running, _)| *running != number);
+        jobs.next().is_some_and(|(_, own)| jobs.all(|(_, earlier)| !earlier.conflicts(own)))
+    }
+
     /// Gives back what a job had claimed.
-    fn end(&mut self, number: u64) {
+    pub(super) fn end(&mut self, number: u64) {
         self.running.retain(|(running, _)| *running != number);
         self.full_running = self.full_running.filter(|running| *running != number);
     }
@@ -328,13 +341,22 @@ fn place<T>(job: &Job, tables: Vec<T>) -> Added<T> {
 }
 
 async fn replace<W: World>(core: &Arc<Core<W>>, tables: Edit<Arc<OpenTable<FileOf<W>>>>) -> Result<(), Error> {
+    replace_with(core, |_| tables).await
+}
+
+/// Commits an edit that is computed while no other edit can intervene.
+pub(super) async fn replace_with<W: World>(
+    core: &Arc<Core<W>>,
+    tables: impl FnOnce(&View<W>) -> Edit<Arc<OpenTable<FileOf<W>>>>,
+) -> Result<(), Error> {
+    let mut manifest = core.manifest.lock().await;
+    let tables = tables(&core.view.load());
     let edit = VersionEdit {
         tables: recorded(&tables),
         next_table: Some(core.next_table.load(Ordering::Relaxed)),
         last_sequence: Some(Sequence::ZERO),
         ..VersionEdit::default()
     };
-    let mut manifest = core.manifest.lock().await;
     core.commit_edit(&mut manifest, &edit).await?;
     linger(&core.world, "readers see the tables of a merge late").await;
     core.install(|view| view.change_tables(&tables));
@@ -342,7 +364,10 @@ async fn replace<W: World>(core: &Arc<Core<W>>, tables: Edit<Arc<OpenTable<FileO
 }
 
 /// Removes the files of tables that nothing names any more. Failing is no harm: the next opening removes them.
-async fn remove_files<W: World>(core: &Arc<Core<W>>, tables: impl Iterator<Item = Arc<OpenTable<FileOf<W>>>>) {
+pub(super) async fn remove_files<W: World>(
+    core: &Arc<Core<W>>,
+    tables: impl Iterator<Item = Arc<OpenTable<FileOf<W>>>>,
+) {
     // Whoever makes links of all tables holds the manifest meanwhile.
     let _manifest = core.manifest.lock().await;
     for table in tables {

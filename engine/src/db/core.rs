@@ -30,6 +30,7 @@ use crate::cache::BlockCache;
 use crate::error::Error;
 use crate::format::Sequence;
 use crate::memtable::Memtable;
+use crate::merge::Fragments;
 use crate::shape::{Edit, apply};
 use crate::table::OpenFiles;
 use crate::version::{ManifestState, OpenTable, TableShape};
@@ -78,6 +79,14 @@ impl<W: World> View<W> {
         self.covering.retain(|table| !is_removed(table.facts.number));
         let added = edit.added.iter().flat_map(|added| &added.tables);
         self.covering.extend(added.filter(|table| table.covers_ranges()).cloned());
+    }
+
+    /// The range tombstones that a reader at `at` sees.
+    pub(super) fn deleted_ranges(&self, at: Sequence) -> Fragments {
+        let memtables = std::iter::once(&self.memtable).chain(self.frozen.iter().map(|frozen| &frozen.memtable));
+        let in_tables = self.covering.iter().flat_map(|open| open.table.range_tombstones().iter().cloned());
+        let all = memtables.flat_map(|memtable| memtable.range_tombstones()).chain(in_tables);
+        Fragments::new(all.filter(|tombstone| tombstone.sequence <= at).collect())
     }
 
     /// All tables, from the newest run to the oldest.

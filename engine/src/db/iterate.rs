@@ -105,7 +105,13 @@ impl<W: World> Iteration<W> {
         let is_empty = plan.start >= plan.end;
         let sources = if is_empty { Vec::new() } else { sources(view, &plan, Sequence::ZERO, &mut cost) };
         let fragments = if is_empty { Fragments::default() } else { Fragments::new(range_tombstones(view, &plan)) };
-        let merged = MergeCursor::new(sources);
+        let mut merged = MergeCursor::new(sources);
+        for source in merged.sources_mut() {
+            source.skip_gaps(|table, gap| {
+                let (start, end) = ((&gap.start).max(&plan.start), (&gap.end).min(&plan.end));
+                table.max_sequence <= plan.at && fragments.hides(start, end, table.max_sequence)
+            });
+        }
         Self {
             merged,
             fragments,
@@ -117,6 +123,11 @@ impl<W: World> Iteration<W> {
             best: None,
             cost,
         }
+    }
+
+    /// Treats every quarantined block as empty, also those that may hold visible entries.
+    pub(super) fn skip_all_gaps(&mut self) {
+        self.merged.sources_mut().iter_mut().for_each(|source| source.skip_gaps(|_, _| true));
     }
 
     /// The next key with its value; `None` behind the last.

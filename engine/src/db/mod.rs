@@ -14,6 +14,7 @@
 //!   space        a full disk, and what is kept aside for it
 //!   flush        memtables to tables                  compact      tables to fewer tables
 //!   set_aside    tables that compactions failed on
+//!   reclaim      frees deleted ranges                 scrub        corrupt blocks and their key ranges
 //!   transaction  optimistic transactions              changes      every write in order, from the log
 //!   checkpoint   a copy by links                      explain      why a read costs what it costs
 //!   counters, statistics                              what was done, as numbers
@@ -42,6 +43,8 @@ mod options;
 mod pressure;
 mod read;
 mod recent;
+mod reclaim;
+mod scrub;
 mod set_aside;
 mod snapshot;
 mod space;
@@ -82,6 +85,8 @@ pub(crate) use open::{blame, is_nameless, relied_on};
 pub use options::{Durability, Options};
 pub use pressure::{Backlog, BacklogPart};
 use read::Lookup;
+pub use reclaim::Reclaimer;
+pub use scrub::{LiveTable, QuarantinedBlock};
 pub use set_aside::TableSetAside;
 pub use snapshot::Snapshot;
 pub use statistics::{LevelStatistics, MergeStatistics, Statistics};

@@ -96,6 +96,11 @@ impl SetAside {
         }
     }
 
+    /// Forgets a table that was replaced.
+    pub(super) fn forget_table(&mut self, number: u64) {
+        self.tables.remove(&number);
+    }
+
     /// What keeps jobs from beginning with these tables.
     pub(super) fn claims(&self, now: Instant) -> impl Iterator<Item = Claim> {
         let is_left_alone = move |entry: &&Entry| entry.until.is_none_or(|until| until > now);

@@ -10,6 +10,7 @@
 //! than 2n fragments, however they overlap.
 
 use std::collections::BinaryHeap;
+use std::ops::Range;
 
 use bytes::Bytes;
 
@@ -58,6 +59,29 @@ impl Fragments {
     /// All of them, in key order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &RangeTombstone> {
         self.fragments.iter()
+    }
+
+    /// Those that overlap `start..end`, in key order.
+    pub(crate) fn overlapping<'a>(&'a self, start: &Bytes, end: &'a Bytes) -> impl Iterator<Item = &'a RangeTombstone> {
+        let first = self.fragments.partition_point(|fragment| fragment.end <= *start);
+        self.fragments[first..].iter().take_while(move |fragment| fragment.start < *end)
+    }
+
+    /// The parts of `start..end` that no tombstone newer than `sequence` covers.
+    pub(crate) fn uncovered(&self, start: &Bytes, end: &Bytes, sequence: Sequence) -> Vec<Range<Bytes>> {
+        let (mut parts, mut from) = (Vec::new(), start);
+        for fragment in self.overlapping(start, end).filter(|fragment| fragment.sequence > sequence) {
+            parts.push(from.clone()..fragment.start.clone());
+            from = &fragment.end;
+        }
+        parts.push(from.clone()..end.clone());
+        parts.retain(|part| !part.is_empty());
+        parts
+    }
+
+    /// Whether tombstones newer than `sequence` cover all of `start..end`.
+    pub(crate) fn hides(&self, start: &Bytes, end: &Bytes, sequence: Sequence) -> bool {
+        self.uncovered(start, end, sequence).is_empty()
     }
 
     /// The newest tombstone that covers `key`.

@@ -105,6 +105,8 @@ pub(crate) struct TableCursor<F> {
     /// What was read ahead, and where it begins in the file.
     window: Bytes,
     window_offset: u64,
+    /// Offsets of the blocks that count as empty.
+    skipped: Vec<u64>,
     cost: ReadCost,
 }
 
@@ -121,6 +123,7 @@ impl<F: File> Table<F> {
             target: Vec::new(),
             window: Bytes::new(),
             window_offset: 0,
+            skipped: Vec::new(),
             cost: ReadCost { tables: 1, ..ReadCost::default() },
         }
     }
@@ -184,6 +187,11 @@ impl<F: File> TableCursor<F> {
         std::mem::take(&mut self.cost)
     }
 
+    /// Treats the data blocks and index partitions at these offsets as empty.
+    pub(crate) fn skip_blocks(&mut self, offsets: impl Iterator<Item = u64>) {
+        self.skipped.extend(offsets);
+    }
+
     fn route_to(&mut self, target: Seek<'_>) -> Result<Option<Route>, Error> {
         let count = self.table.top().count();
         let last = |place| count.checked_sub(1).map(|partition| Route { partition, choice: Choice::Last, place });
@@ -238,6 +246,15 @@ impl<F: File> TableCursor<F> {
     fn try_settle(&mut self, mut route: Route, mut loaded: Option<Bytes>) -> Result<State, Error> {
         loop {
             let Some(partition_handle) = self.table.top().handle(route.partition) else { return Ok(State::End) };
+            let is_forward = matches!(route.place, Place::First | Place::AtOrBehind);
+            if self.skipped.contains(&partition_handle.offset) {
+                let following =
+                    Route { partition: route.partition + 1, choice: Choice::Number(0), place: Place::First };
+                let next = if is_forward { Some(following) } else { before(route.partition, 0) };
+                let Some(next) = next else { return Ok(State::End) };
+                route = next;
+                continue;
+            }
             if self.partition.as_ref().is_none_or(|(number, _)| *number != route.partition) {
                 let Some(bytes) = self.take(partition_handle, &mut loaded)? else {
                     return Ok(State::Waiting(route, partition_handle));
@@ -250,6 +267,13 @@ impl<F: File> TableCursor<F> {
                 route = Route { partition: route.partition + 1, choice: Choice::Number(0), place: Place::First };
                 continue;
             };
+            if self.skipped.contains(&handle.offset) {
+                let next =
+                    if is_forward { Some(behind(route.partition, block)) } else { before(route.partition, block) };
+                let Some(next) = next else { return Ok(State::End) };
+                route = next;
+                continue;
+            }
             let in_hand = self.held.partition == route.partition && self.held.block == block;
             if !in_hand || self.held.bytes.is_empty() {
                 let Some(bytes) = self.take(handle, &mut loaded)? else { return Ok(State::Waiting(route, handle)) };

@@ -13,7 +13,9 @@
 mod builder;
 mod cursor;
 mod files;
+mod quarantine;
 mod reader;
+mod scrub;
 mod source;
 mod survey;
 mod top;
@@ -22,13 +24,15 @@ mod verify;
 pub(crate) use builder::Builder;
 pub(crate) use cursor::{CursorSettings, TableCursor};
 pub(crate) use files::OpenFiles;
+pub(crate) use quarantine::Gap;
 pub(crate) use reader::Table;
 pub(crate) use survey::{PartKind, Survey, survey};
 
 use crate::format::Compression;
 
 /// What can be done about a damaged table.
-pub(crate) const ADVICE: &str = "nothing was changed; restore this file from a backup, or move the data directory away and \
+pub(crate) const ADVICE: &str = "nothing was changed; a running node rebuilds the block from other replicas (`stormglass \
+                                 scrub`); otherwise restore this file from a backup, or move the data directory away and \
                                  let the other replicas fill a new one (`stormglass inspect table` shows what is readable)";
 
 /// How a table is laid out.

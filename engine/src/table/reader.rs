@@ -81,7 +81,7 @@ impl<F: File> Table<F> {
 
     async fn read(file: TableFile<F>, number: u64, cache: Arc<BlockCache>) -> Result<Self, Error> {
         let file_bytes = file.get().await?.len().await?;
-        let source = Source { file, number, file_bytes, cache };
+        let source = Source { file, number, file_bytes, cache, quarantine: Default::default() };
         let footer = read_footer(&source).await?;
         let mut cost = ReadCost::default();
         let corrupt = |handle| move |fault| (handle, fault);
@@ -278,7 +278,7 @@ impl Search<'_> {
 }
 
 /// The footer, if this is a table that this program can read.
-async fn read_footer<F: File>(source: &Source<F>) -> Result<Footer, Error> {
+pub(super) async fn read_footer<F: File>(source: &Source<F>) -> Result<Footer, Error> {
     let length_bytes = source.file_bytes.min(FOOTER_BYTES as u64);
     let handle = Handle { offset: source.file_bytes - length_bytes, length_bytes: length_bytes as u32 };
     let bytes = source.read(handle, &mut ReadCost::default()).await?;

@@ -11,6 +11,7 @@ use bytes::Bytes;
 
 use super::ADVICE;
 use super::files::TableFile;
+use super::quarantine::Quarantine;
 use crate::cache::{BlockCache, BlockKey};
 use crate::cost::ReadCost;
 use crate::error::Error;
@@ -24,11 +25,13 @@ pub(super) struct Source<F> {
     pub(super) number: u64,
     pub(super) file_bytes: u64,
     pub(super) cache: Arc<BlockCache>,
+    pub(super) quarantine: Quarantine,
 }
 
 impl<F: File> Source<F> {
     /// The error that a fault in these bytes of the file is.
     pub(super) fn corrupt(&self, handle: Handle, fault: Fault) -> Error {
+        self.quarantine.set_suspect(true);
         let (file, length) = (self.file.path().to_path_buf(), u64::from(handle.length_bytes));
         Error::Corrupt { file, offset: handle.offset, length, fault, advice: ADVICE }
     }
@@ -39,7 +42,7 @@ impl<F: File> Source<F> {
         cost.blocks += 1;
         cost.blocks_cached += 1;
         cost.bytes_cached += block.len() as u64;
-        Some(block)
+        self.quarantine.check(handle.offset).is_ok().then_some(block)
     }
 
     /// Keeps a block in the cache.
@@ -56,6 +59,7 @@ impl<F: File> Source<F> {
 
     /// The payload of a block whose bytes are these.
     pub(super) fn open(&self, handle: Handle, sealed: &Bytes) -> Result<Bytes, Error> {
+        self.quarantine.check(handle.offset)?;
         seal::open(self.number, handle.offset, sealed).map_err(|fault| self.corrupt(handle, fault))
     }
 

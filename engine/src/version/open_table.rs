@@ -16,7 +16,7 @@ use crate::format::entry::EntryRef;
 use crate::format::properties::Properties;
 use crate::memtable::MemtableCursor;
 use crate::shape::{HasFacts, Shape, TableFacts};
-use crate::table::{CursorSettings, Table, TableCursor};
+use crate::table::{CursorSettings, Gap, Table, TableCursor};
 use crate::world::File;
 
 /// A table that is part of the database, open.
@@ -85,11 +85,13 @@ pub(crate) struct RunCursor<F: File> {
     current: Option<(usize, TableCursor<F>)>,
     cost: ReadCost,
     forward: bool,
+    /// Quarantined blocks that count as empty: index of the table, and offset.
+    skipped: Vec<(usize, u64)>,
 }
 
 impl<F: File> RunCursor<F> {
     pub(crate) fn new(tables: Vec<Arc<OpenTable<F>>>, settings: CursorSettings) -> Self {
-        Self { tables, settings, current: None, cost: ReadCost::default(), forward: true }
+        Self { tables, settings, current: None, cost: ReadCost::default(), forward: true, skipped: Vec::new() }
     }
 
     /// What was read since the last time this was asked.
@@ -106,6 +108,7 @@ impl<F: File> RunCursor<F> {
             Some((current, cursor)) if *current == index => cursor.seek(target),
             _ => {
                 let mut cursor = self.tables[index].table.cursor(self.settings);
+                cursor.skip_blocks(self.skipped.iter().filter(|(table, _)| *table == index).map(|(_, offset)| *offset));
                 cursor.seek(target);
                 if let Some((_, mut left)) = self.current.replace((index, cursor)) {
                     self.cost.add(&left.take_cost());
@@ -201,6 +204,15 @@ pub(crate) enum Source<F: File> {
 }
 
 impl<F: File> Source<F> {
+    /// Treats the chosen quarantined blocks as empty. Must precede the first seek.
+    pub(crate) fn skip_gaps(&mut self, is_skipped: impl Fn(&TableFacts, &Gap) -> bool) {
+        let Self::Run(run) = self else { return };
+        for (index, open) in run.tables.iter().enumerate() {
+            let gaps = open.table.quarantine().gaps().into_iter().filter(|gap| is_skipped(&open.facts, gap));
+            run.skipped.extend(gaps.map(|gap| (index, gap.offset)));
+        }
+    }
+
     /// What was read since the last time this was asked.
     pub(crate) fn take_cost(&mut self) -> ReadCost {
         match self {

@@ -14,6 +14,7 @@
 //!   damage      tables and manifests flipped, missing, swapped; orphans
 //!   faults      disks that fail while tables are made
 //!   space       a full disk
+//!   reclaim     space under range tombstones; replacing corrupt blocks
 //!   panics      a bug in a task: everybody who waits is told
 //!   formats     the bytes of every format written down; older ones open
 //!   operator    dumps of tables, manifests, trees; the verdict over a directory
@@ -38,6 +39,7 @@ mod model;
 mod operator;
 mod panics;
 mod real;
+mod reclaim;
 mod snapshots;
 mod space;
 mod support;

@@ -198,6 +198,14 @@ impl MemoryDisk {
         }
     }
 
+    /// Flips a bit of a durable file, also for readers that have it open.
+    pub(crate) fn flip(&self, path: &Path, offset: usize) {
+        let mut state = self.lock_state();
+        let file = state.names[path];
+        state.files[file].data[offset] ^= 1;
+        state.files[file].durable[offset] ^= 1;
+    }
+
     /// Takes a file away, durably.
     pub(crate) fn unplant(&self, path: &Path) {
         let mut state = self.lock_state();

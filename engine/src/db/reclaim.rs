@@ -1,0 +1,283 @@
+//! Frees the space under range tombstones without waiting for compaction to carry them down.
+//!
+//! ```text
+//!   a table is deleted entirely                  removed unread
+//!   a sixteenth of it or more is deleted         rewritten alone, in its place
+//!   all its quarantined blocks are deleted       the same, without them
+//!   as much of the memtable is deleted           flushed, which releases the log
+//! ```
+//!
+//! Only tombstones that every snapshot sees count. They are flushed first, because checkpoints and backups hold only tables.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::Db;
+use super::compact::{READAHEAD_BYTES, remove_files, replace_with};
+use super::core::{Core, FileOf};
+use super::flush::{Job as Making, open_outputs};
+use super::watch::watched;
+use crate::compaction::{Claim, Input, Survivors, rewrite};
+use crate::cursor::{At, Cursor, Seek};
+use crate::error::Error;
+use crate::format::Sequence;
+use crate::format::entry::RangeTombstone;
+use crate::format::properties::Tally;
+use crate::merge::retain::Readers;
+use crate::merge::{Fragments, Stripes};
+use crate::shape::{Added, Edit, HasFacts, Place, Shape, TableFacts};
+use crate::table::{CursorSettings, table_name};
+use crate::version::OpenTable;
+use crate::world::{Clock, TaskHandle, Tasks, World};
+
+/// At most this many bytes are rewritten for each byte freed.
+const AMPLIFICATION_MAX: u64 = 16;
+
+/// Less than this is not worth a flush or a rewrite.
+const FREED_BYTES_MIN: u64 = 64 << 10;
+
+/// Between two tables, so that waiting compactions can start.
+const PAUSE: Duration = Duration::from_millis(1);
+
+type Open<W> = Arc<OpenTable<FileOf<W>>>;
+
+/// The newest tombstone that was found to free too little, so that nothing is measured twice.
+#[derive(Debug, Default)]
+struct Measured {
+    memtable: Option<Sequence>,
+    tables: BTreeMap<u64, Sequence>,
+}
+
+/// Frees the disk space of deleted ranges: see [`Db::reclaimer`].
+#[derive(Debug)]
+pub struct Reclaimer<W: World> {
+    db: Db<W>,
+    measured: Measured,
+}
+
+impl<W: World> Db<W> {
+    /// Returns a handle whose [`Reclaimer::run`] an application that deletes ranges should call every few seconds.
+    pub fn reclaimer(&self) -> Reclaimer<W> {
+        Reclaimer { db: self.clone(), measured: Measured::default() }
+    }
+}
+
+impl<W: World> Reclaimer<W> {
+    /// Frees the space of deleted ranges that no snapshot reads. The I/O is proportional to the size of those ranges.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Db::compact`]. A table that fails does not stop the others.
+    pub async fn run(&mut self) -> Result<(), Error> {
+        self.db.check_writer()?;
+        let core = Arc::clone(&self.db.core);
+        let horizon = core.remembered_from();
+        let view = core.view.load_full();
+        let deleted = Arc::new(view.deleted_ranges(horizon));
+        self.measured.tables.retain(|number, _| view.shape.table(*number).is_some());
+        let (mut chosen, mut result) = (Vec::new(), Ok(()));
+        let tables: Vec<_> = view.tables().collect();
+        for table in tables {
+            match self.is_due(table, &deleted, horizon).await {
+                Ok(true) => chosen.push((!is_deleted(&table.facts, &deleted), table.facts.number)),
+                Ok(false) => {}
+                Err(error) => result = Err(error),
+            }
+        }
+        let in_memory: Vec<_> =
+            deleted.iter().filter(|one| view.memtable.covering(&one.start, horizon).is_some()).collect();
+        let newest = in_memory.iter().map(|tombstone| tombstone.sequence).max();
+        let bytes = view.memtable.allocated_bytes() as u64;
+        let frees_log =
+            newest > self.measured.memtable && frees_enough(view.memtable.cursor(), &in_memory, bytes).await?;
+        let is_unflushed = !in_memory.is_empty() || !view.frozen.is_empty();
+        drop(view);
+        if frees_log || (is_unflushed && !chosen.is_empty()) {
+            self.db.flush().await?;
+        }
+        self.measured.memtable = newest;
+        // Removals come first: they make room for the rewrites.
+        chosen.sort_unstable();
+        for (_, number) in chosen {
+            result = result.and(spawn_job(&core, number, Arc::clone(&deleted)).await);
+            core.world.clock().sleep_until(core.world.clock().now() + PAUSE).await;
+        }
+        result
+    }
+
+    async fn is_due(&mut self, open: &Open<W>, deleted: &Fragments, horizon: Sequence) -> Result<bool, Error> {
+        let (facts, gaps) = (&open.facts, open.table.quarantine().gaps());
+        if !gaps.is_empty() {
+            let is_hidden = gaps.iter().all(|gap| deleted.hides(&gap.start, &gap.end, facts.max_sequence));
+            return Ok(is_hidden && facts.max_sequence <= horizon);
+        }
+        if is_deleted(facts, deleted) {
+            return Ok(true);
+        }
+        let overlapping = deleted.overlapping(&facts.smallest, &facts.end);
+        let tombstones: Vec<_> = overlapping.filter(|tombstone| tombstone.sequence > facts.min_sequence).collect();
+        let newest = tombstones.iter().map(|tombstone| tombstone.sequence).max();
+        let Some(newest) = newest.filter(|newest| self.measured.tables.get(&facts.number) < Some(newest)) else {
+            return Ok(false);
+        };
+        let cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: 0 });
+        let tally = &open.table.properties().tally;
+        let is_due = frees_enough(cursor, &tombstones, tally.raw_key_bytes + tally.raw_value_bytes).await?;
+        if !is_due {
+            self.measured.tables.insert(facts.number, newest);
+        }
+        Ok(is_due)
+    }
+}
+
+fn is_deleted(facts: &TableFacts, deleted: &Fragments) -> bool {
+    deleted.hides(&facts.smallest, &facts.end, facts.max_sequence)
+}
+
+/// Whether the tombstones delete enough to justify rewriting `total_bytes`. Reads only within them.
+async fn frees_enough(
+    mut cursor: impl Cursor,
+    tombstones: &[&RangeTombstone],
+    total_bytes: u64,
+) -> Result<bool, Error> {
+    if total_bytes < FREED_BYTES_MIN {
+        return Ok(false);
+    }
+    let (wanted, mut freed) = (FREED_BYTES_MIN.max(total_bytes / AMPLIFICATION_MAX), 0);
+    for tombstone in tombstones {
+        cursor.seek(Seek::AtOrBehind(&tombstone.start));
+        while freed < wanted {
+            match cursor.at() {
+                At::Unloaded => cursor.load().await?,
+                At::Entry if cursor.entry().key < &tombstone.end[..] => {
+                    let entry = cursor.entry();
+                    if entry.sequence < tombstone.sequence {
+                        freed += (entry.key.len() + entry.value.map_or(0, <[u8]>::len)) as u64;
+                    }
+                    cursor.next();
+                }
+                _ => break,
+            }
+        }
+    }
+    Ok(freed >= wanted)
+}
+
+/// Runs in a task of its own: the caller may stop waiting, but a manifest append must not be cancelled.
+async fn spawn_job<W: World>(core: &Arc<Core<W>>, table: u64, deleted: Arc<Fragments>) -> Result<(), Error> {
+    let (working, shared) = (core.working(), Arc::clone(core));
+    let task = core.world.tasks().spawn_background("reclaim", async move {
+        let (_working, mut result) = (working, Err(Error::CommitLost));
+        watched(&shared, "reclaim", async { result = run_job(&shared, table, &deleted).await }).await;
+        result
+    });
+    task.join().await.unwrap_or(Err(Error::CommitLost))
+}
+
+async fn run_job<W: World>(core: &Arc<Core<W>>, table: u64, deleted: &Fragments) -> Result<(), Error> {
+    let found = core.view.load().shape.table(table).map(|(level, open)| (level, Claim::of_table(level, &open.facts)));
+    let Some((level, claim)) = found else { return Ok(()) };
+    // Removing a table can empty a run, which would change where another job's output goes in this level.
+    let job = core.schedule().reserve(claim.with_output(level, Bytes::new(), Bytes::from_static(&[u8::MAX; 3])));
+    let result = async {
+        loop {
+            let done = core.done_bell.notified();
+            core.check_poison()?;
+            if core.is_stopping() {
+                return Err(Error::Closed);
+            }
+            if core.schedule().may_start(job) {
+                return replace_table(core, (level, table), deleted).await;
+            }
+            done.await;
+        }
+    }
+    .await;
+    core.schedule().end(job);
+    core.pressure.update(core);
+    core.done_bell.notify_waiters();
+    core.compaction_bell.notify_one();
+    result
+}
+
+async fn replace_table<W: World>(
+    core: &Arc<Core<W>>,
+    (level, number): (usize, u64),
+    deleted: &Fragments,
+) -> Result<(), Error> {
+    // An earlier job may have merged or moved it.
+    let open = core.view.load().shape.table(number).filter(|(now, _)| *now == level).map(|(_, open)| open.clone());
+    let Some(open) = open else { return Ok(()) };
+    let mut making = Making::new(core);
+    let replaced = async {
+        let outputs = if is_deleted(&open.facts, deleted) {
+            core.counters.tables_dropped.fetch_add(1, Ordering::Relaxed);
+            Vec::new()
+        } else {
+            write_survivors(core, (level, &open), deleted, &mut making).await?
+        };
+        replace_with(core, |view| substitution(&view.shape, level, &open.facts, outputs)).await
+    }
+    .await;
+    if let Err(error) = replaced {
+        making.undo_unless_named().await;
+        return Err(error);
+    }
+    core.schedule().set_aside.forget_table(number);
+    core.trouble().last_failure.take_if(|failure| failure.contains(&table_name(number)));
+    remove_files(core, std::iter::once(open)).await;
+    core.space_bell.notify_one();
+    Ok(())
+}
+
+async fn write_survivors<W: World>(
+    core: &Arc<Core<W>>,
+    (level, open): (usize, &Open<W>),
+    deleted: &Fragments,
+    making: &mut Making<'_, W>,
+) -> Result<Vec<Open<W>>, Error> {
+    let (facts, snapshots) = (&open.facts, core.registry.horizon(core.world.clock().now()).sequences);
+    let is_current = snapshots.first().is_none_or(|oldest| *oldest >= facts.max_sequence);
+    let mut gaps = open.table.quarantine().gaps();
+    gaps.retain(|gap| is_current && deleted.hides(&gap.start, &gap.end, facts.max_sequence));
+    let mut cursor = open.table.cursor(CursorSettings { fill_cache: false, readahead_bytes: READAHEAD_BYTES });
+    cursor.skip_blocks(gaps.iter().map(|gap| gap.offset));
+    let readers = Readers { snapshots, is_bottom: false, expired_until_micros: 0 };
+    let tombstones = Stripes::new(open.table.range_tombstones().to_vec(), &readers);
+    let mut plan = core.output_plan(level, u64::MAX);
+    plan.created_micros = facts.created_micros;
+    let mut omitted = Tally::default();
+    let cursor = Survivors::new(cursor, deleted, &mut omitted);
+    let input = Input { cursor, tombstones: &tombstones, readers: &readers, plan: &plan };
+    let (outputs, books) = rewrite(core.world.disk(), input, making).await?.ok_or(Error::Closed)?;
+    if gaps.is_empty() {
+        let hash = open.table.properties().tally.set_hash.wrapping_sub(omitted.set_hash);
+        books.check(facts.entries.saturating_sub(omitted.entries), hash)?;
+    } else {
+        // The table's totals include entries that cannot be read.
+        books.check(books.entries_in, books.hash_in)?;
+    }
+    core.counters.compactions.add(facts.bytes, &books);
+    open_outputs(core, outputs).await
+}
+
+/// The edit that puts `outputs` in the place of `old`. An edit can add only to a level's oldest run, so any other run is listed anew.
+fn substitution<T: HasFacts + Clone>(shape: &Shape<T>, level: usize, old: &TableFacts, mut outputs: Vec<T>) -> Edit<T> {
+    let mut removed = vec![(level, old.number)];
+    if outputs.is_empty() {
+        return Edit { removed, added: Vec::new() };
+    }
+    let is_old = |table: &T| table.facts().number == old.number;
+    let mut place = Place::Oldest;
+    if let Some(run) = shape.runs(level).iter().rev().skip(1).find(|run| run.find(&old.smallest).is_some_and(is_old)) {
+        removed = run.iter().map(|table| (level, table.facts().number)).collect();
+        outputs.extend(run.iter().filter(|table| !is_old(table)).cloned());
+        outputs.sort_by(|one, other| one.facts().smallest.cmp(&other.facts().smallest));
+        place = Place::InPlace;
+    }
+    Edit { removed, added: vec![Added { level, place, tables: outputs }] }
+}

@@ -1,0 +1,71 @@
+//! The known corrupt blocks of an open table.
+//!
+//! ```text
+//!   a read fails ─▶ suspect ─▶ scrub reads every block ─▶ gaps: never served again, not even from the cache
+//! ```
+//!
+//! The state is in memory only. After a restart the block fails its checksum again.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use bytes::Bytes;
+
+use crate::error::Error;
+
+/// A quarantined block.
+#[derive(Debug, Clone)]
+pub(crate) struct Gap {
+    pub(crate) offset: u64,
+    /// The internal keys whose newest version in this table may be lost. Empty for metadata that the open table holds in memory.
+    pub(crate) start: Bytes,
+    pub(crate) end: Bytes,
+    error: Error,
+}
+
+/// What is known about corruption in one table.
+#[derive(Debug, Default)]
+pub(crate) struct Quarantine {
+    is_suspect: AtomicBool,
+    /// Keeps reads of intact tables off the lock.
+    has_gaps: AtomicBool,
+    gaps: Mutex<Vec<Gap>>,
+}
+
+impl Quarantine {
+    /// Whether a read has met corruption that no scrub has located yet.
+    pub(crate) fn is_suspect(&self) -> bool {
+        self.is_suspect.load(Ordering::Acquire)
+    }
+
+    pub(super) fn set_suspect(&self, is_suspect: bool) {
+        self.is_suspect.store(is_suspect, Ordering::Release);
+    }
+
+    pub(crate) fn gaps(&self) -> Vec<Gap> {
+        if !self.has_gaps.load(Ordering::Acquire) {
+            return Vec::new();
+        }
+        self.gaps.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Fails if the block at `offset` is quarantined.
+    pub(crate) fn check(&self, offset: u64) -> Result<(), Error> {
+        if !self.has_gaps.load(Ordering::Acquire) {
+            return Ok(());
+        }
+        let gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
+        gaps.iter().find(|gap| gap.offset == offset).map_or(Ok(()), |gap| Err(gap.error.clone()))
+    }
+
+    /// Quarantines the block that a read found corrupt. Other errors pass through.
+    pub(super) fn absorb<T>(&self, read: Result<T, Error>, start: &Bytes, end: &Bytes) -> Result<Option<T>, Error> {
+        let Err(error @ Error::Corrupt { offset, .. }) = read else { return read.map(Some) };
+        let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
+        if gaps.iter().all(|gap| gap.offset != offset) {
+            gaps.push(Gap { offset, start: start.clone(), end: end.clone(), error });
+        }
+        self.has_gaps.store(true, Ordering::Release);
+        Ok(None)
+    }
+}
