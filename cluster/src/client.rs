@@ -12,6 +12,7 @@ mod backups;
 mod cells;
 mod changes;
 mod documents;
+mod maintenance;
 mod queries;
 mod session;
 mod system;

@@ -17,7 +17,8 @@
 //!   raft             a group that agrees on a log, as a pure machine
 //!   rpc              matching, deduplication                  wire      the messages
 //!   embedded         the engine without a cluster             world     the seam's fourth side: the network
-//!   backup           a node's rows and metadata, copied together
+//!   healing          how the range of a corrupt block is rebuilt;  maintenance: online compaction and scrubbing
+//!   backup           a node's rows and metadata, copied together      restore   loads a backup into a running cluster
 //!   config, text, limits, metrics, status, hot (what is asked for most)
 //! ```
 //!
@@ -39,9 +40,11 @@ pub mod config;
 pub mod coordinator;
 pub mod documents;
 pub mod embedded;
+mod healing;
 mod hints;
 mod hot;
 pub mod limits;
+pub mod maintenance;
 pub mod metadata;
 pub mod metrics;
 pub mod node;
@@ -52,6 +55,7 @@ mod register;
 mod repair;
 pub mod replica;
 pub mod replica_set;
+pub mod restore;
 pub mod ring;
 mod rpc;
 mod status;

@@ -14,12 +14,14 @@
 //! | `epochs.rs`, `placement_record.rs` | serves in the newest epoch, and in none that its disk does not know |
 //! | `founding.rs`, `starting.rs`, `filling.rs`, `ownership.rs` | whose cluster it is, whether its disk is a copy, a new disk, whose data |
 //! | `keyspaces.rs`, `health.rs`, `stopping.rs` | whose keys are meant; whether it can write; how it ends |
+//! | `release.rs` | deletes partitions that were handed over |
 //! | `backups.rs` | backups of all that it holds, while it serves |
 //! | `repairing.rs`, `repairs.rs` | finds what replicas lack, and gives it to them |
 //! | `attending.rs` | who is there |
 //! | `hinting.rs` | what others have missed while they were away, kept and given to them |
 //! | `registers.rs` | keys whose writes are agreed on |
 //! | `cells.rs` | cells of wide keyspaces, and what retention drops of them |
+//! | `maintenance.rs`, `healing.rs` | frees deleted ranges, scrubs tables, rebuilds corrupt blocks |
 //! | `service.rs` | requests of doors in this process |
 
 mod attending;
@@ -30,14 +32,18 @@ mod clients;
 mod epochs;
 mod filling;
 mod founding;
+mod healing;
 mod health;
 mod hinting;
 mod inbox;
+mod incarnation;
 mod keyspaces;
+mod maintenance;
 mod ownership;
 mod placement_record;
 mod queries;
 mod registers;
+mod release;
 mod repairing;
 mod repairs;
 mod reshaping;
@@ -182,6 +188,7 @@ struct Shared<W: ClusterWorld> {
     inside: Inside,
     schemas: Schemas,
     reshaping: Reshaping,
+    maintenance: maintenance::Maintenance,
     /// Whether new requests are refused.
     is_stopping: AtomicBool,
 }
@@ -256,8 +263,8 @@ impl<W: ClusterWorld> Node<W> {
         stored.into_iter().for_each(|stored| group.hear_placement(stored));
         let placement = group.placement();
         let epochs = Epochs::new(placement.epoch(), stored_epoch);
-        // A new disk has nothing old, and a single copy nobody to learn from.
-        if group.starts() > 1 && placement.replication() > 1 {
+        // A disk cannot be an old copy at its first start.
+        if group.starts() > 1 {
             epochs.wait_for_group(world.clock().now() + starting::UNKNOWN);
         }
         let floors = floors(&world, &db).await?;
@@ -312,6 +319,7 @@ impl<W: ClusterWorld> Node<W> {
             inside: Inside::default(),
             schemas: Schemas::default(),
             reshaping: Reshaping::default(),
+            maintenance: Default::default(),
             is_stopping: AtomicBool::new(false),
         };
         Self { shared: Arc::new(shared), recovery }
@@ -410,10 +418,10 @@ impl<W: ClusterWorld> Node<W> {
     /// Serves until the task that runs it is cancelled, or the process ends.
     pub async fn serve(&self) {
         if let Some(group) = self.group() {
-            let (tasks, db) = (self.shared.world.tasks(), self.shared.coordinator().replica().db().clone());
+            let tasks = self.shared.world.tasks();
             drop(tasks.spawn("indexes", queries::keep_indexes(self.shared.clone(), group.clone())));
             drop(tasks.spawn("shapes", reshaping::keep_shapes(self.shared.clone(), group.clone())));
-            drop(tasks.spawn("removed keyspaces", keyspaces::forget_removed(db, group.clone())));
+            drop(tasks.spawn("removed keyspaces", keyspaces::forget_removed(self.shared.clone(), group.clone())));
             drop(tasks.spawn("stored epochs", placement_record::keep_all(self.shared.clone(), group.clone())));
             drop(tasks.spawn("a start", starting::tell_start(self.shared.clone(), group.clone())));
             let (world, config) = (self.shared.world.clone(), self.shared.config.clone());
@@ -422,6 +430,7 @@ impl<W: ClusterWorld> Node<W> {
             }
             drop(tasks.spawn("a new disk", filling::keep_filled(self.shared.clone(), group.clone())));
             drop(tasks.spawn("reclaiming cells", cells::reclaim(self.shared.clone())));
+            maintenance::start(&self.shared);
         }
         let tasks = self.shared.world.tasks();
         drop(tasks.spawn("comparing replicas", repairing::keep_equal(self.shared.clone())));

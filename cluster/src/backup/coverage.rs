@@ -1,7 +1,8 @@
 //! Which writes a backup covers when it leaves nodes out.
 //!
 //! A write that W replicas acknowledged is in the backup if fewer than W replicas of its partition are absent. A replica that is being
-//! rebuilt, or that a partition is moving to, may lack any earlier write and does not count.
+//! rebuilt, or that a partition is moving to, may lack any earlier write and does not count. An absent pending source may
+//! hold writes below a majority.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -49,11 +50,15 @@ impl Coverage {
             |node: NodeId| excluded.contains(&node) || placement.is_filling(node, placement.disk(node).number);
         for partition in placement.all() {
             let replicas = placement.replicas(partition);
-            // With every replica included, the backup has whatever survives.
-            if replicas.iter().any(|node| excluded.contains(node)) {
-                let absent = replicas.iter().filter(|node| is_absent(**node)).count();
-                coverage.write_replicas_min = coverage.write_replicas_min.max(absent + 1);
-                coverage.missing_partitions.extend((absent == replication).then_some(partition));
+            let absent = replicas.iter().filter(|node| is_absent(**node)).count();
+            coverage.missing_partitions.extend((absent == replication).then_some(partition));
+            let set = placement.configuration(partition);
+            // With every replica and pending source included, the backup has whatever survives.
+            if replicas.iter().chain(&set.pending_sources()).any(|node| excluded.contains(node)) {
+                let missed: BTreeSet<&NodeId> = set.backlogs().values().flat_map(|backlog| &backlog.missed).collect();
+                // Majority writes never depend on a pending source.
+                let with_missed = (absent + missed.len() + 1).min(majority(replication));
+                coverage.write_replicas_min = coverage.write_replicas_min.max(absent + 1).max(with_missed);
             }
         }
         coverage
@@ -104,6 +109,7 @@ mod tests {
     #[test]
     fn a_partition_without_a_complete_replica_is_missing() {
         assert_eq!(coverage(1, &[2], &[]), (2, 2));
+        assert_eq!(coverage(1, &[], &[2]), (1, 2));
         assert_eq!(coverage(4, &[2, 3, 4], &[1]), (5, 8));
     }
 }

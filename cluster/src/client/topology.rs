@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use super::{Client, malformed};
 use crate::coordinator::{Failure, FailureKind};
-use crate::metadata::{Answer, Metadata, Request};
+use crate::metadata::{Answer, Metadata, PLACEMENT_PREFIX, Request, TARGETS};
 use crate::world::ClusterWorld;
 
-const PREFIXES: [&str; 6] = ["cluster", "member/", "placement", "keyspace/", "balance", "weight/"];
+const PREFIXES: [&str; 8] =
+    ["cluster", "rules", "member/", TARGETS, PLACEMENT_PREFIX, "keyspace/", "balance", "weight/"];
 
 impl<W: ClusterWorld> Client<W> {
     /// Members, placement, keyspaces and weights. With `is_stale` the node answers without contacting the metadata leader.

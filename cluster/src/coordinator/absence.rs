@@ -28,13 +28,15 @@ pub(super) fn in_vain(
         return None;
     }
     let quorum = counted.quorum();
-    let there = quorum.by_nodes(|node| !gone.contains(&node));
-    let has_chance = match wanted {
-        Wanted::Read => quorum.is_read(there, report.required),
-        Wanted::Write => quorum.is_written(there, report.required),
-    };
-    if has_chance {
-        return None;
+    let (is_there, required) = (|node| !gone.contains(&node), report.required);
+    let there = quorum.by_nodes(is_there);
+    if quorum.is_read(&there, required) {
+        // Enough serving replicas are there, but a transfer may need more nodes.
+        let has_chance = match wanted {
+            Wanted::Read => counted.is_read(is_there, required),
+            Wanted::Write => quorum.is_written(&there, required),
+        };
+        return (!has_chance).then(|| Failure::not_applied(FailureKind::Refused, counted.transfer_obstacle()));
     }
     let asked: Vec<NodeId> = report.answers.keys().copied().filter(|node| counted.counts(*node)).collect();
     let replicas = asked.len();
@@ -47,7 +49,7 @@ pub(super) fn in_vain(
     for node in &gone {
         report.note(*node, Said::Refused("it has answered nobody for some time".to_string()), 0);
     }
-    let (required, gone) = (report.required, join(&gone));
+    let gone = join(&gone);
     let reason = format!(
         "{required} of {replicas} replicas are needed, and {gone} cannot be reached: wait, or use a lower level"
     );

@@ -150,6 +150,7 @@ enum Merged {
 impl<W: ClusterWorld> Coordinator<W> {
     /// A page of cells.
     pub(crate) async fn cells(&self, selection: &Selection, level: Level, deadline: Instant) -> Tried<CellsFound> {
+        self.refresh_clocks(deadline).await;
         let (mut newer_epoch, now_micros) = (None, self.time_of_most().micros);
         let terms = Terms { level, deadline, now_micros };
         let result = self.cells_in_epoch(selection.clone().ordered(), terms, &mut newer_epoch).await;
@@ -459,8 +460,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Ok(pages);
             }
             if pages.len() + refused.len() == members.len() {
-                let reasons: Vec<String> = refused.iter().map(|(node, reason)| format!("{node}: {reason}")).collect();
-                return Err(Failure::not_applied(FailureKind::Refused, reasons.join("; ")));
+                return Err(through.refusal(&refused));
             }
         }
     }

@@ -53,15 +53,20 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// A ballot above `ahead`. It need not be the newest stamp, only be above those that were promised, so that no clock keeps a node from
     /// proposing. One that is known to be wrong is corrected all the same: deletions go, and replicas are compared, by such stamps.
     pub(super) async fn ballot(&self, ahead: Option<Stamp>, deadline: Instant) -> Stamp {
+        self.refresh_clocks(deadline).await;
+        self.ballot_above(ahead)
+    }
+
+    /// Probes the other clocks briefly if too few are known.
+    pub(super) async fn refresh_clocks(&self, deadline: Instant) {
         if self.standing() == Standing::Unknown {
             // Where too few are there to tell, the replicas may still be enough.
             let until = deadline.min(self.world.clock().now() + A_MOMENT);
             drop(Box::pin(self.probe_clocks(until)).await);
         }
-        self.ballot_above(ahead)
     }
 
-    /// The same, as far as clocks are known.
+    /// A ballot by the clocks that are known.
     pub(super) fn ballot_above(&self, ahead: Option<Stamp>) -> Stamp {
         let wall = self.time_of_most();
         let above = ahead.map_or(0, |ahead| ahead.time.saturating_add(1));

@@ -38,7 +38,7 @@ impl Counted {
         level: Level,
         node: NodeId,
     ) -> Result<Self, Failure> {
-        let all = placement.configuration(partition);
+        let all = placement.configuration(partition).with_next_quorum(|size| level.required(size).unwrap_or(size));
         if level != Level::LocalQuorum || all.members().all(|disk| placement.is_near(disk.node, node)) {
             return Ok(all.into());
         }
@@ -49,6 +49,25 @@ impl Counted {
     /// The members of which a quorum is wanted.
     pub(super) fn quorum(&self) -> &Configuration {
         self.near.as_ref().unwrap_or(&self.all)
+    }
+
+    /// Whether the answers of these nodes are enough to choose what a read returns.
+    pub(super) fn is_read(&self, answered: impl Fn(NodeId) -> bool, required: usize) -> bool {
+        let quorum = self.quorum();
+        let answered = quorum.by_nodes(answered);
+        quorum.is_covered(&answered, required) && quorum.is_current(&answered, required)
+    }
+
+    /// Why an operation fails that enough serving replicas could answer.
+    pub(super) fn transfer_obstacle(&self) -> String {
+        let pending: Vec<NodeId> = self.quorum().pending_sources().into_iter().collect();
+        if pending.is_empty() {
+            return "the partition is moving, and too few of its next replicas answer: try again".to_string();
+        }
+        let pending = super::write::join(&pending);
+        format!(
+            "this level needs {pending} to hand the partition over first: see `stormglass cluster status`, or use another level"
+        )
     }
 
     /// Whether a node answers for its keys, and is not just being filled.

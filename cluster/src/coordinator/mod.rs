@@ -38,7 +38,7 @@ use crate::cells::Layout;
 use crate::limits;
 use crate::metrics::Metrics;
 use crate::presence::Gone;
-use crate::replica::{Origin, Refusal, Replica, ReplicaPage};
+use crate::replica::{INVENTORY, Origin, Refusal, Replica, ReplicaPage};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
 use crate::versioning::{ClockWatch, HybridClock, Row, Stamp};
@@ -146,10 +146,11 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// The same coordinator in another epoch: what has begun in this one ends in it, or begins again.
-    pub(crate) fn in_epoch_of(&self, placement: Arc<Placement>, max_clock_offset: Duration) -> Self {
+    pub(crate) fn in_epoch_of(&self, placement: Arc<Placement>) -> Self {
         let mut next = self.clone();
         if placement.members().len() != self.placement.members().len() {
-            let watch = ClockWatch::new(placement.members().len() - 1, max_clock_offset);
+            let watch =
+                self.watch.lock().unwrap_or_else(PoisonError::into_inner).with_peers(placement.members().len() - 1);
             next.watch = Arc::new(Mutex::new(watch));
         }
         next.replica = self.replica.placed_by(placement.clone());
@@ -230,6 +231,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         };
         let mut report = ConsistencyReport::new(self.node, write.level, required, &replicas);
         if let Some(failure) = in_vain(&mut report, &counted, Wanted::Write, &self.gone.load()) {
+            return (Tried::given_up(failure, report), None);
+        }
+        if !counted.quorum().is_fenced(|_| true, required) {
+            let failure = Failure::not_applied(FailureKind::Refused, counted.transfer_obstacle());
             return (Tried::given_up(failure, report), None);
         }
         let (mut operation, mut exchange) = (write::WriteOperation::new(report, counted), self.exchanges.open());
@@ -395,6 +400,9 @@ async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<wi
                 None => Box::pin(replica.scan(&from, &until, limit as usize, is_agreed)).await,
             };
             page.map(page_reply)
+        }
+        Body::ReplicaFill(fill) if fill.partition == INVENTORY => {
+            Box::pin(replica.inventory(fill.from)).await.map(page_reply)
         }
         Body::ReplicaFill(fill) => {
             let (page, closed) = Box::pin(replica.page_of(fill.partition, &fill.from)).await?;

@@ -106,6 +106,10 @@ impl ReadOperation {
         stamp_of(self.newest.as_ref()) >= self.token || self.held.len() == self.report.answers.len()
     }
 
+    fn is_read(&self) -> bool {
+        self.counted.is_read(|node| self.held.contains_key(&node), self.report.required)
+    }
+
     /// What the newest row measures.
     pub(super) fn newest_bytes(&self) -> usize {
         self.newest.as_ref().map_or(0, |row| row.stored.len())
@@ -175,9 +179,7 @@ impl ReadOperation {
                         Merged::Both(both) => self.newest = Some(both),
                     }
                 }
-                let quorum = self.counted.quorum();
-                let answered = quorum.by_nodes(|node| self.held.contains_key(&node));
-                let is_enough = quorum.is_read(answered, self.report.required) && self.is_recent();
+                let is_enough = self.is_read() && self.is_recent();
                 if is_enough { self.gathered() } else { self.in_vain() }
             }
             // A late answer shows that this replica needs no write-back; the answer itself stays what it was.
@@ -254,10 +256,13 @@ impl ReadOperation {
         };
         let counted = self.report.answers.keys().filter(|node| self.counted.counts(**node));
         let can_still_answer = counted.filter(|node| !has_spoken(node)).count();
-        if can_still_answer >= self.report.required && (self.awaits_answers() || self.is_recent()) {
+        if can_still_answer >= self.report.required && self.awaits_answers() {
             return None;
         }
         self.phase = Phase::Decided;
+        if can_still_answer >= self.report.required && !self.is_read() {
+            return Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, self.counted.transfer_obstacle())));
+        }
         if can_still_answer >= self.report.required {
             let others = join(&self.refused.keys().copied().collect::<Vec<_>>());
             let reason = format!(
@@ -282,8 +287,12 @@ impl ReadOperation {
             _ => {
                 let silent = join(&self.report.silent());
                 let answered = self.held.keys().filter(|node| self.counted.counts(**node)).count();
-                if answered >= self.report.required {
+                if self.is_read() {
                     return self.not_recent(&silent);
+                }
+                if answered >= self.report.required {
+                    self.phase = Phase::Decided;
+                    return Failure::unknown(FailureKind::Timeout, self.counted.transfer_obstacle());
                 }
                 format!("{answered} of {} replicas answered in time, none from {silent}", self.report.required)
             }

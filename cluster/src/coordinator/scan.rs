@@ -12,12 +12,11 @@
 //! A query by an index is the same scan in the order of its entries: the rows of each node stand at the entries that found them, and one that
 //! is read again stands where its newest version belongs, if it does.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, Instant};
 
 use super::counted::wanted;
 use super::read::ReadOperation;
@@ -27,9 +26,13 @@ use crate::documents::{Query, key_of};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
+use crate::rpc::together;
 use crate::versioning::Row;
 use crate::wire::{Body, FoundBy, ReplicaReply, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
+
+/// Keys that are read again concurrently. Every row of a moving partition is read again.
+const CONCURRENT_READS: usize = 128;
 
 /// What is read page by page.
 #[derive(Debug, Clone, Default)]
@@ -130,21 +133,20 @@ impl<W: ClusterWorld> Coordinator<W> {
         let pages = self.gather(listing, through, timeout, newer_epoch).await?;
         let (merged, mut next) = merge(through, &pages, listing);
         let sent = pages.values().map(|page| page.rows.len()).sum();
-        let (mut rows, mut read_again) = (BTreeMap::new(), BTreeMap::new());
+        let (mut rows, mut differing, mut read_again) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
         for row in merged {
             match row {
                 Merged::Agreed(at, value) => rows.extend(value.map(|value| (at, value))),
-                Merged::Differs(at) => {
-                    if let Entry::Vacant(new) = read_again.entry(listing.key(&at)) {
-                        let key = new.key().clone();
-                        let left = timeout.saturating_sub(self.world.clock().now().saturating_since(started));
-                        let value = self.read_again(listing, &key, (level, left), newer_epoch).await?;
-                        // A document that is changed meanwhile may stand elsewhere by now: it is found there, and only there.
-                        let at = value.as_ref().and_then(|value| listing.place(&key, value));
-                        let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
-                        new.insert(at.filter(is_here).zip(value));
-                    }
-                }
+                Merged::Differs(at) => _ = differing.insert(listing.key(&at)),
+            }
+        }
+        for keys in Vec::from_iter(differing).chunks(CONCURRENT_READS) {
+            let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
+            for (key, value) in keys.iter().zip(values) {
+                // A document that is changed meanwhile may stand elsewhere by now: it is found there, and only there.
+                let at = value.as_ref().and_then(|value| listing.place(key, value));
+                let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
+                read_again.insert(key.clone(), at.filter(is_here).zip(value));
             }
         }
         rows.retain(|at, _| !read_again.contains_key(&listing.key(at)));
@@ -157,6 +159,28 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let rows = rows.into_iter().map(|(at, value)| (listing.key(&at), value)).collect();
         Ok(Listed { rows, next, nodes: pages.len(), sent, read_again: times_read_again })
+    }
+
+    /// The values of keys on whose rows replicas differ, in their order.
+    async fn read_all_again(
+        &self,
+        listing: &Listing,
+        keys: &[Bytes],
+        (level, deadline): (Level, Instant),
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<Vec<Option<Bytes>>, Failure> {
+        let terms = || (level, deadline.saturating_since(self.world.clock().now()));
+        let read = |key| Box::pin(async move { self.read_again(listing, key, terms(), &mut None).await });
+        let reads = together(keys.iter().map(read).collect()).await;
+        let mut values = Vec::with_capacity(keys.len());
+        for (key, read) in keys.iter().zip(reads) {
+            values.push(match read {
+                Ok(value) => value,
+                // Alone this time, because a busy replica may have refused the burst.
+                Err(_) => self.read_again(listing, key, terms(), newer_epoch).await?,
+            });
+        }
+        Ok(values)
     }
 
     /// The value of a key on whose row replicas differ.
@@ -224,9 +248,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Ok(heard.pages);
             }
             if heard.pages.len() + heard.refused.len() == members.len() {
-                let reason = |(node, reason): (&NodeId, &String)| format!("{node}: {reason}");
-                let reasons: Vec<String> = heard.refused.iter().map(reason).collect();
-                return Err(Failure::not_applied(FailureKind::Refused, reasons.join("; ")));
+                return Err(through.refusal(&heard.refused));
             }
         }
     }

@@ -7,9 +7,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use super::Level;
-use super::counted::wanted;
+use super::counted::{Counted, wanted};
 use super::read::ReadOperation;
+use super::{Failure, FailureKind, Level};
 use crate::ring::{PartitionId, Placement};
 use crate::world::NodeId;
 
@@ -28,12 +28,27 @@ impl Through<'_> {
         wanted(self.placement, replicas, self.level, self.node).unwrap_or_default()
     }
 
+    /// Why a read fails to which every node has answered: their refusals, and any pending sources.
+    pub(super) fn refusal(self, refused: &BTreeMap<NodeId, String>) -> Failure {
+        let pending = self.placement.all().find(|partition| self.placement.has_backlog(*partition));
+        let pending =
+            pending.map(|partition| Counted::from(self.placement.configuration(partition)).transfer_obstacle());
+        let reasons: Vec<String> =
+            refused.iter().map(|(node, reason)| format!("{node}: {reason}")).chain(pending).collect();
+        Failure::not_applied(FailureKind::Refused, reasons.join("; "))
+    }
+
     /// Whether enough replicas of a partition are among those that have sent a page.
     pub(super) fn covers<P>(self, partition: PartitionId, pages: &BTreeMap<NodeId, P>) -> bool {
         let placement = self.placement;
         let answered = |replicas: &[NodeId]| replicas.iter().filter(|node| pages.contains_key(node)).count();
         let (replicas, required) = self.wanted(placement.replicas(partition));
         let (next, of_next) = self.wanted(placement.next_replicas(partition));
+        let is_read = |counted: Counted| counted.is_read(|node| pages.contains_key(&node), required);
+        let is_changing = placement.is_moving() || placement.has_backlog(partition);
+        if is_changing && !Counted::of(placement, partition, self.level, self.node).is_ok_and(is_read) {
+            return false;
+        }
         // Those that are to take over must say that they have not yet: what was written since would be missing.
         let confirmed = if next.is_empty() { 0 } else { ReadOperation::holders_required(next.len(), of_next) };
         answered(&replicas) >= required && (!placement.is_moving() || answered(&next) >= confirmed)

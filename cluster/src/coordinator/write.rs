@@ -59,7 +59,8 @@ impl WriteOperation {
         self.answered.insert(from, answer);
         let has_stored = |node: NodeId| self.answered.get(&node).is_some_and(WriteAnswer::is_stored);
         let quorum = self.counted.quorum();
-        if quorum.is_written(quorum.by_nodes(has_stored), self.report.required) {
+        let is_fenced = quorum.is_fenced(quorum.by_nodes(has_stored), self.report.required);
+        if is_fenced && quorum.is_written(quorum.by_nodes(has_stored), self.report.required) {
             return Some(Ok(()));
         }
         let has_all = self.answered.len() == self.report.answers.len();

@@ -88,6 +88,8 @@ struct Queue {
     bytes: u64,
     /// Partitions of which it has missed more than there was room for.
     beyond: BTreeSet<Of>,
+    /// Whether `bytes` may include hints that a corrupt block destroyed.
+    is_overcounted: bool,
 }
 
 impl Default for Hints {
@@ -202,7 +204,19 @@ impl Hints {
                 page.hints.push(hint);
             }
         }
+        if page.is_empty()
+            && let Queues { of, waiting, .. } = &mut *self.lock()
+            && let Some(queue) = of.get_mut(&node)
+            && std::mem::take(&mut queue.is_overcounted)
+        {
+            queue.bytes = waiting.iter().filter(|(to, ..)| *to == node).map(|(.., hint)| hint.bytes()).sum();
+        }
         Ok(page)
+    }
+
+    /// Stored hints may have been destroyed. Each queue's size is corrected when it runs empty.
+    pub(crate) fn note_loss(&self) {
+        self.lock().of.values_mut().for_each(|queue| queue.is_overcounted = queue.bytes > 0);
     }
 
     /// The node has what these hints say, or needs it no more.

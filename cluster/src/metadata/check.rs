@@ -4,15 +4,18 @@
 use std::collections::BTreeMap;
 
 use super::disks::{Started, node_of};
+use super::handover::HANDOVER;
 use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::Migration;
 use super::moving::{BALANCE, OWNERS, STEP, Step, arrangement};
 use super::outcome::StoredChange;
 use super::records::{Balance, Keyspace, Member, Plan, Setting};
+use super::replication::TARGETS;
 use super::state::{Cluster, Remembered, placement};
 use super::table::{Table, Unreadable};
 use super::zones::ZONES;
 use crate::replica_set::NewDisk;
+use crate::ring::Handover;
 use crate::world::NodeId;
 
 /// Refuses a table with a document that is not what its name says.
@@ -31,6 +34,8 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             }),
             "placement-disk" if node_of(name).is_some() => is::<NewDisk>(document),
             OWNERS => is::<Vec<NodeId>>(document),
+            HANDOVER => is::<Handover>(document),
+            TARGETS => is::<BTreeMap<u32, usize>>(document),
             STEP => is::<Step>(document),
             ZONES => is::<BTreeMap<NodeId, String>>(document),
             BALANCE => is::<Balance>(document),

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::handover::SetSources;
 use super::outcome::{Done, Refused};
 use super::records::{Member, Plan};
 use super::state::Metadata;
@@ -89,8 +90,13 @@ impl Metadata {
         if member.disk != instead_of || disk == instead_of {
             return Err(Refused::OtherDisk(node));
         }
+        self.check_build(node, speaks)?;
         self.table.put(format!("member/{node}"), &Member { disk, speaks, ..member });
         if self.plan().is_none_or(|plan| !plan.nodes.contains(&node)) {
+            // It may be a pending source, or get partitions later, and answers only with the disk that the placement names.
+            if self.handover().is_some() {
+                self.begin_epoch(node, NewDisk { disk, instead_of: 0 })?;
+            }
             return Ok(Done::NewDisk(node));
         }
         let before = new_disks(&self.table).get(&node).map_or(0, |before| before.instead_of);
@@ -125,24 +131,36 @@ impl Metadata {
             return Err(Refused::OldCopy(node));
         }
         self.table.put(name, &Started { disk, starts, by });
+        if self.filling(node).is_err() {
+            self.reinstate(node);
+        }
         Ok(Done::Started(node, starts))
     }
 
     /// A new disk holds all that its place demands, as of this epoch.
-    pub(super) fn disk_filled(&mut self, node: NodeId, disk: u64, epoch: u64) -> Result<Done, Refused> {
-        let present = self.plan().map_or(0, |plan| plan.epoch);
-        if present != epoch {
-            return Err(Refused::StalePlan { plan: epoch, epoch: present });
-        }
+    pub(super) fn disk_filled(
+        &mut self,
+        node: NodeId,
+        disk: u64,
+        epoch: u64,
+        unread: &[SetSources],
+    ) -> Result<Done, Refused> {
+        self.check_epoch(epoch)?;
         if self.filling(node)? != disk {
             return Err(Refused::OtherDisk(node));
         }
+        self.record_rebuild(node, unread);
         self.begin_epoch(node, NewDisk { disk, instead_of: 0 })?;
         Ok(Done::Filled(node))
     }
 
-    /// A new disk serves with what it has.
+    /// Gives up the old disk of a node. Below cluster version 3 its new disk serves at once, with what it has.
     pub(super) fn accept_loss(&mut self, node: NodeId) -> Result<Done, Refused> {
+        if self.handover().is_some() {
+            self.member(node)?;
+            self.abandon(node);
+            return Ok(Done::LossAccepted(node));
+        }
         let disk = self.filling(node)?;
         self.begin_epoch(node, NewDisk { disk, instead_of: 0 })?;
         Ok(Done::LossAccepted(node))
@@ -154,7 +172,7 @@ impl Metadata {
         self.table.remove(&format!("start/{node}"));
     }
 
-    fn filling(&self, node: NodeId) -> Result<u64, Refused> {
+    pub(super) fn filling(&self, node: NodeId) -> Result<u64, Refused> {
         let new = new_disks(&self.table).get(&node).copied().filter(|new| new.instead_of != 0);
         new.map(|new| new.disk).ok_or(Refused::NotFilling(node))
     }
@@ -163,6 +181,9 @@ impl Metadata {
         let plan = self.plan().cloned().ok_or(Refused::NoCluster)?;
         self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         self.table.put(format!("{NAME}{node}"), &new);
+        if new.instead_of == 0 {
+            self.update_handover(|handover| _ = handover.abandoned.remove(&node));
+        }
         Ok(())
     }
 }

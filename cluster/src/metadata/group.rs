@@ -25,6 +25,7 @@ use engine::world::{Clock, Tasks};
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
 use super::participant::{Ask, Event, NodesOfFile, Participant, Restored, TICK};
@@ -206,13 +207,16 @@ impl<W: ClusterWorld> Group<W> {
         if let Some(keyspace) = known.get(name) {
             return Ok((keyspace.clone(), known.kind(name)));
         }
-        if known.was_removed(name) {
-            return Err(Failure::not_applied(FailureKind::Refused, format!("the keyspace `{name}` was removed")));
-        }
         let document = format!("keyspace/{name}");
         if let Some(keyspace) = self.document(&document, number, timeout).await? {
             let kind = self.document(&format!("kind/{name}"), number, timeout).await?;
+            // Its replication factor is valid only with a placement that is at least as new.
+            let read = Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale: false };
+            self.hear_placement_documents(self.request(read, number, timeout).await?);
             return Ok((keyspace, kind.unwrap_or_default()));
+        }
+        if known.was_removed(name) {
+            return Err(Failure::not_applied(FailureKind::Refused, format!("the keyspace `{name}` was removed")));
         }
         let reason = format!("there is no keyspace `{name}`: make it with `stormglass keyspace create {name}`");
         Err(Failure::not_applied(FailureKind::Refused, reason))
@@ -240,18 +244,24 @@ impl<W: ClusterWorld> Group<W> {
         }
         let group = self.clone();
         Some(async move {
-            let request = Request::Read { prefix: "placement".to_string(), after: String::new(), stale: true };
+            let request = Request::Read { prefix: PLACEMENT_PREFIX.to_string(), after: String::new(), stale: true };
             let reply = group.ask_other(from, &request, ((0, 0), 0), PATIENCE).await;
             group.shared.is_learning.store(false, Ordering::Relaxed);
-            if let Reply::Done(Answer::Documents { mut documents, .. }) = reply
-                && let Some(plan) = documents.remove("placement")
-                && let Ok(plan) = serde_json::from_value(plan)
-                && let Some(arrangement) = super::moving::told(documents)
-                && let Ok(placement) = super::state::placement(&plan, arrangement)
-            {
-                group.hear_placement(placement.of_cluster(group.placement().cluster()));
+            if let Reply::Done(answer) = reply {
+                group.hear_placement_documents(answer);
             }
         })
+    }
+
+    fn hear_placement_documents(&self, answer: Answer) {
+        if let Answer::Documents { mut documents, .. } = answer
+            && let Some(plan) = documents.remove("placement")
+            && let Ok(plan) = serde_json::from_value(plan)
+            && let Some(arrangement) = super::moving::told(documents)
+            && let Ok(placement) = super::state::placement(&plan, arrangement)
+        {
+            self.hear_placement(placement.of_cluster(self.placement().cluster()));
+        }
     }
 
     /// A placement of this node's cluster is known: the newest one counts.

@@ -6,8 +6,8 @@
 //!   kind/..., index/...                                see `kinds.rs`
 //! ```
 //!
-//! Neither a number nor a name is ever given to a second keyspace: a node that has not heard of a removal may still take writes
-//! for the name, and they must not be those of another keyspace.
+//! A number is never given to a second keyspace. A name is, once it was released: until every node has applied the removal, one of them
+//! may still accept writes for the old keyspace. `removed/users/2` keeps the number of a released or truncated keyspace.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,11 +16,11 @@ use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::Migration;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace};
+use super::replication::check_levels;
 use super::state::{Cluster, Metadata, check_name};
 use super::table::Table;
 use crate::cells::Layout;
-use crate::outcome::Level;
-use crate::ring::DATA_KEYSPACE;
+use crate::ring::{DATA_KEYSPACE, is_wide, wide_keyspace};
 
 /// Every keyspace that has a name, after some entry.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -133,12 +133,17 @@ impl Metadata {
             return Err(Refused::KeyspaceWasRemoved(name.to_string()));
         }
         self.check_settings(index, keyspace)?;
+        let id = self.new_keyspace_id()?;
+        self.table.put(format!("keyspace/{name}"), &Keyspace { id, ..keyspace.clone() });
+        Ok(Done::KeyspaceMade(name.to_string()))
+    }
+
+    fn new_keyspace_id(&mut self) -> Result<u32, Refused> {
         let mut cluster: Cluster = self.table.get("cluster").ok_or(Refused::NoCluster)?;
         let id = cluster.keyspaces.max(DATA_KEYSPACE) + 1;
         cluster.keyspaces = id;
         self.table.put("cluster".to_string(), &cluster);
-        self.table.put(format!("keyspace/{name}"), &Keyspace { id, ..keyspace.clone() });
-        Ok(Done::KeyspaceMade(name.to_string()))
+        Ok(id)
     }
 
     pub(super) fn alter_keyspace(&mut self, index: u64, name: &str, keyspace: &Keyspace) -> Result<Done, Refused> {
@@ -150,6 +155,7 @@ impl Metadata {
             let (asked, replication) = (keyspace.replication, before.replication);
             return Err(Refused::ReplicationIsFixed { name: name.to_string(), replication, asked });
         }
+        self.targets().get(&before.id).map_or(Ok(()), |target| check_levels(keyspace, *target))?;
         self.check_settings(index, keyspace)?;
         self.table.put(format!("keyspace/{name}"), &Keyspace { id: before.id, ..keyspace.clone() });
         Ok(Done::KeyspaceChanged(name.to_string()))
@@ -157,10 +163,39 @@ impl Metadata {
 
     pub(super) fn drop_keyspace(&mut self, name: &str) -> Result<Done, Refused> {
         let id = self.existing(name)?.id;
+        self.stop_resizing(id)?;
         self.table.remove(&format!("keyspace/{name}"));
         self.forget_kind(name);
         self.table.put(format!("removed/{name}"), &id);
+        self.forget_handover_of(id);
         Ok(Done::KeyspaceRemoved(name.to_string()))
+    }
+
+    /// Gives a keyspace a new number: the rows of the old one go like those of a dropped keyspace.
+    pub(super) fn truncate_keyspace(&mut self, name: &str) -> Result<Done, Refused> {
+        let before = self.existing(name)?;
+        let (old, id) = (before.id, self.new_keyspace_id()?);
+        let id = if is_wide(old) { wide_keyspace(id) } else { id };
+        self.stop_resizing(old)?;
+        self.table.put(format!("keyspace/{name}"), &Keyspace { id, ..before });
+        self.table.put(format!("removed/{name}/{old}"), &old);
+        self.set_target(id, self.targets().get(&old).copied());
+        self.forget_handover_of(old);
+        Ok(Done::KeyspaceChanged(name.to_string()))
+    }
+
+    fn stop_resizing(&mut self, keyspace: u32) -> Result<(), Refused> {
+        if self.is_resizing(keyspace) { self.give_up_moving().map(drop) } else { Ok(()) }
+    }
+
+    pub(super) fn release_name(&mut self, name: &str, id: u32) -> Result<Done, Refused> {
+        check_name(name)?;
+        if self.keyspaces().removed.get(name) != Some(&id) {
+            return Err(Refused::NoSuchKeyspace(name.to_string()));
+        }
+        self.table.remove(&format!("removed/{name}"));
+        self.table.put(format!("removed/{name}/{id}"), &id);
+        Ok(Done::Unset(format!("removed/{name}")))
     }
 
     pub(super) fn existing(&self, name: &str) -> Result<Keyspace, Refused> {
@@ -172,12 +207,7 @@ impl Metadata {
         if !(1..=nodes).contains(&keyspace.replication) {
             return Err(Refused::TooFewNodes(keyspace.replication, nodes));
         }
-        for text in [&keyspace.write, &keyspace.read] {
-            let level = text.parse::<Level>().ok();
-            if level.is_none_or(|level| level.required(keyspace.replication).is_err()) {
-                return Err(Refused::BadLevel(text.clone()));
-            }
-        }
+        check_levels(keyspace, keyspace.replication)?;
         let gate = match keyspace.conflict {
             Conflict::Lww => None,
             Conflict::Siblings => Some("siblings"),

@@ -7,8 +7,8 @@
 //!   placement-step     {"moving":{"17":"n4"},"awaited":["n4"],...}      epoch 8: 17 is on its way; in epoch 9 n4 owns it
 //! ```
 //!
-//! The leader proposes each step by what is here, and so does the next one when it is gone. A newer epoch, whatever it is for, has the
-//! step filled anew: what was copied is there already. Given up, a step leaves everything where it was.
+//! The leader proposes each step by what is here, and so does the next one when it is gone. In a newer epoch every receiver
+//! reports again, at once if its replica sets are unchanged. Given up, a step leaves everything where it was.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +16,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::disks::{new_disks, node_of};
+use super::handover::{HANDOVER, SetSources};
 use super::outcome::{Done, Refused};
 use super::records::{Balance, Command, Member, Plan};
 use super::state::Metadata;
@@ -49,6 +50,9 @@ pub(super) struct Step {
     awaited: BTreeSet<NodeId>,
     /// Who has all of it, in this epoch.
     filled: BTreeSet<NodeId>,
+    /// The sources that these could not read.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    unread: BTreeMap<NodeId, Vec<SetSources>>,
 }
 
 /// What has changed about the placement since it was dealt.
@@ -59,6 +63,7 @@ pub(super) fn arrangement(table: &Table) -> Arrangement {
         moving,
         new_disks: new_disks(table),
         zones: zones(table),
+        handover: table.get(HANDOVER),
     }
 }
 
@@ -69,6 +74,7 @@ pub(super) fn told(documents: BTreeMap<String, serde_json::Value>) -> Option<Arr
         match name.as_str() {
             OWNERS => arrangement.owners = serde_json::from_value(document).ok()?,
             STEP => arrangement.moving = serde_json::from_value::<Step>(document).ok()?.moving,
+            HANDOVER => arrangement.handover = Some(serde_json::from_value(document).ok()?),
             ZONES => arrangement.zones = serde_json::from_value(document).ok()?,
             name => _ = arrangement.new_disks.insert(node_of(name)?, serde_json::from_value(document).ok()?),
         }
@@ -133,7 +139,7 @@ impl Metadata {
     /// The next epoch begins with this plan: whoever was being filled begins anew.
     pub(super) fn put_plan(&mut self, plan: &Plan) {
         if let Some(step) = self.table.get::<Step>(STEP) {
-            self.table.put(STEP.to_string(), &Step { filled: BTreeSet::new(), ..step });
+            self.table.put(STEP.to_string(), &Step { filled: BTreeSet::new(), unread: BTreeMap::new(), ..step });
         }
         self.table.put("placement".to_string(), plan);
     }
@@ -195,7 +201,14 @@ impl Metadata {
         if let Some(Step { moving, awaited, .. }) = self.table.get(STEP) {
             // Nothing goes to whoever is leaving.
             let is_vain = moving.values().any(|to| members.get(to).is_none_or(|member| member.is_draining));
+            // A resize must not keep a node from being replaced.
+            let is_vain = is_vain || (moving.is_empty() && !self.may_resize());
+            // A node that was awaited only for a keyspace that has been dropped would never report.
+            let is_vain = is_vain || (!moving.is_empty() && self.awaits_idle_node(&moving, &awaited));
             return (is_vain || self.is_any_filling(&awaited)).then_some(Command::GiveUpMoving);
+        }
+        if let Some(resize) = self.next_resize().filter(|_| !balance.is_paused) {
+            return Some(resize);
         }
         let is_leaving = members.values().any(|member| member.is_draining);
         if balance.is_paused || !(balance.evenly || is_leaving) {
@@ -215,9 +228,22 @@ impl Metadata {
         }
     }
 
+    fn awaits_idle_node(&self, moving: &BTreeMap<PartitionId, NodeId>, awaited: &BTreeSet<NodeId>) -> bool {
+        self.keyspaces().removed().next().is_some()
+            && self.arrivals(moving).is_ok_and(|needed| !awaited.is_subset(&needed))
+    }
+
+    pub(super) fn has_step(&self) -> bool {
+        self.table.has(STEP)
+    }
+
+    pub(super) fn put_step(&mut self, moving: BTreeMap<PartitionId, NodeId>, awaited: BTreeSet<NodeId>) {
+        self.table.put(STEP.to_string(), &Step { moving, awaited, ..Step::default() });
+    }
+
     /// Whether one of these nodes has a new disk, which must be filled before it takes more: it would wait for what leaves it, and the
     /// step for it.
-    fn is_any_filling(&self, nodes: &BTreeSet<NodeId>) -> bool {
+    pub(super) fn is_any_filling(&self, nodes: &BTreeSet<NodeId>) -> bool {
         let Some(placement) = self.placement() else { return false };
         let is_filling =
             |node: &NodeId| self.member(*node).is_ok_and(|member| placement.is_filling(*node, member.disk));
@@ -257,7 +283,7 @@ impl Metadata {
         let awaited = self.arrivals(to)?;
         let owners = self.placement().ok_or(Refused::NoCluster)?.owners().to_vec();
         self.table.put(OWNERS.to_string(), &owners);
-        self.table.put(STEP.to_string(), &Step { moving: to.clone(), awaited, filled: BTreeSet::new() });
+        self.put_step(to.clone(), awaited);
         self.put_plan(&plan);
         self.look_again();
         // Where nobody lacks anything, there is nothing to wait for.
@@ -266,7 +292,13 @@ impl Metadata {
     }
 
     /// A node has all that arrives there.
-    pub(super) fn partitions_filled(&mut self, node: NodeId, disk: u64, epoch: u64) -> Result<Done, Refused> {
+    pub(super) fn partitions_filled(
+        &mut self,
+        node: NodeId,
+        disk: u64,
+        epoch: u64,
+        unread: Vec<SetSources>,
+    ) -> Result<Done, Refused> {
         let plan = self.plan().cloned().ok_or(Refused::NoCluster)?;
         let step: Step = self.table.get(STEP).ok_or(Refused::NotFilling(node))?;
         if plan.epoch != epoch {
@@ -279,6 +311,7 @@ impl Metadata {
         }
         let mut step = step;
         step.filled.insert(node);
+        step.unread.extend((!unread.is_empty()).then_some((node, unread)));
         self.table.put(STEP.to_string(), &step);
         self.end_step_when_filled(plan);
         Ok(Done::PartitionsFilled(node))
@@ -289,6 +322,8 @@ impl Metadata {
         if step.awaited.is_subset(&step.filled) {
             let mut owners = placement.owners().to_vec();
             step.moving.iter().for_each(|(partition, to)| owners[usize::from(partition.0)] = *to);
+            self.record_step(&step.unread);
+            let plan = self.end_resize(plan, true);
             self.end_step(plan, owners);
         }
     }
@@ -297,6 +332,7 @@ impl Metadata {
     pub(super) fn give_up_moving(&mut self) -> Result<Done, Refused> {
         let (plan, placement) = self.plan().cloned().zip(self.placement()).ok_or(Refused::NoCluster)?;
         self.table.get::<Step>(STEP).ok_or(Refused::NothingMoves)?;
+        let plan = self.end_resize(plan, false);
         self.end_step(plan, placement.owners().to_vec());
         Ok(Done::GivenUp)
     }

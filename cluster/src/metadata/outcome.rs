@@ -18,11 +18,10 @@ use crate::cells::LayoutError;
 use crate::ring::{PartitionId, PlacementError};
 use crate::world::NodeId;
 
-/// The rules by which this build applies commands. A leader has newer ones begin with an entry of the log, so that all members change
-/// over at the same one.
+/// The cluster version up to which a leader upgrades by itself (see `version.rs`).
 pub(super) const RULES: u32 = 2;
 
-/// Those by which every cluster begins, whatever the builds of its founders: all of them must come to the same table.
+/// The version of a new cluster with an older build among its founders: all of them must come to the same table.
 pub(super) const FOUNDED_RULES: u32 = 2;
 
 /// Why something was not changed.
@@ -179,7 +178,7 @@ pub enum Done {
     Started(NodeId, u64),
     #[error("the disk of {0} is filled")]
     Filled(NodeId),
-    #[error("{0} serves, and what only its old disk had is lost")]
+    #[error("the loss of what only the old disk of {0} had is accepted")]
     LossAccepted(NodeId),
     #[error("{0} is to hold {1}% of a usual share")]
     Weighed(NodeId, u32),

@@ -365,6 +365,7 @@ impl<W: ClusterWorld> Participant<W> {
     /// was restored from a backup of that time.
     fn is_free(&self, stranger: &Stranger) -> bool {
         [0, self.identity.cluster, self.metadata.follows()].contains(&stranger.cluster)
+            && self.metadata.admits_build(stranger.speaks)
     }
 
     /// A change that the leader itself wants. Asked for again and again until it is made, so nobody waits for it.
@@ -565,7 +566,7 @@ impl<W: ClusterWorld> Participant<W> {
                         Err(forgotten) => Reply::Unable(forgotten.to_string()),
                     });
                 }
-                if !matches!(proposal.command, Command::Set { .. } | Command::Compare { .. }) {
+                if proposal.command.changes_cluster() {
                     self.is_urgent = true;
                     self.meet_members();
                 }

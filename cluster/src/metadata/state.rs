@@ -14,12 +14,14 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::check::check;
+use super::handover::HANDOVER;
 use super::keyspaces::Keyspaces;
 use super::moving::{OWNERS, arrangement, weight_of};
-use super::outcome::{Done, FOUNDED_RULES, RULES, Reason, Refused, StoredChange};
+use super::outcome::{Done, FOUNDED_RULES, Reason, Refused, StoredChange};
 use super::records::{Command, ExpectedSetting, Founding, Member, Plan, Proposal, Setting};
 use super::table::{Table, Unreadable};
-use crate::ring::{Arrangement, Placement, PlacementError};
+use super::version::{CLUSTER_VERSION, SPEAKS_MIN};
+use crate::ring::{Arrangement, Handover, Placement, PlacementError};
 use crate::world::NodeId;
 
 /// Entries between two looks for what nobody needs any more.
@@ -122,7 +124,7 @@ pub struct Metadata {
     pub(super) table: Table,
     /// What every request and every look at the group needs, read once after it has changed.
     plan: Option<Plan>,
-    arrangement: Arrangement,
+    pub(super) arrangement: Arrangement,
     keyspaces: Arc<Keyspaces>,
     follows: u64,
 }
@@ -140,6 +142,10 @@ impl Metadata {
         }
         table.put("placement".to_string(), &plan);
         table.put("rules".to_string(), &FOUNDED_RULES);
+        if founding.members.values().all(|member| member.speaks >= SPEAKS_MIN) {
+            table.put("rules".to_string(), &CLUSTER_VERSION);
+            table.put(HANDOVER.to_string(), &Handover::default());
+        }
         super::zones::write_down(&mut table, &founding.members);
         Ok(Self::of(table))
     }
@@ -302,6 +308,7 @@ impl Metadata {
             if is_of_requests {
                 self.look_again();
             }
+            self.expire_abandoned();
             let (at_micros, epoch) = (proposal.at_micros, self.plan().map_or(0, |plan| plan.epoch));
             let (what, done) = if rules < 2 { (Some(done.to_string()), None) } else { (None, Some(done.clone())) };
             self.table.put(format!("change/{index:016}"), &StoredChange { at_micros, epoch, what, done });
@@ -314,14 +321,6 @@ impl Metadata {
     /// The rules by which commands are applied now.
     pub(super) fn rules(&self) -> u32 {
         self.table.get("rules").unwrap_or(1)
-    }
-
-    fn begin_rules(&mut self, version: u32) -> Result<Done, Refused> {
-        if version != self.rules() + 1 || version > RULES {
-            return Err(Refused::OtherRules { asked: version, rules: self.rules() });
-        }
-        self.table.put("rules".to_string(), &version);
-        Ok(Done::Rules(version))
     }
 
     /// Forgets what is too old to matter. To be called after every entry, whatever it was.
@@ -345,6 +344,12 @@ impl Metadata {
 
     /// Makes a change; returns what it was, for people.
     fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
+        if let Command::Set { value: Some(encoded), .. } = command
+            && command.is_extension()
+            && self.rules() >= CLUSTER_VERSION
+        {
+            return self.apply_extension(encoded);
+        }
         let adds = matches!(
             command,
             Command::AddNode { .. }
@@ -374,12 +379,12 @@ impl Metadata {
             Command::DiskStarted { node, disk, starts, by, speaks } => {
                 self.disk_started(*node, *disk, (*starts, *by), *speaks)
             }
-            Command::DiskFilled { node, disk, epoch } => self.disk_filled(*node, *disk, *epoch),
+            Command::DiskFilled { node, disk, epoch } => self.disk_filled(*node, *disk, *epoch, &[]),
             Command::AcceptLoss { node } => self.accept_loss(*node),
             Command::Weigh { node, percent } => self.weigh(*node, *percent),
             Command::Balance(balance) => self.set_balance(*balance),
             Command::MovePartitions { after_epoch, to } => self.move_partitions(*after_epoch, to),
-            Command::PartitionsFilled { node, disk, epoch } => self.partitions_filled(*node, *disk, *epoch),
+            Command::PartitionsFilled { node, disk, epoch } => self.partitions_filled(*node, *disk, *epoch, Vec::new()),
             Command::GiveUpMoving => self.give_up_moving(),
             Command::Rules { version } => self.begin_rules(*version),
             Command::Place { after_epoch, nodes, replication } => self.place(*after_epoch, nodes, *replication),
@@ -438,7 +443,7 @@ impl Metadata {
             return Err(Refused::DrainsAlready(node));
         }
         let left = self.members().values().filter(|member| !member.is_draining).count() - 1;
-        let replication = self.replications().last().copied().unwrap_or(1);
+        let replication = self.replications().into_iter().chain(self.targets().into_values()).max().unwrap_or(1);
         if left < replication {
             return Err(Refused::TooFewLeft { node, left, replication });
         }
@@ -466,6 +471,7 @@ impl Metadata {
         // Whoever comes back under this name comes as somebody new.
         self.forget_disks(node);
         self.table.remove(&weight_of(node));
+        self.abandon(node);
         Ok(Done::Left(node))
     }
 
@@ -483,6 +489,7 @@ impl Metadata {
         if member.disk != instead_of {
             return Err(Refused::OtherDisk(node));
         }
+        self.check_build(node, speaks)?;
         self.table.put(format!("member/{node}"), &Member { disk, speaks, ..member });
         Ok(if instead_of == 0 { Done::Met(node) } else { Done::NewDisk(node) })
     }

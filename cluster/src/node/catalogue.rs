@@ -117,6 +117,8 @@ impl<W: ClusterWorld> Shared<W> {
             "pressure": coordinator.replica().db().pressure(),
             "compactions_failed": engine.jobs_failed,
             "last_failure": engine.last_failure,
+            "corruption": self.corruption(),
+            "blocks_healed": self.maintenance.blocks_healed(),
             "hints": self.hints_rows(),
             "partitions_behind": self.repairs.hasty(),
             "repair": { "partitions": repair.partitions, "done": repair.done, "obstacle": held_back },

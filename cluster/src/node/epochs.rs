@@ -41,7 +41,7 @@ impl<W: ClusterWorld> Shared<W> {
         if placement.epoch() <= coordinator.placement().epoch() {
             return coordinator;
         }
-        let next = Arc::new(coordinator.in_epoch_of(placement, self.config.max_clock_offset));
+        let next = Arc::new(coordinator.in_epoch_of(placement));
         let is_newer = |present: &Coordinator<W>| next.placement().epoch() > present.placement().epoch();
         self.coordinator.rcu(|present| if is_newer(present) { next.clone() } else { present.clone() });
         self.coordinator.load_full()

@@ -119,6 +119,9 @@ impl<W: ClusterWorld> Shared<W> {
         facts.extend((!missed.is_empty()).then(|| Fact { name: "hints_for".to_string(), value: missed }));
         let behind = Some(self.repairs.hasty()).filter(|behind| *behind > 0);
         facts.extend(behind.map(|behind| Fact { name: "partitions_behind".to_string(), value: behind.to_string() }));
+        facts.extend(self.corruption().map(|value| Fact { name: "corruption".to_string(), value }));
+        let healed = Some(self.maintenance.blocks_healed()).filter(|healed| *healed > 0);
+        facts.extend(healed.map(|healed| Fact { name: "blocks_healed".to_string(), value: healed.to_string() }));
         facts
     }
 

@@ -60,7 +60,7 @@ pub(super) async fn keep<W: ClusterWorld>(shared: Arc<Shared<W>>) {
 /// Gives them for as long as the node runs.
 pub(super) async fn give<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     loop {
-        shared.wait_for(LOOK).await;
+        shared.sleep(LOOK).await;
         for (node, _) in shared.hints.nodes() {
             let _ = shared.give_to(node).await;
         }
@@ -71,10 +71,6 @@ pub(super) async fn give<W: ClusterWorld>(shared: Arc<Shared<W>>) {
 struct Later;
 
 impl<W: ClusterWorld> Shared<W> {
-    async fn wait_for(&self, time: Duration) {
-        self.world.clock().sleep_until(self.world.clock().now() + time).await;
-    }
-
     /// Does what is left of an operation whose client has its answer.
     pub(super) async fn see_to_the_rest(&self, (coordinator, late): LeftOver<W>) {
         let slot = self.late_repairs.take_with(late.bytes());
@@ -136,7 +132,7 @@ impl<W: ClusterWorld> Shared<W> {
             self.pass_on(node, &page);
             self.hints.forget(&db, node, &page).await.map_err(|_| Later)?;
             Metrics::add(&self.metrics.hints_given, page.hints.len() as u64);
-            self.wait_for(self.world.clock().now().saturating_since(began)).await;
+            self.sleep(self.world.clock().now().saturating_since(began)).await;
         }
         let beyond = self.hints.beyond(node);
         if is_member && !beyond.is_empty() {

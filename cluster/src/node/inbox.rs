@@ -15,6 +15,7 @@ use super::Node;
 use super::clients::failed;
 use super::health::STOPPING;
 use crate::backup::BackupRequest;
+use crate::maintenance::MaintenanceRequest;
 use crate::metrics::Metrics;
 use crate::outcome::{Failure, FailureKind};
 use crate::wire::{self, Body, ClientReply, Message};
@@ -158,6 +159,11 @@ impl<W: ClusterWorld> Node<W> {
             let state = shared.tell_repairs(ask.begin);
             let reply = ClientReply { repair: Some(Box::new(state)), ..Default::default() };
             return shared.reply(client, message.request, reply);
+        }
+        if let Body::ClientMetadata(ask) = &message.body
+            && let Ok(request) = serde_json::from_slice::<MaintenanceRequest>(&ask.request)
+        {
+            return shared.reply(client, message.request, shared.serve_maintenance(request));
         }
         if matches!(message.body, Body::ClientHot(_)) {
             let reply = ClientReply { hot: Some(Box::new(shared.tell_hot())), ..Default::default() };

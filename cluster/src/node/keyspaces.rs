@@ -22,6 +22,9 @@ use crate::world::{ClientId, ClusterWorld};
 /// Between two looks at what this node knows.
 const MOMENT: Duration = Duration::from_millis(5);
 
+/// Before a failed deletion is tried again.
+const RETRY: Duration = Duration::from_secs(1);
+
 /// What a client says of the keys that it asks for.
 pub(super) struct Asked {
     pub(super) client: ClientId,
@@ -151,14 +154,15 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// Deletes the keys of keyspaces that were removed, now and whenever another one is. What comes too late for it, or fails, goes
+/// Deletes the keys of keyspaces that were removed, now and whenever another one is. What comes too late for it goes
 /// when the node is started again.
-pub(super) async fn forget_removed<W: ClusterWorld>(db: Db<W>, group: Group<W>) {
+pub(super) async fn forget_removed<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
     loop {
         let keyspaces = group.keyspaces();
         for keyspace in keyspaces.removed() {
-            if forget(&db, keyspace).await.is_err() {
-                return;
+            // A full disk gets space, and a corrupt block is healed.
+            while forget(shared.coordinator().replica().db(), keyspace).await.is_err() {
+                shared.sleep(RETRY).await;
             }
         }
         group.keyspaces_changed(&keyspaces).await;

@@ -212,6 +212,10 @@ impl<W: ClusterWorld> Shared<W> {
         if old_deletions == 0 || placement.replicas(partition).iter().any(changes) {
             return 0;
         }
+        // Rows from a pending source would look purged below the watermark.
+        if placement.has_backlog(partition) {
+            return 0;
+        }
         let floors = coordinator.replica().floors();
         let kept_micros = floors.kept().as_micros() as u64;
         let floor_micros = self.world.clock().wall().micros.saturating_sub(kept_micros / 2);

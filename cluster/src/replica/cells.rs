@@ -287,7 +287,7 @@ impl<W: World> Replica<W> {
     pub(crate) fn reclaimer(&self, partition: PartitionId) -> Option<Reclaimer<Sequence>> {
         let layout = self.placement.layout()?.clone();
         let floor = self.floors.of((self.placement.keyspace(), partition));
-        let is_alone = self.placement.concerned(partition).len() == 1;
+        let is_alone = self.placement.concerned(partition).len() == 1 && !self.placement.has_backlog(partition);
         // What the only replica does not know of was never acknowledged.
         let known = if is_alone { self.wall().micros.saturating_sub(ON_ITS_WAY_MICROS) } else { 0 };
         let closed = floor.closed.max(Stamp::time_of_wall(known));

@@ -19,6 +19,8 @@ use super::Refusal;
 /// How long a request waits for the disk to know its epoch.
 const PATIENCE: Duration = Duration::from_millis(500);
 
+const UNCONFIRMED: &str = "it was restarted, and serves once the metadata group has confirmed its disk: a majority of voters must be reachable";
+
 /// See the module.
 #[derive(Debug)]
 pub(crate) struct Epochs {
@@ -28,7 +30,7 @@ pub(crate) struct Epochs {
     stored: AtomicU64,
     /// Whether the disk takes no newer one.
     has_failed: AtomicBool,
-    /// Until when, in microseconds, the group is waited for to say that the disk is no copy of an older one; 0 when it has.
+    /// Until when, in microseconds, requests wait for the group to confirm that the disk is no old copy; 0 when it has.
     unknown_until_micros: AtomicU64,
     bell: Notify,
 }
@@ -41,7 +43,7 @@ impl Epochs {
         Self { newest, stored, has_failed, unknown_until_micros, bell: Notify::new() }
     }
 
-    /// Nobody knows yet whether the disk is a copy: requests wait until then for the group to say so, and no longer.
+    /// Nobody knows yet whether the disk is a copy: requests wait until then for the group, and are refused afterwards.
     pub(crate) fn wait_for_group(&self, until: Instant) {
         self.unknown_until_micros.store(until.as_micros(), Ordering::Release);
     }
@@ -52,18 +54,23 @@ impl Epochs {
         self.bell.notify_waiters();
     }
 
-    async fn known(&self, clock: &impl Clock) {
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.unknown_until_micros.load(Ordering::Acquire) == 0
+    }
+
+    /// Waits until the group has confirmed the disk.
+    pub(crate) async fn confirmed(&self, clock: &impl Clock) -> Result<(), Refusal> {
         loop {
             let mut rung = std::pin::pin!(self.bell.notified());
             rung.as_mut().enable();
-            let until = Instant::from_micros(self.unknown_until_micros.load(Ordering::Acquire));
-            if clock.now() >= until {
-                return;
-            }
+            let until = match self.unknown_until_micros.load(Ordering::Acquire) {
+                0 => return Ok(()),
+                micros => Instant::from_micros(micros),
+            };
             tokio::select! {
                 biased;
                 () = &mut rung => {}
-                () = clock.sleep_until(until) => return,
+                () = clock.sleep_until(until) => return Err(Refusal::definite(UNCONFIRMED)),
             }
         }
     }
@@ -98,14 +105,11 @@ impl Epochs {
 
     /// Whether a request of this epoch need not wait.
     pub(crate) fn is_entered(&self, epoch: u64) -> bool {
-        self.stored() >= epoch && self.unknown_until_micros.load(Ordering::Acquire) == 0
+        self.stored() >= epoch && self.is_confirmed()
     }
 
     /// Waits until the disk knows the epoch of a request.
     pub(crate) async fn enter(&self, epoch: u64, clock: &impl Clock) -> Result<(), Refusal> {
-        if self.unknown_until_micros.load(Ordering::Acquire) != 0 {
-            self.known(clock).await;
-        }
         if self.stored() >= epoch {
             return Ok(());
         }

@@ -12,10 +12,10 @@ use engine::world::{World, linger};
 use engine::{Batch, Expected, ScanLimits, Sequence};
 
 use super::scan::ReplicaPage;
-use super::{PREFIX_BYTES, Refusal, Replica, keys_of};
+use super::{PREFIX_BYTES, Refusal, Replica, engine_key, keys_of};
 use crate::replica_set::Request;
 use crate::ring::PartitionId;
-use crate::versioning::{Merged, ReadRow, merge};
+use crate::versioning::{Merged, ReadRow, merge, without_purged};
 
 /// Bytes after which a page ends.
 const PAGE_BYTES: usize = 256 << 10;
@@ -25,15 +25,23 @@ impl<W: World> Replica<W> {
     pub(crate) async fn page_of(&self, partition: u32, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
         let partition = u16::try_from(partition).ok().filter(|number| u32::from(*number) < self.placement.partitions());
         let partition = PartitionId(partition.ok_or_else(|| Refusal::definite("there is no such partition"))?);
-        self.admit(partition, Request::Fill)?;
+        if self.placement.configuration(partition).pending_sources().contains(&self.node) {
+            self.check_source()?;
+        } else {
+            self.admit(partition, Request::Fill)?;
+        }
+        self.stored_page(partition, from).await
+    }
+
+    /// The same for any partition, also one that has moved away.
+    pub(crate) async fn stored_page(&self, partition: PartitionId, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
         // Before the rows are read: none goes that a later floor says to be everywhere.
         let closed = self.floors.of((self.placement.keyspace(), partition)).closed;
         let is_small = self.world.buggify().fires_one_in(2, "a disk is filled with a few rows at a time");
         let limits = ScanLimits { entries: usize::MAX, bytes: if is_small { 1 } else { PAGE_BYTES } };
         let keys = keys_of(self.placement.keyspace(), partition, from, &[]);
         let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
-        let from = Bytes::copy_from_slice(from);
-        let (page, _) = self.leave_out_dropped(partition, &from, (self.wall().micros, 0), page).await?;
+        // Expired cells are sent too: this node's clock may be wrong.
         let rows = page.entries.into_iter().map(|(key, entry)| (key.slice(PREFIX_BYTES..), entry.value)).collect();
         let complete_until = page.next.map(|next| next.slice(PREFIX_BYTES..));
         Ok((ReplicaPage { rows, complete_until, undecided: Vec::new() }, closed))
@@ -65,8 +73,12 @@ impl<W: World> Replica<W> {
                 self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
             let mut gone = Vec::new();
             for (key, entry) in held.entries {
-                let is_there = rows.binary_search_by(|(other, _)| other[..].cmp(&key[PREFIX_BYTES..])).is_ok();
-                if !is_there && self.decode(entry.value)?.row.stamp.time < closed {
+                let place = rows.binary_search_by(|(other, _)| other[..].cmp(&key[PREFIX_BYTES..])).ok();
+                let own = self.decode(entry.value)?;
+                if own.siblings.as_ref().is_some_and(|siblings| siblings.has_value_within(0..closed)) {
+                    let source = place.map(|place| self.decode(rows[place].1.clone())).transpose()?;
+                    self.drop_purged_siblings(&key, source.as_ref(), closed).await?;
+                } else if place.is_none() && own.row.stamp.time < closed {
                     gone.push((key, entry.sequence));
                 }
             }
@@ -74,6 +86,19 @@ impl<W: World> Replica<W> {
             let Some(next) = held.next else { return Ok(taken) };
             from = next.slice(PREFIX_BYTES..);
         }
+    }
+
+    /// Removes the siblings below the source's watermark that the source lacks.
+    async fn drop_purged_siblings(&self, key: &Bytes, source: Option<&ReadRow>, closed: u64) -> Result<(), Refusal> {
+        while let Some(entry) = self.db.get(key).await.map_err(|error| Refusal::of_read(&error))?
+            && let Some(kept) = without_purged(&self.decode(entry.value)?, source, closed)
+        {
+            match self.db.write(Batch::new().put(key, &kept.stored).require(key, Expected::At(entry.sequence))).await {
+                Ok(_) | Err(engine::Error::PreconditionFailed { .. }) => {}
+                Err(error) => return Err(Refusal::of_write(&error)),
+            }
+        }
+        Ok(())
     }
 
     /// Deletes rows for good, each unless it was written again meanwhile.
@@ -114,9 +139,10 @@ impl<W: World> Replica<W> {
             let (mut batch, mut count) = (Batch::new(), 0);
             for (key, row) in rows {
                 let incoming = ReadRow::decode(row.clone()).map_err(|error| Refusal::definite(error.to_string()))?;
-                let engine_key = self.own_key(key, Request::Write)?;
-                let held = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
                 let of = (self.placement.keyspace(), self.placement.partition_of(key));
+                // Only a serving replica has the watermark that keeps purged rows out, so hints wait until then.
+                let engine_key = if fills { engine_key(of.0, of.1, key) } else { self.own_key(key, Request::Read)? };
+                let held = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
                 let (mut before, mut new) = (None, incoming.clone());
                 let expected = match &held {
                     Some(held) => {
@@ -134,6 +160,9 @@ impl<W: World> Replica<W> {
                         // Its deletion was here, and is gone from everywhere.
                         if !fills && self.floors.above(of, time).is_some_and(|floor| time < floor.closed) {
                             continue;
+                        }
+                        if !fills && let Some(kept) = without_purged(&incoming, None, self.floors.of(of).closed) {
+                            new = kept;
                         }
                         Expected::Absent
                     }

@@ -108,6 +108,11 @@ impl Floors {
         self.of.lock().unwrap_or_else(PoisonError::into_inner).get(&of).copied().unwrap_or_default()
     }
 
+    /// The first range from this one on that has a floor.
+    pub(super) fn first_from(&self, from: (u32, PartitionId)) -> Option<(u32, PartitionId)> {
+        self.of.lock().unwrap_or_else(PoisonError::into_inner).range(from..).next().map(|(of, _)| *of)
+    }
+
     /// How long deletions are kept at least.
     pub(crate) fn kept(&self) -> Duration {
         Duration::from_micros(self.kept_micros.load(Ordering::Acquire))
@@ -139,6 +144,14 @@ impl Floors {
             self.put(of, floor);
         }
         Ok(())
+    }
+
+    /// The engine keys and values of all stored watermarks, from memory.
+    pub(crate) fn records(&self) -> Vec<(Bytes, Bytes)> {
+        let all = self.of.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter()
+            .map(|(of, floor)| (name(*of), [floor.promised, floor.closed].map(u64::to_be_bytes).concat().into()))
+            .collect()
     }
 
     /// Forgets what was written down of a keyspace that is no more, in the batch that deletes its rows.

@@ -15,11 +15,14 @@ mod epochs;
 mod failures;
 mod fill;
 mod floors;
+pub(crate) mod generation;
 mod indexes;
+mod inventory;
 mod keys;
 mod load;
 mod owner;
 mod promises;
+pub(crate) mod rebuild;
 mod scan;
 mod update;
 mod vote;
@@ -44,6 +47,7 @@ pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
 pub(crate) use floors::Floors;
 pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
+pub(crate) use inventory::{INVENTORY, range_of};
 pub use keys::readable_key;
 pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
 pub(crate) use owner::{OF_GROUP, is_of_group, system_key};
@@ -216,7 +220,14 @@ impl<W: World> Replica<W> {
             return Ok(());
         }
         // On the heap: every request would carry its size along.
-        Box::pin(self.epochs.enter(epoch, self.world.clock())).await
+        Box::pin(async {
+            // A single replica has no other that it could be behind.
+            if self.placement.replication() > 1 {
+                self.epochs.confirmed(self.world.clock()).await?;
+            }
+            self.epochs.enter(epoch, self.world.clock()).await
+        })
+        .await
     }
 
     /// The epoch in which a request must begin again, if one has begun since.
@@ -373,10 +384,7 @@ impl<W: World> Replica<W> {
             return Err(Refusal::definite(format!("{} belongs to no cluster yet", self.node)));
         }
         let configuration = self.placement.configuration(partition);
-        // A disk that no other has replaced is the one that the node began with, whatever its number.
-        let known = self.placement.disk(self.node);
-        let is_first = known.number == 0 && !is_another;
-        let own = if is_first { known } else { Disk { number: self.disk.load(atomic::Ordering::Acquire), ..known } };
+        let own = self.own_disk();
         match admit(&configuration, own, configuration.epoch(), request) {
             Admission::Serve => Ok(()),
             _ if !self.placement.concerned(partition).contains(&self.node) => {
@@ -384,6 +392,25 @@ impl<W: World> Replica<W> {
             }
             _ if configuration.has(own) => Err(Refusal::definite("it is being filled")),
             _ => Err(Refusal::definite("the cluster knows it with another disk")),
+        }
+    }
+
+    /// This disk as placements name it.
+    fn own_disk(&self) -> Disk {
+        // A disk that no other has replaced is the one that the node began with, whatever its number.
+        let known = self.placement.disk(self.node);
+        let is_first = known.number == 0 && !self.is_another.load(atomic::Ordering::Acquire);
+        if is_first { known } else { Disk { number: self.disk.load(atomic::Ordering::Acquire), ..known } }
+    }
+
+    /// Refuses unless the metadata group has confirmed this disk as the node's, and it is not being rebuilt.
+    fn check_source(&self) -> Result<(), Refusal> {
+        let own = self.own_disk();
+        let is_complete = own == self.placement.disk(self.node) && !self.placement.is_filling(self.node, own.number);
+        if is_complete && self.epochs.is_confirmed() {
+            Ok(())
+        } else {
+            Err(Refusal::definite("its disk is not in service yet"))
         }
     }
 

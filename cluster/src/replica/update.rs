@@ -8,7 +8,7 @@ use bytes::Bytes;
 use engine::world::{Clock, World};
 use engine::{Batch, Expected};
 
-use super::{Refusal, Replica};
+use super::{Refusal, Replica, generation};
 use crate::replica_set::Request;
 use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Seen, Stamp};
 
@@ -32,10 +32,15 @@ impl<W: World> Replica<W> {
         let engine_key = self.own_key(key, Request::Read)?;
         self.judge(Stamp { time, node: self.node })?;
         let taken = self.load.take(Stamp { time, node: self.node }, self.world.clock().now())?;
-        let actor =
-            Actor { node: self.node, disk: self.disk.load(std::sync::atomic::Ordering::Acquire), life: self.life };
+        let partition = self.placement.partition_of(key);
         loop {
             let entry = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
+            // After the row, which may have been healed just now.
+            let generation = generation::read(&self.db, partition).await.map_err(|error| Refusal::of_read(&error))?;
+            let life = self.life + generation;
+            let actor = Actor { node: self.node, disk: self.disk.load(std::sync::atomic::Ordering::Acquire), life };
+            // Other replicas would take a dot below the GC watermark for one that was deleted long ago.
+            let time = time.max(self.floors.of((self.placement.keyspace(), partition)).promised);
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();
             siblings

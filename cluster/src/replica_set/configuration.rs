@@ -6,9 +6,14 @@
 //!                                     change_to another set, or back to {A B C}: a new epoch, filled anew
 //! ```
 //!
-//! The new set is as large as the old one, so that one majority serves both. Only the parts of them in one data centre
-//! ([`Configuration::among`]) may differ in size: of these a majority each is wanted.
+//! The sets differ in size while the replication factor changes, and so may their parts in one data centre ([`Configuration::among`]).
+//! A consistency level is evaluated for each set. `handover.rs` adds the rules for levels other than a majority.
 
+mod handover;
+
+use std::collections::BTreeMap;
+
+pub use self::handover::Backlog;
 use super::Disk;
 use crate::world::NodeId;
 
@@ -41,6 +46,12 @@ pub struct Configuration {
     serving: Vec<Disk>,
     /// Those that will; `None` when nothing changes. Ordered.
     next: Option<Vec<Disk>>,
+    /// What serving members have yet to read.
+    backlogs: BTreeMap<NodeId, Backlog>,
+    /// The quorum in a next set of another size; a majority by default.
+    next_quorum: Option<usize>,
+    /// Whether this is the part of a set in one data centre.
+    is_local: bool,
 }
 
 impl Configuration {
@@ -50,7 +61,27 @@ impl Configuration {
     ///
     /// `NoSet`.
     pub fn founded(epoch: u64, members: Vec<Disk>) -> Result<Self, ConfigurationError> {
-        Ok(Self { epoch, serving: ordered(members)?, next: None })
+        Ok(Self::new(epoch, ordered(members)?, None))
+    }
+
+    fn new(epoch: u64, serving: Vec<Disk>, next: Option<Vec<Disk>>) -> Self {
+        let next = next.filter(|next| *next != serving);
+        Self { epoch, serving, next, backlogs: BTreeMap::new(), next_quorum: None, is_local: false }
+    }
+
+    /// Like [`Self::between`], for sets of any sizes.
+    ///
+    /// # Errors
+    ///
+    /// `NoSet`.
+    pub fn joint(epoch: u64, serving: Vec<Disk>, next: Vec<Disk>) -> Result<Self, ConfigurationError> {
+        Ok(Self::new(epoch, ordered(serving)?, Some(ordered(next)?)))
+    }
+
+    /// The same, for an operation whose level needs `quorum(size)` members of a next set of another size.
+    #[must_use]
+    pub fn with_next_quorum(self, quorum: impl FnOnce(usize) -> usize) -> Self {
+        Self { next_quorum: self.next.as_ref().map(|next| quorum(next.len())), ..self }
     }
 
     /// The epoch in which `serving` answer reads and `next` are to take over; the same disks when nothing changes.
@@ -63,8 +94,7 @@ impl Configuration {
         if next.len() != serving.len() {
             return Err(ConfigurationError::OtherSize { old: serving.len(), new: next.len() });
         }
-        let next = (next != serving).then_some(next);
-        Ok(Self { epoch, serving, next })
+        Ok(Self::new(epoch, serving, Some(next)))
     }
 
     /// The next epoch, in which these members are to take over. The present members mean that the change is given up.
@@ -79,8 +109,8 @@ impl Configuration {
     /// The next epoch, in which the change is over; `None` while there is none, or some member is still filling. `is_filled`
     /// tells whether a member has read enough in this very epoch.
     pub fn completed(&self, is_filled: impl Fn(Disk) -> bool) -> Option<Self> {
-        let next = self.next.clone().filter(|_| self.filling().all(is_filled))?;
-        Some(Self { epoch: self.epoch + 1, serving: next, next: None })
+        let next = self.next.clone().filter(|_| self.receivers().all(is_filled))?;
+        Some(Self::new(self.epoch + 1, next, None))
     }
 
     /// The part of it on these nodes; `None` when none of them answers reads.
@@ -91,8 +121,8 @@ impl Configuration {
             // Those who let go of the keys must not be the only ones that have a write: others are to have it by then.
             next = self.next().to_vec();
         }
-        let next = (next != serving).then_some(next);
-        (!serving.is_empty()).then_some(Self { epoch: self.epoch, serving, next })
+        let backlogs = self.backlogs.iter().map(|(member, backlog)| (*member, backlog.among(&nodes))).collect();
+        (!serving.is_empty()).then(|| Self { backlogs, is_local: true, ..Self::new(self.epoch, serving, Some(next)) })
     }
 
     /// Its number. A newer one has a higher.
@@ -120,6 +150,18 @@ impl Configuration {
         self.next().iter().copied().filter(|disk| !self.serves(*disk))
     }
 
+    /// The members that must read the old set before the change ends. When the set shrinks, those that stay must too: a write on
+    /// C, D and E of five would otherwise be left on C alone.
+    pub fn receivers(&self) -> impl Iterator<Item = Disk> {
+        let shrinks = self.next().len() < self.serving.len();
+        self.next().iter().copied().filter(move |disk| shrinks || !self.serves(*disk))
+    }
+
+    /// The members that answer reads.
+    pub fn serving(&self) -> &[Disk] {
+        &self.serving
+    }
+
     /// Whether a disk answers reads.
     pub fn serves(&self, disk: Disk) -> bool {
         self.serving.binary_search(&disk).is_ok()
@@ -133,7 +175,7 @@ impl Configuration {
     /// Whether a write that these disks have acknowledged in this epoch may be acknowledged to its client. `wanted` is the quorum
     /// that its level asks for.
     pub fn is_written(&self, acknowledged: impl Fn(Disk) -> bool, wanted: usize) -> bool {
-        self.in_both(&acknowledged, wanted)
+        self.in_both(&acknowledged, wanted, self.next_quorum(wanted))
     }
 
     /// Whether these answers, all of this epoch, are enough to choose what a read returns.
@@ -145,7 +187,9 @@ impl Configuration {
     /// they hold it, or something newer. Nothing is held by every disk that was asked.
     pub fn is_held(&self, confirmed: impl Fn(Disk) -> bool, wanted: usize) -> bool {
         let members = self.serving.len();
-        self.in_both(&confirmed, majority(members).max(members + 1 - wanted))
+        let holders = majority(members).max(members + 1 - wanted);
+        let next = self.next().len();
+        self.in_both(&confirmed, holders, if next == members { holders } else { majority(next) })
     }
 
     /// Whether a filling member that has read these disks in this epoch holds every write that was ever acknowledged: each was by
@@ -165,9 +209,14 @@ impl Configuration {
         move |disk| self.disk_of(disk.node) == Some(disk) && said(disk.node)
     }
 
-    fn in_both(&self, said: &impl Fn(Disk) -> bool, wanted: usize) -> bool {
-        let of_next = |next: &[Disk]| if next.len() == self.serving.len() { wanted } else { majority(next.len()) };
-        count(&self.serving, said) >= wanted && self.next.as_ref().is_none_or(|next| count(next, said) >= of_next(next))
+    fn in_both(&self, said: &impl Fn(Disk) -> bool, wanted: usize, of_next: usize) -> bool {
+        count(&self.serving, said) >= wanted && self.next.as_ref().is_none_or(|next| count(next, said) >= of_next)
+    }
+
+    /// The quorum in the next set of a level that needs `wanted` serving members.
+    fn next_quorum(&self, wanted: usize) -> usize {
+        let next = self.next().len();
+        if next == self.serving.len() { wanted } else { self.next_quorum.unwrap_or(majority(next)) }
     }
 
     /// The members when the change is over, or now when there is none.

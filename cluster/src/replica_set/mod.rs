@@ -17,13 +17,14 @@
 //! 2. A quorum counts answers of one epoch.
 //! 3. During a change, writes need their quorum in the old set and in the new one; reads are answered by the old set, and return
 //!    only what enough members of each set have confirmed to hold, also when that is nothing.
-//! 4. A change ends when every filling member has read, in the present epoch, enough members of the old set.
+//! 4. A change ends when every filling member has read, since the set last changed, enough members of the old set.
 //! 5. An empty disk fills before it answers reads: it has nothing to say of what was there before it.
+//! 6. An old member that was not read stays a pending source, and deletes nothing until it has been (`configuration/handover.rs`).
 
 mod configuration;
 mod member;
 
-pub use configuration::{Configuration, ConfigurationError, majority};
+pub use configuration::{Backlog, Configuration, ConfigurationError, majority};
 pub use member::{Admission, Request, admit};
 
 use std::fmt;

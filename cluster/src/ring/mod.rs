@@ -15,13 +15,15 @@
 //! statistics. Requests carry the epoch of the placement.
 
 mod balance;
+mod handover;
 mod placement;
 mod shares;
 mod token;
 mod zones;
 
 pub(crate) use balance::moves;
-pub(crate) use placement::{Arrangement, DATA_KEYSPACE, is_wide, wide_keyspace};
+pub(crate) use handover::{Backlogs, Factor, Handover};
+pub(crate) use placement::{Arrangement, DATA_KEYSPACE, KeyspaceGroup, is_wide, wide_keyspace};
 pub use placement::{KeyPlacement, MAX_PARTITIONS, Placement, PlacementError};
 pub use token::{PartitionId, Token};
 pub use zones::is_zone_name;

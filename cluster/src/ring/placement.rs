@@ -9,6 +9,8 @@
 //!   next     … n2 │ n5 │ n1 │ n4 …                             n5 n1 n4 are to: n5 is filled, and writes go to all four
 //! ```
 
+mod sets;
+
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -17,10 +19,12 @@ use std::sync::Arc;
 use engine::world::Rng;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::sets::KeyspaceGroup;
+use super::handover::{Factor, Handover};
 use super::token::{PartitionId, Token};
 use super::zones::{Zones, data_centre, preference_lists};
 use crate::cells::{Layout, NotACell, Scopes};
-use crate::replica_set::{Configuration, Disk, NewDisk};
+use crate::replica_set::{Disk, NewDisk};
 use crate::world::NodeId;
 
 /// Most partitions a ring may have: a partition's number takes two bytes of every engine key.
@@ -88,6 +92,7 @@ pub struct Placement {
     /// Of nodes that have had another disk before.
     new_disks: BTreeMap<NodeId, NewDisk>,
     zones: Arc<Zones>,
+    handover: Option<Arc<Handover>>,
     /// How cells are laid out, where the keys are those of cells.
     layout: Option<Arc<Layout>>,
 }
@@ -103,6 +108,8 @@ pub(crate) struct Arrangement {
     pub(crate) new_disks: BTreeMap<NodeId, NewDisk>,
     /// Of nodes that have one.
     pub(crate) zones: BTreeMap<NodeId, String>,
+    /// `None` before cluster version 3.
+    pub(crate) handover: Option<Handover>,
 }
 
 /// Where one key lives, and why: key -> token -> partition -> nodes.
@@ -142,32 +149,35 @@ impl Placement {
 
     /// The same, in which each partition has these owners, and is to have the next ones.
     fn owned(self, owners: Vec<NodeId>, next: Vec<NodeId>, replication: usize) -> Result<Self, PlacementError> {
-        if replication == 0 {
+        let Factor { now: replication, next: next_replication } = self.factor_of(self.keyspace, replication);
+        if replication == 0 || next_replication == 0 {
             return Err(PlacementError::NoReplicas);
         }
-        let preference = |owners: &[NodeId]| -> Result<Vec<NodeId>, PlacementError> {
+        let preference = |owners: &[NodeId], replication: usize| -> Result<Vec<NodeId>, PlacementError> {
             let members = owners.iter().collect::<BTreeSet<_>>().len();
             if replication > members && members > 0 {
                 return Err(PlacementError::MoreReplicasThanNodes { replication, members });
             }
             Ok(preference_lists(owners, &self.zones, replication))
         };
-        let (preference, next_preference) = (preference(&owners)?, preference(&next)?);
+        let (preference, next_preference) = (preference(&owners, replication)?, preference(&next, next_replication)?);
         Ok(Self { replication, owners, preference, next, next_preference, ..self })
     }
 
     /// The same, with what has changed since it was dealt.
     pub(crate) fn arranged(self, arrangement: Arrangement) -> Result<Self, PlacementError> {
-        let Arrangement { owners, moving, new_disks, zones } = arrangement;
-        let placement = Self { new_disks, zones: Arc::new(Zones::new(zones)), ..self };
-        if owners.is_empty() && moving.is_empty() && placement.zones.is_empty() {
+        let Arrangement { owners, moving, new_disks, zones, handover } = arrangement;
+        let is_stable = moving.is_empty() && !handover.as_ref().is_some_and(Handover::is_resizing);
+        let placement =
+            Self { new_disks, zones: Arc::new(Zones::new(zones)), handover: handover.map(Arc::new), ..self };
+        if owners.is_empty() && is_stable && placement.zones.is_empty() {
             return Ok(placement);
         }
         let owners = if owners.is_empty() { placement.owners.clone() } else { owners };
         if owners.len() != placement.owners.len() || moving.keys().any(|moved| usize::from(moved.0) >= owners.len()) {
             return Err(PlacementError::PartitionsNotPowerOfTwo(owners.len() as u32));
         }
-        let mut next = if moving.is_empty() { Vec::new() } else { owners.clone() };
+        let mut next = if is_stable { Vec::new() } else { owners.clone() };
         moving.iter().for_each(|(partition, to)| next[usize::from(partition.0)] = *to);
         let replication = placement.replication;
         placement.owned(owners, next, replication)
@@ -179,7 +189,8 @@ impl Placement {
         let owners = if is_dealt { Vec::new() } else { self.owners.clone() };
         let moving = self.all().zip(self.owners.iter().zip(&self.next)).filter(|(_, (now, next))| now != next);
         let moving = moving.map(|(partition, (_, next))| (partition, *next)).collect();
-        Arrangement { owners, moving, new_disks: self.new_disks.clone(), zones: self.zones.names().clone() }
+        let (zones, handover) = (self.zones.names().clone(), self.handover().cloned());
+        Arrangement { owners, moving, new_disks: self.new_disks.clone(), zones, handover }
     }
 
     /// That of a node that belongs to no cluster yet: epoch 0, in which nobody holds anything.
@@ -196,6 +207,7 @@ impl Placement {
             next_preference: Vec::new(),
             new_disks: BTreeMap::new(),
             zones: Arc::default(),
+            handover: None,
             layout: None,
         }
     }
@@ -314,8 +326,9 @@ impl Placement {
         if self.next.is_empty() {
             return self.replicas(partition);
         }
-        let start = usize::from(partition.0) * self.replication;
-        &self.next_preference[start..start + self.replication]
+        let replication = self.next_preference.len() / self.next.len();
+        let start = usize::from(partition.0) * replication;
+        &self.next_preference[start..start + replication]
     }
 
     /// Everybody who has a say in a partition: its replicas, and those that are to be.
@@ -331,9 +344,10 @@ impl Placement {
         Cow::Owned(replicas.iter().chain(arrive).copied().collect())
     }
 
-    /// Whether a partition is on its way to a node that does not hold it yet.
-    fn arrives(&self, partition: PartitionId, node: NodeId) -> bool {
-        self.next_replicas(partition).contains(&node) && !self.replicas(partition).contains(&node)
+    /// Whether a node must read a partition before the current move ends: it does not hold it yet, or stays in a set that shrinks.
+    pub(crate) fn arrives(&self, partition: PartitionId, node: NodeId) -> bool {
+        let (now, next) = (self.replicas(partition), self.next_replicas(partition));
+        next.contains(&node) && (next.len() < now.len() || !now.contains(&node))
     }
 
     /// The partitions that this disk of a node is to be filled with before it answers for them, ordered.
@@ -352,22 +366,6 @@ impl Placement {
     pub fn arriving(&self) -> Vec<NodeId> {
         let is_awaited = |node: &NodeId| self.is_moving() && self.all().any(|partition| self.arrives(partition, *node));
         self.members.iter().copied().filter(is_awaited).collect()
-    }
-
-    /// The replica set of a partition: which disks answer, and which are to.
-    pub fn configuration(&self, partition: PartitionId) -> Configuration {
-        let replicas = self.replicas(partition);
-        let next = self.next_replicas(partition).iter().map(|node| self.disk(*node)).collect();
-        let configuration = if self.is_moving() || self.new_disks.values().any(|new| new.instead_of != 0) {
-            let serving = replicas.iter().map(|node| match self.new_disks.get(node) {
-                Some(NewDisk { instead_of, .. }) if *instead_of != 0 => Disk { node: *node, number: *instead_of },
-                _ => self.disk(*node),
-            });
-            Configuration::between(self.epoch, serving.collect(), next)
-        } else {
-            Configuration::founded(self.epoch, next)
-        };
-        configuration.expect("replicas are distinct nodes")
     }
 
     /// The disk of a node; its number is 0 while it is the one that the node began with.

@@ -55,6 +55,11 @@ impl ClockWatch {
         Self { peers, tolerated_micros, heard, ahead, beginning_micros: None, most_began_micros: None }
     }
 
+    /// A watch over another number of peers. Until they are heard, time goes on as most clocks had it.
+    pub(crate) fn with_peers(&self, peers: usize) -> Self {
+        Self { peers, heard: BTreeMap::new(), ahead: BTreeMap::new(), ..*self }
+    }
+
     /// A peer's clock said `theirs`, in an answer that arrived `now`, when ours said `ours`, to a question that was sent
     /// `round_trip` before. Returns whether they differ for certain by more than `max_clock_offset`.
     pub(crate) fn hear(

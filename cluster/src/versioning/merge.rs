@@ -31,6 +31,13 @@ pub(crate) enum Merged {
     Both(ReadRow),
 }
 
+/// `row` without its purged siblings, if it has any. `complete` is the row of a replica whose GC watermark is `closed`.
+pub(crate) fn without_purged(row: &ReadRow, complete: Option<&ReadRow>, closed: u64) -> Option<ReadRow> {
+    let siblings = row.siblings.as_deref().filter(|siblings| siblings.has_value_within(0..closed))?;
+    let kept = siblings.without_purged(complete.and_then(|row| row.siblings.as_deref()), closed);
+    (kept != *siblings).then(|| ReadRow::of_siblings(kept))
+}
+
 /// Brings two rows together. Of siblings those that are older than `closed` are known, or were replaced.
 pub(crate) fn merge(held: Option<&ReadRow>, incoming: &ReadRow, closed: u64) -> Merged {
     let Some(held) = held else { return Merged::Incoming };

@@ -33,7 +33,7 @@ pub(crate) struct Actor {
     pub(crate) node: NodeId,
     /// The number of its disk.
     pub(crate) disk: u64,
-    /// When it started, if it may forget what it has stored; otherwise 0.
+    /// Changes whenever it may have forgotten its own dots: at each start without synced writes, and when it deletes the partition.
     pub(crate) life: u64,
 }
 
@@ -146,6 +146,19 @@ impl Siblings {
         merged.values.extend(new.map(|(dot, value)| (*dot, value.clone())));
         merged.seen.extend(&other.seen);
         merged
+    }
+
+    /// Without the values below `closed` that `complete` lacks, which is the row of a replica with that watermark: they were deleted,
+    /// and the tombstone was purged.
+    pub(crate) fn without_purged(&self, complete: Option<&Self>, closed: u64) -> Self {
+        let mut kept = self.clone();
+        kept.values.retain(|dot, _| dot.1 >= closed || complete.is_some_and(|row| row.values.contains_key(dot)));
+        kept
+    }
+
+    /// Whether some value was written in this span of hybrid time.
+    pub(crate) fn has_value_within(&self, times: std::ops::Range<u64>) -> bool {
+        self.values.keys().any(|(_, time)| times.contains(time))
     }
 
     pub(crate) fn seen(&self) -> &Seen {

@@ -34,7 +34,7 @@ pub use operators::*;
 pub use replicas::*;
 
 /// The version of the messages that this build speaks.
-pub const SPEAK_VERSION: u32 = 4;
+pub const SPEAK_VERSION: u32 = 5;
 
 /// A frame that is not a message of ours.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -103,7 +103,9 @@ pub(crate) enum Command {
     /// Write everything that is only in the log to a table.
     Flush(Maintain),
     /// Merge everything into the last level: no old version, no tombstone is left.
-    Compact(Maintain),
+    Compact(crate::operator_maintenance::Compact),
+    /// Check a running node's tables, and rebuild corrupt blocks from the other replicas.
+    Scrub(crate::operator_maintenance::Scrub),
     /// Make a copy of a data directory by links.
     Checkpoint(Checkpoint),
     /// Copy what is new in a data directory into a folder of backups.

@@ -49,11 +49,11 @@ pub(crate) enum Cluster {
     Weigh(Weigh),
     /// Wait until a member that has lost its disk is taken back, which the cluster does by itself.
     Readmit(OfNode),
-    /// Let a new disk serve that cannot be filled: what only the lost ones had is gone for ever.
+    /// Give up what only the lost disk of a node had, so that transfers stop waiting for it. DATA LOSS.
     #[command(
-        after_help = "A new disk is filled from the other replicas before it answers. If too many of them are new as well, nobody \
-        knows what was acknowledged, and `stormglass cluster status` says so. Bring the old disks back if you can: nodes that \
-        start with them serve at once. If they are lost, this command has the node go on with what is left."
+        after_help = "A rebuild or a move waits while too few replicas of a partition can be read, and `stormglass cluster status` names \
+        the node. Bring its disk back if you can. Otherwise this command lets those partitions go on with the rows that survive; all \
+        others are copied in full. The node must have a new disk, or be down.\n\nExample:\n  stormglass cluster accept-loss n3"
     )]
     AcceptLoss(OfNode),
     /// Go on with one node's knowledge of members and settings when most voters are gone for good.
@@ -81,15 +81,25 @@ pub(crate) enum Cluster {
     Move(Move),
     /// Take a node out: it votes no more, gets nothing new, and what it holds moves to the others.
     Drain(Drain),
-    /// Let go of a node that holds nothing.
+    /// Remove a drained node. If it is down, rows that it has not handed over are given up.
     Remove(OfNode),
     /// Have a new node take the place of another one, which may be dead.
     Replace(Replace),
+    /// Change the replication factor of the default keyspace, and of keyspaces created later.
+    #[command(
+        after_help = "Clients go on meanwhile. The command waits for the data to be copied; if it is interrupted, the cluster goes on by \
+        itself. Existing keyspaces change with `stormglass keyspace alter NAME --replication N`.\n\nExample:\n  stormglass cluster \
+        replication 3\n\nExit code 1: data movement is paused, or another factor was set meanwhile."
+    )]
+    Replication(Replication),
+    /// Raise the cluster version once every node runs this build. Older builds cannot rejoin afterwards.
+    #[command(after_help = "Example:\n  stormglass cluster upgrade\n\nExit code 1: some node runs an older build.")]
+    Upgrade(Asked),
     /// Make another voter the leader, as before a restart.
     TransferLeader(OfNode),
     /// Back up all nodes while they serve, each on its own machine.
     Backup(BackupCluster),
-    /// Make the data directories of nodes out of a backup of their cluster.
+    /// Restore a backup into the data directories of stopped nodes, or into a running cluster.
     Restore(RestoreCluster),
 }
 
@@ -110,16 +120,10 @@ pub(crate) struct BackupCluster {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Stop the nodes and move their data directories away first: nothing is written over. On each machine, name the \
-    configurations of its nodes; with nodes on several machines give all the same `--backup`, as `stormglass cluster backup` printed it. \
-    Then start the nodes: they go on together as soon as all are there.\n\nExamples:\n  stormglass cluster restore n1.yaml n2.yaml \
-    n3.yaml\n  stormglass cluster restore n1.yaml --backups /mnt/backups --backup 7\n\nExit code 1: the backup is incomplete, or it is \
-    damaged, and file and offset are named."
-)]
+#[command(after_help = crate::cluster_restore::HELP)]
 pub(crate) struct RestoreCluster {
     /// The configurations of the nodes.
-    #[arg(required = true, value_name = "CONFIG")]
+    #[arg(required_unless_present = "into", value_name = "CONFIG")]
     pub(crate) configs: Vec<PathBuf>,
     /// The folder with a folder of backups for each node, as `serve --backups` had it; default: `backups` beside the data.
     #[arg(long, value_name = "DIR")]
@@ -130,6 +134,8 @@ pub(crate) struct RestoreCluster {
     /// Also restore a cluster backup that is INCOMPLETE. DATA LOSS: it may lack acknowledged writes.
     #[arg(long)]
     pub(crate) allow_incomplete: bool,
+    #[command(flatten)]
+    pub(crate) online: crate::cluster_restore::Online,
 }
 
 #[derive(Debug, Args)]
@@ -253,6 +259,15 @@ pub(crate) struct OfNode {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct Replication {
+    /// Replicas of each key.
+    #[arg(value_name = "N")]
+    pub(crate) replication: usize,
+    #[command(flatten)]
+    pub(crate) asked: Asked,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct Zone {
     /// Which.
     #[arg(value_name = "NODE")]
@@ -358,8 +373,14 @@ pub(crate) enum Keyspace {
     Create(OfKeyspace),
     /// Give a keyspace other settings; what is left out stays as it is.
     Alter(OfKeyspace),
-    /// Remove a keyspace and all its keys. Its name is never given to another one.
+    /// Remove a keyspace and all its keys. Its name can be used again while all nodes are up.
     Drop(Named),
+    /// Delete all keys of a keyspace, and keep its settings, indexes and schema.
+    #[command(
+        after_help = "All nodes must be up. Writes that overlap the command may be deleted too.\n\nExample:\n  stormglass keyspace \
+        truncate sessions"
+    )]
+    Truncate(Named),
     /// List them.
     List(Asked),
     /// Make, drop and list the indexes of documents.
@@ -385,7 +406,7 @@ pub(crate) struct Named {
 pub(crate) struct OfKeyspace {
     /// Its name.
     pub(crate) name: String,
-    /// Replicas of each key, for ever; without it, as many as keys without a keyspace have.
+    /// Replicas of each key [default: the cluster's]. `alter` waits until the data is copied.
     #[arg(long, value_name = "N")]
     pub(crate) replication: Option<usize>,
     /// How versions that do not know of each other are brought together [default: lww].

@@ -6,10 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
 use cluster::client::Client;
-use cluster::metadata::{
-    self, Answer, Change, Command, ExpectedSetting, Founding, GroupStatus, Keyspace as Settings, Member, Plan, Request,
-    Stranger,
-};
+use cluster::metadata::{Answer, Change, Command, ExpectedSetting, Founding, GroupStatus, Member, Request, Stranger};
 use cluster::world::NodeId;
 use cluster::world::real::RealClusterWorld;
 use engine::world::World;
@@ -19,13 +16,10 @@ use serde_json::{Value, json};
 
 use crate::client_commands::connect;
 use crate::cluster_arguments::{
-    Add, Asked, Cluster, Drain, GetMetadata, History, Init, Keyspace, Metadata, Move, OfKeyspace, OfNode, Set, Weigh,
-    Zone,
+    Add, Asked, Cluster, Drain, GetMetadata, History, Init, Metadata, Move, OfNode, Replication, Set, Weigh, Zone,
 };
-use crate::indexes::indexes;
-use crate::migrations::migrations;
+use crate::cluster_durability::{self, Transitions};
 use crate::output::{Failed, is_unread, print, say};
-use crate::schemas::schemas;
 use crate::wiring::dial;
 use crate::{cluster_backups, cluster_moving};
 
@@ -44,8 +38,13 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Replace(replace) => cluster_moving::replace(replace, json).await,
         Cluster::Readmit(OfNode { member, asked }) => readmit(*member, asked, json).await,
         Cluster::AcceptLoss(OfNode { member, asked }) => {
-            change(Command::AcceptLoss { node: *member }, asked, json).await
+            Ok(print_entry(cluster_durability::accept_loss(*member, asked).await?, json))
         }
+        Cluster::Replication(Replication { replication, asked }) => {
+            cluster_durability::require_upgrade(asked).await?;
+            Ok(print_entry(cluster_durability::set_replication("", *replication, asked).await?, json))
+        }
+        Cluster::Upgrade(asked) => cluster_durability::upgrade(asked, json).await,
         Cluster::Recover(asked) => {
             let mut client = connect(&asked.address).await?;
             client.metadata(&Request::Recover, asked.timeout).await?;
@@ -76,10 +75,12 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Weigh(Weigh { member, percent, asked }) => {
             change(Command::Weigh { node: *member, percent: *percent }, asked, json).await
         }
-        Cluster::Remove(OfNode { member, asked }) => change(Command::RemoveNode { node: *member }, asked, json).await,
+        Cluster::Remove(OfNode { member, asked }) => {
+            Ok(print_entry(cluster_durability::remove(*member, asked).await?, json))
+        }
         Cluster::TransferLeader(OfNode { member, asked }) => transfer(*member, asked, json).await,
         Cluster::Backup(backup) => cluster_backups::backup(backup, json).await,
-        Cluster::Restore(restore) => cluster_backups::restore(restore, json).await,
+        Cluster::Restore(restore) => crate::cluster_restore::restore(restore, json).await,
     }
 }
 
@@ -115,58 +116,6 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
     }
 }
 
-pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode, Failed> {
-    match command {
-        Keyspace::Index(command) => indexes(command, json).await,
-        Keyspace::Migration(command) => migrations(command, json).await,
-        Keyspace::Schema(command) => schemas(command, json).await,
-        Keyspace::Create(of) => {
-            let plan: Option<Plan> = document("placement", &of.asked).await?;
-            let usual = plan.map_or(Settings::default(), |Plan { replication, .. }| Settings {
-                replication,
-                ..Settings::default()
-            });
-            let (name, kind) = (of.name.clone(), of.wide.kind()?);
-            let usual = match kind {
-                Some(metadata::Kind::Document) => Settings { conflict: metadata::Conflict::Linearizable, ..usual },
-                _ => usual,
-            };
-            let keyspace = settings(of, usual);
-            let command = match kind {
-                Some(kind) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
-                None => Command::CreateKeyspace { name, keyspace },
-            };
-            change(command, &of.asked, json).await
-        }
-        Keyspace::Alter(of) if !of.wide.families().is_empty() => {
-            let command = Command::AlterFamilies { keyspace: of.name.clone(), families: of.wide.families() };
-            change(command, &of.asked, json).await
-        }
-        Keyspace::Alter(of) => {
-            // Of one that is not there, the cluster says so.
-            let before: Option<Settings> = document(&format!("keyspace/{}", of.name), &of.asked).await?;
-            let keyspace = settings(of, before.unwrap_or_default());
-            change(Command::AlterKeyspace { name: of.name.clone(), keyspace }, &of.asked, json).await
-        }
-        Keyspace::Drop(of) => change(Command::DropKeyspace { name: of.name.clone() }, &of.asked, json).await,
-        Keyspace::List(asked) => {
-            let keyspaces = GetMetadata { prefix: "keyspace/".to_string(), stale: false, asked: asked.clone() };
-            documents(&keyspaces, json).await.map(|_| ExitCode::SUCCESS)
-        }
-    }
-}
-
-/// What was typed, and for the rest what is usual.
-fn settings(of: &OfKeyspace, usual: Settings) -> Settings {
-    Settings {
-        id: usual.id,
-        replication: of.replication.unwrap_or(usual.replication),
-        conflict: of.conflict.map_or(usual.conflict, Into::into),
-        write: of.write.clone().unwrap_or(usual.write),
-        read: of.read.clone().unwrap_or(usual.read),
-    }
-}
-
 /// One document of the metadata.
 pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> Result<Option<T>, Failed> {
     let read = Request::Read { prefix: name.to_string(), after: String::new(), stale: false };
@@ -181,16 +130,23 @@ pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> 
 
 /// Makes a change and says which entry did.
 pub(crate) async fn change(command: Command, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect(&asked.address).await?;
-    match client.metadata(&Request::Change(command), asked.timeout).await? {
-        Answer::Changed { index } if json => print(&json!({ "entry": index }).to_string()),
-        Answer::Changed { index } => print(&format!("done, by entry {index}")),
-        other => return Err(strange(&other)),
-    }
-    Ok(ExitCode::SUCCESS)
+    Ok(print_entry(commit(command, asked).await?, json))
 }
 
-fn strange(answer: &Answer) -> Failed {
+/// Makes a change; returns its entry.
+pub(crate) async fn commit(command: Command, asked: &Asked) -> Result<u64, Failed> {
+    match connect(&asked.address).await?.metadata(&Request::Change(command), asked.timeout).await? {
+        Answer::Changed { index } => Ok(index),
+        other => Err(strange(&other)),
+    }
+}
+
+pub(crate) fn print_entry(index: u64, json: bool) -> ExitCode {
+    print(&if json { json!({ "entry": index }).to_string() } else { format!("done, by entry {index}") });
+    ExitCode::SUCCESS
+}
+
+pub(crate) fn strange(answer: &Answer) -> Failed {
     Failed::environment(format!("the node's answer makes no sense here: {answer:?}"))
 }
 
@@ -303,20 +259,29 @@ async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     // What the leader knows of the others, only it can say; and each says for itself what it has applied, and how far its disk is.
     let mut all: BTreeMap<NodeId, GroupStatus> = BTreeMap::new();
     let mut filling: BTreeMap<NodeId, String> = BTreeMap::new();
+    let mut corruption: BTreeMap<NodeId, String> = BTreeMap::new();
     for (node, member) in &members {
         if let Ok(mut client) = connect(&member.address).await
             && let Ok(status) = status_of(&mut client, STATUS).await
         {
             all.insert(*node, status);
             let facts = client.status(STATUS).await.unwrap_or_default();
+            corruption
+                .extend(facts.iter().find(|(name, _)| name == "corruption").map(|(_, what)| (*node, what.clone())));
             filling
                 .extend(facts.into_iter().find(|(name, _)| name == "filling").map(|(_, progress)| (*node, progress)));
         }
     }
     let leads = |status: &&GroupStatus| status.role == "leader" && status.cluster == own.cluster;
     let leader = all.values().filter(leads).max_by_key(|status| status.term).cloned();
+    let topology = client.topology(asked.timeout, true).await.unwrap_or_default();
+    let transitions = Transitions::of(&topology);
     if json {
-        print(&json!({ "asked": own, "members": members, "nodes": all, "filling": filling }).to_string());
+        let status = json!({
+            "asked": own, "members": members, "nodes": all, "filling": filling, "corruption": corruption,
+            "transitions": transitions,
+        });
+        print(&status.to_string());
         return Ok(ExitCode::SUCCESS);
     }
     if own.cluster == 0 {
@@ -353,7 +318,9 @@ async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
         let text = |number: Option<u64>| number.map_or("?".to_string(), |number| number.to_string());
         let behind = held.map(|held| seen.last.saturating_sub(held));
         let state = match filling.get(node) {
+            _ if own.is_some_and(|own| !topology.admits_build(own.speaks)) => "runs too old a build".to_string(),
             Some(progress) => format!("is being filled: {progress}"),
+            None if corruption.contains_key(node) => format!("has {}", corruption[node]),
             None => state((*node, seen.cluster), member, own, seen.strangers.get(node)),
         };
         let (log, applied, behind) = (text(held), text(own.map(|own| own.applied)), text(behind));
@@ -364,6 +331,7 @@ async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
             zone(&member.zone)
         ));
     }
+    transitions.print();
     Ok(ExitCode::SUCCESS)
 }
 
@@ -380,6 +348,7 @@ fn state(
         (_, Some(_)) => {
             format!("{node} has a new disk, and is taken back when a majority has gone on without the old one")
         }
+        (None, _) if member.is_draining => "is leaving, and does not answer".to_string(),
         (None, _) => "does not answer".to_string(),
         (Some(own), _) if own.cluster == 0 => "has an empty disk, and is about to be taken back".to_string(),
         (Some(own), _) if own.stopped.is_some() => own.stopped.clone().unwrap_or_default(),
@@ -437,6 +406,9 @@ pub(crate) async fn check_newcomer(
         ))
     };
     match status_of(&mut Client::new(world, found), *timeout).await {
+        Ok(status) if !client.topology(*timeout, true).await?.admits_build(status.speaks) => {
+            Err(Failed::usage(format!("{node} runs a build that is too old for this cluster: nothing was changed")))
+        }
         Ok(status) if status.cluster == 0 || status.cluster == own_cluster => Ok(()),
         Ok(status) => Err(elsewhere(format!("cluster {:016x}", status.cluster))),
         Err(failed) => {
@@ -485,7 +457,7 @@ async fn transfer(to: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fai
 }
 
 /// Prints documents, a page after the other; returns how many.
-async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Failed> {
+pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Failed> {
     let mut client = connect(&get.asked.address).await?;
     let (mut after, mut printed) = (String::new(), 0);
     loop {

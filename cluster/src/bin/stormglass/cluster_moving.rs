@@ -21,6 +21,7 @@ use serde_json::{Value, json};
 use crate::client_commands::connect;
 use crate::cluster_arguments::{Asked, Rebalance, Replace};
 use crate::cluster_commands::{added, change, check_newcomer, members, wait_for};
+use crate::cluster_durability::{Ticker, remove};
 use crate::output::{Failed, print, say, size};
 
 /// Between two looks at how far it is.
@@ -78,7 +79,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     if !before[old].is_draining {
         client.metadata(&Request::Change(Command::DrainNode { node: *old }), asked.timeout).await?;
     }
-    let mut told = usize::MAX;
+    let mut ticker = Ticker::new();
     loop {
         let metadata = client.topology(asked.timeout, false).await?;
         let placement = metadata.placement().ok_or_else(|| Failed::environment("there is no cluster"))?;
@@ -91,17 +92,14 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
                 format!("{old} holds {held} partitions, and nothing moves: `stormglass cluster rebalance` goes on");
             return Err(Failed::check(reason));
         }
-        if held != told {
-            let filling = filling(&mut client, asked).await?;
-            say(&format!(
-                "{old} holds {held} partitions{}",
-                if filling.is_empty() { filling } else { format!("; {filling}") }
-            ));
-            told = held;
-        }
-        tokio::time::sleep(LOOK).await;
+        let filling = filling(&mut client, asked).await?;
+        let line = format!(
+            "{old} holds {held} partitions{}",
+            if filling.is_empty() { filling } else { format!("; {filling}") }
+        );
+        ticker.tick(line).await;
     }
-    client.metadata(&Request::Change(Command::RemoveNode { node: *old }), asked.timeout).await?;
+    remove(*old, asked).await?;
     print(&if json {
         json!({ "left": old, "joined": new }).to_string()
     } else {
@@ -237,7 +235,7 @@ pub(crate) async fn warn_if_paused(asked: &Asked) {
 }
 
 /// Who is being filled, and what it waits for.
-async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<String, Failed> {
+pub(crate) async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<String, Failed> {
     let mut all = Vec::new();
     for (node, member) in members(client, asked.timeout).await? {
         let Ok(mut client) = connect(&member.address).await else {

@@ -17,7 +17,9 @@ mod client_commands;
 mod cluster_arguments;
 mod cluster_backups;
 mod cluster_commands;
+mod cluster_durability;
 mod cluster_moving;
+mod cluster_restore;
 mod conditions;
 mod console;
 mod demo;
@@ -30,10 +32,12 @@ mod hot;
 mod http;
 mod indexes;
 mod inspect;
+mod keyspace_commands;
 mod log;
 mod migrations;
 mod operator_arguments;
 mod operator_commands;
+mod operator_maintenance;
 mod output;
 mod processes;
 mod queries;
@@ -103,7 +107,7 @@ async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
         Command::Health(health) => health::health(&health, json).await,
         Command::Cluster(command) => cluster_commands::cluster(&command, json).await,
         Command::Metadata(command) => cluster_commands::metadata(&command, json).await,
-        Command::Keyspace(command) => cluster_commands::keyspace(&command, json).await,
+        Command::Keyspace(command) => keyspace_commands::keyspace(&command, json).await,
         Command::Repair(wanted) => repairing::repair(&wanted, json).await,
         Command::System(wanted) => console::tables::system(&wanted, json).await,
         Command::Top(wanted) => console::top::top(&wanted, json).await,
@@ -115,7 +119,8 @@ async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
         Command::Explain(explain) => embedded_commands::explain(&explain, json).await,
         Command::Statistics(statistics) => embedded_commands::statistics(&statistics, json).await,
         Command::Flush(flush) => embedded_commands::flush(&flush, json).await,
-        Command::Compact(compact) => embedded_commands::compact(&compact, json).await,
+        Command::Compact(compact) => operator_maintenance::compact(compact, json).await,
+        Command::Scrub(scrub) => operator_maintenance::scrub(scrub, json).await,
         Command::Checkpoint(checkpoint) => operator_commands::checkpoint(&checkpoint, json).await,
         Command::Backup(backup) => operator_commands::backup(&backup, json).await,
         Command::Backups(backups) => operator_commands::backups(&backups, json).await,

@@ -76,9 +76,9 @@ pub(crate) struct TreeDump {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  stormglass verify ./data\n  stormglass verify ./data --json | jq .problems\n\nReads every \
-    byte: manifest, tables (checksums, order, filters, counts, sums against the manifest), log. Nothing is changed. Exit \
-    code 0: sound; 1: damaged, each place with file, offset, length and what to do."
+    after_help = "Examples:\n  stormglass verify ./data\n  stormglass verify ./data --json | jq .report.problems\n\nReads every \
+    byte: manifest, tables (checksums, order, filters, counts, sums against the manifest), log; of a node, also its metadata \
+    database. Nothing is changed. Exit code 0: sound; 1: damaged, each place with file, offset, length and what to do."
 )]
 pub(crate) struct Verify {
     /// The data directory; nobody need have it open, and somebody may.
@@ -114,7 +114,7 @@ pub(crate) struct Backup {
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  stormglass backups /mnt/backups\n  stormglass backups /mnt/backups --verify\n  stormglass \
-    backups /mnt/backups --remove 3\n\nExit code 1: a backup is damaged; what is wrong stands in its line."
+    backups /mnt/backups --remove 3\n\nExit code 1: a backup is damaged or incomplete; its line says why."
 )]
 pub(crate) struct Backups {
     /// The folder of backups.

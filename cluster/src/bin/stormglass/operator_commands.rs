@@ -26,6 +26,9 @@ const WITHOUT_METADATA: &str = "stormglass: an earlier version made this backup,
                                 with the same names, `--replication` and `--partitions`, then create every keyspace that there ever was, in \
                                 the same order";
 
+/// Where a node keeps its metadata database, inside its data directory.
+const METADATA_FOLDER: &str = "metadata";
+
 pub(crate) async fn verify(verify: &Verify, json: bool) -> Result<ExitCode, Failed> {
     let world = RealWorld::new();
     let bar = if json || !std::io::stderr().is_terminal() {
@@ -37,9 +40,29 @@ pub(crate) async fn verify(verify: &Verify, json: bool) -> Result<ExitCode, Fail
         bar.set_length(all);
         bar.set_position(done);
     };
-    let report = engine::verify::verify(world.disk(), &verify.directory, progress).await?;
+    let mut report = engine::verify::verify(world.disk(), &verify.directory, progress).await?;
+    let folder = verify.directory.join(METADATA_FOLDER);
+    let metadata = match engine::verify::verify(world.disk(), &folder, progress).await {
+        // Embedded databases and checkpoints have none.
+        Err(engine::Error::Missing { .. }) => None,
+        verified => Some(verified?),
+    };
     bar.finish_and_clear();
-    print(&if json { json!({ "sound": report.is_sound(), "report": report }).to_string() } else { report.to_string() });
+    if let Some(metadata) = &metadata {
+        report.problems.extend(metadata.problems.iter().cloned());
+        report.harmless.extend(metadata.harmless.iter().cloned());
+        if !json {
+            let engine::verify::Report { tables, table_bytes, log_writes, log_bytes, .. } = metadata;
+            print(&format!(
+                "metadata: {tables} tables, {table_bytes} bytes; log: {log_bytes} bytes, {log_writes} writes"
+            ));
+        }
+    }
+    print(&if json {
+        json!({ "sound": report.is_sound(), "report": report, "metadata": metadata }).to_string()
+    } else {
+        report.to_string()
+    });
     Ok(if report.is_sound() { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 

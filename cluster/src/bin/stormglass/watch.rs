@@ -87,7 +87,7 @@ impl Watch {
     fn look_at_filling(&mut self, node: &Node<RealClusterWorld>, log: &Log) {
         match (node.filling(), self.filling) {
             (Some(progress), None) => {
-                log.info(&format!("this node's disk is new, and answers no reads until it is filled: {progress}"));
+                log.info(&format!("copying partitions from other replicas: {progress}"));
                 self.filling = Some(0);
             }
             (Some(progress), Some(looks)) if looks + 1 >= FILLING_LOOKS => {
@@ -96,7 +96,7 @@ impl Watch {
             }
             (Some(_), Some(looks)) => self.filling = Some(looks + 1),
             (None, Some(_)) => {
-                log.info("this node's disk is filled, and answers reads");
+                log.info("no partitions are left to copy");
                 self.filling = None;
             }
             (None, None) => {}

@@ -92,6 +92,12 @@ impl<W: ClusterWorld> Participant<W> {
     fn check(&self, command: &Command) -> Result<(), String> {
         let membership = &self.machine.status().membership;
         match command {
+            Command::RemoveNode { node } if !self.is_silent(*node) && self.is_handing_over(*node) => {
+                Err(format!("{node} is still handing its rows over: try again in a moment"))
+            }
+            Command::AcceptLoss { node } if !self.is_silent(*node) && self.metadata.filling(*node).is_err() => {
+                Err(format!("{node} answers, and its disk is not being filled: there is no loss to accept"))
+            }
             Command::RemoveNode { node } if membership.is_voter(*node) => {
                 let left: BTreeSet<NodeId> = membership.voters.iter().copied().filter(|voter| voter != node).collect();
                 let alive = left.iter().filter(|voter| !self.is_silent(**voter)).count();
@@ -110,6 +116,11 @@ impl<W: ClusterWorld> Participant<W> {
             }
             _ => Ok(()),
         }
+    }
+
+    fn is_handing_over(&self, node: NodeId) -> bool {
+        let is_pending = self.metadata.handover().is_some_and(|handover| handover.sources().contains_key(&node));
+        is_pending && self.metadata.held(node) == Ok(0)
     }
 
     /// Whether another node was not heard of for a while.

@@ -14,6 +14,7 @@
 mod build;
 mod check;
 mod query;
+mod recover;
 mod usage;
 
 use std::collections::BTreeSet;

@@ -182,6 +182,10 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
         let what = format!("{failures:.0} requests a second fail, the last one because {reason}");
         found.push(trouble(Level::Warning, what, "Slow requests name the replica that they waited for."));
     }
+    if let Some(corruption) = text("corruption") {
+        let remedy = "It heals when the other replicas can be read. If they never can, see `stormglass scrub --help`.";
+        found.push(trouble(Level::Bad, format!("has {corruption}"), remedy));
+    }
     if let Some(filling) = text("filling") {
         found.push(trouble(Level::Warning, format!("is being filled: {filling}"), "It answers reads when it is done."));
     }

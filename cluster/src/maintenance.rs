@@ -1,0 +1,47 @@
+//! Maintenance that an operator starts on a running node: compaction and scrubbing.
+//!
+//! A request is idempotent by its id, and the client repeats it to poll. It travels as JSON in `ClientMetadata`, so a node that
+//! predates it refuses at once, as a bad request.
+
+use serde::{Deserialize, Serialize};
+
+/// What a node is asked to do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum MaintenanceTask {
+    /// Merges all tables into the last level.
+    Compact,
+    /// Checks every table block, and rebuilds the corrupt ones from other replicas.
+    Scrub,
+    /// The same, but does without replicas that cannot be read. Acknowledged writes may be lost.
+    ScrubAcceptingLoss,
+}
+
+/// The result of a [`MaintenanceTask`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MaintenanceReport {
+    /// The size of tables and log before the task.
+    pub bytes_before: u64,
+    /// The same after it.
+    pub bytes_after: u64,
+    /// Corrupt blocks that were removed while it ran.
+    pub blocks_healed: u64,
+    /// The corruption that remains, and why.
+    pub corruption: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct MaintenanceRequest {
+    pub(crate) maintenance: MaintenanceTask,
+    pub(crate) id: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum MaintenanceReply {
+    Working,
+    Done(MaintenanceReport),
+    Failed(String),
+}

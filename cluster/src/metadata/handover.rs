@@ -1,0 +1,173 @@
+//! Records pending sources when a move or a rebuild ends, and clears them when they were read or given up.
+//!
+//! ```text
+//!   PartitionsFilled { n4, unread: n1 } ─▶ n4 serves, n1 is pending ─▶ CaughtUp { n4, read: n1 } ─▶ n1 deletes its rows
+//!                                                                   ─▶ RemoveNode n1, AcceptLoss n1 ─▶ its rows are given up
+//! ```
+//!
+//! The record is part of the placement, so every change of it begins an epoch. Below cluster version 3 there is none.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::outcome::{Done, Refused};
+use super::records::Plan;
+use super::state::Metadata;
+use crate::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placement};
+use crate::world::NodeId;
+
+/// The name of the record. Clients of 161a69c read all names that begin with `placement`, and fail on one that they do not know.
+pub(super) const HANDOVER: &str = "place-handover";
+
+/// The prefix of all documents that make up a placement.
+pub(crate) const PLACEMENT_PREFIX: &str = "place";
+
+/// One source in several replica sets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SetSources {
+    pub(crate) factor: Factor,
+    pub(crate) source: NodeId,
+    pub(crate) partitions: BTreeSet<PartitionId>,
+}
+
+fn sources_in(report: &[SetSources], factor: Factor, partition: PartitionId) -> BTreeSet<NodeId> {
+    let sets = report.iter().filter(|sets| sets.factor == factor && sets.partitions.contains(&partition));
+    sets.map(|sets| sets.source).collect()
+}
+
+impl Metadata {
+    pub(super) fn handover(&self) -> Option<Handover> {
+        self.table.get(HANDOVER)
+    }
+
+    /// Changes the record, if there is one; returns whether it differs now. The caller then begins an epoch.
+    pub(super) fn update_handover(&mut self, change: impl FnOnce(&mut Handover)) -> bool {
+        let Some(before) = self.handover() else { return false };
+        let mut handover = before.clone();
+        change(&mut handover);
+        self.table.put(HANDOVER.to_string(), &handover);
+        handover != before
+    }
+
+    /// Begins an epoch with the same plan.
+    pub(super) fn next_epoch(&mut self) {
+        if let Some(plan) = self.table.get::<Plan>("placement") {
+            self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
+        }
+        self.look_again();
+    }
+
+    pub(super) fn check_epoch(&self, epoch: u64) -> Result<(), Refused> {
+        let present = self.plan().map_or(0, |plan| plan.epoch);
+        if epoch == present { Ok(()) } else { Err(Refused::StalePlan { plan: epoch, epoch: present }) }
+    }
+
+    pub(super) fn groups(&self) -> BTreeMap<Factor, KeyspaceGroup> {
+        self.placement().map(|placement| placement.groups(self.keyspaces().numbers())).unwrap_or_default()
+    }
+
+    /// A step ends: the next sets take over, and their receivers have read all but `unread`.
+    pub(super) fn record_step(&mut self, unread: &BTreeMap<NodeId, Vec<SetSources>>) {
+        self.record_backlogs(true, |placement, partition, node| {
+            placement.arrives(partition, node).then(|| unread.get(&node).map_or(&[][..], Vec::as_slice))
+        });
+    }
+
+    /// A rebuilt disk begins to serve.
+    pub(super) fn record_rebuild(&mut self, rebuilt: NodeId, unread: &[SetSources]) {
+        self.record_backlogs(false, |_, _, node| (node == rebuilt).then_some(unread));
+    }
+
+    /// Computes the backlog of every member of the next sets, or of the serving ones. `report_of` is `None` for a member that received
+    /// nothing, and keeps its backlog.
+    fn record_backlogs<'r>(
+        &mut self,
+        of_next: bool,
+        report_of: impl Fn(&Placement, PartitionId, NodeId) -> Option<&'r [SetSources]>,
+    ) {
+        let (mut backlogs, known) = (Backlogs::new(), self.members());
+        for (factor, KeyspaceGroup { placement, .. }) in self.groups() {
+            for partition in placement.all() {
+                let set = placement.configuration(partition);
+                let members = if of_next { placement.next_replicas(partition) } else { placement.replicas(partition) };
+                for member in members {
+                    let backlog = match report_of(&placement, partition, *member) {
+                        Some(report) => {
+                            set.backlog_after(placement.disk(*member), &sources_in(report, factor, partition))
+                        }
+                        None => set.backlogs().get(member).cloned().unwrap_or_default(),
+                    };
+                    // A resized keyspace joins the sets of those that have its new factor already.
+                    let merged = backlogs.entry((members.len(), partition, *member)).or_default();
+                    merged.sources.extend(backlog.sources.into_iter().filter(|source| known.contains_key(source)));
+                    merged.missed.extend(backlog.missed);
+                }
+            }
+        }
+        self.update_handover(|handover| handover.set_backlogs(backlogs));
+    }
+
+    pub(super) fn caught_up(&mut self, node: NodeId, epoch: u64, read: &[SetSources]) -> Result<Done, Refused> {
+        self.check_epoch(epoch)?;
+        self.update_handover(|handover| {
+            let mut backlogs = handover.backlogs();
+            for ((replication, partition, _), backlog) in backlogs.iter_mut().filter(|(set, _)| set.2 == node) {
+                backlog.sources = &backlog.sources - &sources_in(read, Factor::stable(*replication), *partition);
+            }
+            handover.set_backlogs(backlogs);
+        });
+        self.next_epoch();
+        Ok(Done::PartitionsFilled(node))
+    }
+
+    /// Gives up what only the old disk of a node holds: neither hand-overs nor transfers wait for it.
+    pub(super) fn abandon(&mut self, node: NodeId) {
+        let is_needed = self.may_block_transfers(node);
+        let has_changed = self.update_handover(|handover| {
+            handover.abandoned.insert(node);
+            handover.set_backlogs(handover.backlogs());
+            handover.abandoned.retain(|other| *other != node || is_needed);
+        });
+        if has_changed {
+            self.next_epoch();
+        }
+    }
+
+    /// Consent to a loss lasts only as long as the transfers that it was given for. To be called after every command.
+    pub(super) fn expire_abandoned(&mut self) {
+        let abandoned = self.arrangement.handover.iter().flat_map(|handover| &handover.abandoned);
+        let expired: Vec<NodeId> = abandoned.copied().filter(|node| !self.may_block_transfers(*node)).collect();
+        expired.into_iter().for_each(|node| self.reinstate(node));
+    }
+
+    /// The disk of a node counts again.
+    pub(super) fn reinstate(&mut self, node: NodeId) {
+        if self.update_handover(|handover| _ = handover.abandoned.remove(&node)) {
+            self.next_epoch();
+        }
+    }
+
+    fn may_block_transfers(&self, node: NodeId) -> bool {
+        let is_rebuilding = self.arrangement.new_disks.values().any(|new| new.instead_of != 0);
+        self.member(node).is_ok_and(|member| member.is_draining || is_rebuilding || self.has_step())
+    }
+
+    /// Forgets what concerned only a keyspace that was just dropped.
+    pub(super) fn forget_handover_of(&mut self, keyspace: u32) {
+        self.look_again();
+        self.set_target(keyspace, None);
+        let in_use: BTreeSet<usize> = self.replications();
+        let has_changed = self.update_handover(|handover| {
+            handover.factors.remove(&keyspace);
+            handover.set_backlogs(handover.backlogs().into_iter().filter(|(set, _)| in_use.contains(&set.0)).collect());
+        });
+        if has_changed {
+            self.next_epoch();
+        }
+    }
+}
+
+#[cfg(test)]
+#[path = "handover_tests.rs"]
+mod tests;

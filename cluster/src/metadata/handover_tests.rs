@@ -1,0 +1,165 @@
+//! The commands of cluster version 3, applied to the state machine:
+//! the version gate, pending sources, accepted losses, replication changes and truncation.
+
+use super::*;
+use crate::metadata::{Command, Extension, Founding, Keyspace, Member, Proposal};
+use crate::wire::SPEAK_VERSION;
+
+struct Log {
+    metadata: Metadata,
+    index: u64,
+}
+
+impl Log {
+    fn new(nodes: u16, replication: usize, speaks: u32) -> Self {
+        let member =
+            |node| (NodeId(node), Member { address: format!("h:{node}"), disk: 1, speaks, ..Member::default() });
+        let founding = Founding { cluster: 7, members: (1..=nodes).map(member).collect(), replication, partitions: 8 };
+        Self { metadata: Metadata::found(&founding).unwrap(), index: 1 }
+    }
+
+    fn accepts(&mut self, command: impl Into<Command>) -> bool {
+        self.index += 1;
+        let proposal = Proposal { client: self.index, sequence: 1, since: 1, at_micros: 0, command: command.into() };
+        let before = self.placement();
+        let is_done = self.metadata.apply(self.index, &proposal).is_ok();
+        assert_eq!(Metadata::decode(&self.metadata.encode()).unwrap().placement().unwrap(), self.placement());
+        assert!(self.placement() == before || self.placement().epoch() > before.epoch(), "an epoch has one placement");
+        is_done
+    }
+
+    #[track_caller]
+    fn apply(&mut self, command: impl Into<Command>) {
+        assert!(self.accepts(command));
+    }
+
+    fn placement(&self) -> Placement {
+        self.metadata.placement().unwrap()
+    }
+
+    /// Runs all steps, in which receivers cannot read the node `down`.
+    fn settle(&mut self, down: u16) {
+        while let Some(step) = self.metadata.next_step() {
+            self.apply(step);
+            let (groups, source, epoch) = (self.metadata.groups(), NodeId(down), self.placement().epoch());
+            let held = |(factor, group): (&Factor, &KeyspaceGroup)| SetSources {
+                factor: *factor,
+                source,
+                partitions: group.placement.held_by(source).collect(),
+            };
+            for node in groups.values().flat_map(|group| group.placement.arriving()).collect::<BTreeSet<_>>() {
+                self.apply(Extension::PartitionsFilled {
+                    node,
+                    disk: 1,
+                    epoch,
+                    unread: groups.iter().map(held).collect(),
+                });
+            }
+        }
+    }
+
+    fn create(&mut self, replication: usize) -> bool {
+        let keyspace = Keyspace { replication, ..Keyspace::default() };
+        self.accepts(Command::CreateKeyspace { name: "users".to_string(), keyspace })
+    }
+
+    fn users(&self) -> Keyspace {
+        self.metadata.existing("users").unwrap()
+    }
+}
+
+#[test]
+fn the_version_rises_only_when_every_member_supports_it() {
+    let mut log = Log::new(2, 1, 4);
+    for node in [1, 2].map(NodeId) {
+        assert!(!log.accepts(Command::Rules { version: 3 }) && !log.accepts(Command::set_replication("", 2)));
+        log.apply(Command::DiskStarted { node, disk: 1, starts: 2, by: 1, speaks: SPEAK_VERSION });
+    }
+    assert!(log.placement().handover().is_none());
+    log.apply(Command::Rules { version: 3 });
+    log.apply(Command::set_replication("", 2));
+    assert!(!log.accepts(Command::ReplaceDisk { node: NodeId(1), disk: 2, instead_of: 1, speaks: 4 }));
+}
+
+#[test]
+fn a_node_drained_while_down_stays_pending_across_moves_until_it_is_read() {
+    let (mut log, source) = (Log::new(5, 3, SPEAK_VERSION), NodeId(1));
+    let held: BTreeSet<PartitionId> = log.placement().held_by(source).collect();
+    for node in [1, 2].map(NodeId) {
+        log.apply(Command::DrainNode { node });
+        log.settle(1);
+        assert!(held.iter().all(|partition| log.placement().is_retained_by(*partition, source)));
+    }
+    let read = vec![SetSources { factor: Factor::stable(3), source, partitions: log.placement().all().collect() }];
+    assert!(!log.accepts(Extension::CaughtUp { node: NodeId(3), epoch: 1, read: read.clone() }));
+    for node in [3, 4, 5].map(NodeId) {
+        log.apply(Extension::CaughtUp { node, epoch: log.placement().epoch(), read: read.clone() });
+    }
+    assert!(log.placement().pending_sources().is_empty());
+}
+
+#[test]
+fn removing_a_pending_source_gives_it_up() {
+    let (mut log, node) = (Log::new(4, 3, SPEAK_VERSION), NodeId(1));
+    log.apply(Command::DrainNode { node });
+    log.settle(1);
+    assert!(log.placement().pending_sources().contains_key(&node));
+    log.apply(Command::set_replication("", 1));
+    assert_eq!(log.metadata.next_step(), None, "the factor cannot shrink yet");
+    log.apply(Command::RemoveNode { node });
+    assert!(log.metadata.next_step().is_some());
+    assert_eq!(log.metadata.handover(), Some(Handover::default()));
+}
+
+#[test]
+fn an_accepted_loss_does_not_skip_the_rebuild_and_ends_with_it() {
+    let (mut log, node) = (Log::new(3, 3, SPEAK_VERSION), NodeId(1));
+    log.apply(Command::ReplaceDisk { node, disk: 2, instead_of: 1, speaks: SPEAK_VERSION });
+    log.apply(Command::AcceptLoss { node });
+    assert!(log.placement().is_filling(node, 2) && log.metadata.handover().unwrap().abandoned.contains(&node));
+    log.apply(Extension::DiskFilled { node, disk: 2, epoch: log.placement().epoch(), unread: Vec::new() });
+    assert_eq!(log.metadata.handover(), Some(Handover::default()));
+}
+
+#[test]
+fn one_node_grows_to_three_replicas_and_shrinks_again() {
+    let mut log = Log::new(1, 1, SPEAK_VERSION);
+    assert!(log.create(1) && !log.accepts(Command::set_replication("", 3)));
+    for node in [2, 3].map(NodeId) {
+        log.apply(Command::AddNode { node, address: format!("h:{}", node.0) });
+        log.apply(Command::KnowDisk { node, disk: 1, instead_of: 0, speaks: SPEAK_VERSION });
+    }
+    for (default, users) in [(3, 2), (1, 3), (3, 1)] {
+        log.apply(Command::set_replication("", default));
+        log.apply(Command::set_replication("users", users));
+        assert!(!log.accepts(Command::DrainNode { node: NodeId(3) }));
+        log.settle(0);
+        assert_eq!((log.placement().replication(), log.users().replication), (default, users));
+        assert!(log.metadata.replication_changes().is_empty() && !log.placement().is_moving());
+    }
+}
+
+#[test]
+fn a_resize_is_cancelled_by_another_target_or_by_a_drop() {
+    let mut log = Log::new(3, 3, SPEAK_VERSION);
+    assert!(log.create(1));
+    for cancel in [Command::set_replication("users", 1), Command::DropKeyspace { name: "users".to_string() }] {
+        log.apply(Command::set_replication("users", 3));
+        log.apply(log.metadata.next_step().unwrap());
+        assert!(log.placement().is_moving());
+        log.apply(cancel);
+        assert!(!log.placement().is_moving() && log.metadata.next_step().is_none());
+    }
+}
+
+#[test]
+fn truncation_and_a_reused_name_never_reuse_an_id() {
+    let mut log = Log::new(1, 1, SPEAK_VERSION);
+    assert!(log.create(1));
+    log.apply(Command::truncate_keyspace("users"));
+    log.apply(Command::DropKeyspace { name: "users".to_string() });
+    assert!(!log.create(1) && !log.accepts(Command::release_keyspace_name("users", 2)));
+    log.apply(Command::release_keyspace_name("users", 3));
+    assert!(log.create(1));
+    assert_eq!((log.users().id, log.metadata.keyspaces().removed().collect::<Vec<_>>()), (4, vec![2, 3]));
+}

@@ -1,0 +1,131 @@
+//! The cluster version: the rules by which every member applies commands, and the commands that version 3 adds.
+//!
+//! ```text
+//!   1   e59ae59
+//!   2   161a69c; a leader raises it by itself
+//!   3   hand-over, replication changes, truncation; from the founding, or raised by an operator once every member supports it
+//! ```
+//!
+//! [`Command`] is a released, exhaustive type. A newer command is therefore logged as a `Set` of a name that no setting can have. Below
+//! version 3 every build refuses that entry in the same way, so members cannot diverge.
+
+use serde::{Deserialize, Serialize};
+
+use super::handover::{HANDOVER, SetSources};
+use super::outcome::{Done, RULES, Refused};
+use super::records::Command;
+use super::state::Metadata;
+use crate::ring::Handover;
+use crate::world::NodeId;
+
+/// The newest cluster version of this build.
+pub const CLUSTER_VERSION: u32 = 3;
+
+/// The message version of builds that support it.
+pub(super) const SPEAKS_MIN: u32 = 5;
+
+/// See the module.
+pub(super) const EXTENSION: &str = "/command";
+
+/// A command of cluster version 3.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub(crate) enum Extension {
+    /// [`Command::DiskFilled`], with the sources that were not read.
+    DiskFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
+    /// [`Command::PartitionsFilled`], likewise.
+    PartitionsFilled { node: NodeId, disk: u64, epoch: u64, unread: Vec<SetSources> },
+    /// A member has read pending sources, and holds their rows durably.
+    CaughtUp { node: NodeId, epoch: u64, read: Vec<SetSources> },
+    /// See [`Command::set_replication`].
+    SetReplication { keyspace: String, replication: usize },
+    /// Begins the step that takes keyspaces to their target replication factors.
+    Resize { after_epoch: u64 },
+    /// See [`Command::truncate_keyspace`].
+    Truncate { keyspace: String },
+    /// See [`Command::release_keyspace_name`].
+    ReleaseName { keyspace: String, id: u32 },
+}
+
+impl From<Extension> for Command {
+    fn from(extension: Extension) -> Self {
+        let value = serde_json::to_string(&extension).expect("a command is plain values");
+        Self::Set { name: EXTENSION.to_string(), value: Some(value), expected: None }
+    }
+}
+
+impl Command {
+    /// Changes a replication factor online; `keyspace` is empty for the default one. Data moves afterwards. Needs cluster version 3.
+    pub fn set_replication(keyspace: &str, replication: usize) -> Self {
+        Extension::SetReplication { keyspace: keyspace.to_string(), replication }.into()
+    }
+
+    /// Deletes all rows of a keyspace and keeps its settings. A node serves the old rows, and accepts writes that vanish with them, until
+    /// it has applied this entry: wait for all members. Needs cluster version 3.
+    pub fn truncate_keyspace(keyspace: &str) -> Self {
+        Extension::Truncate { keyspace: keyspace.to_string() }.into()
+    }
+
+    /// Frees the name of the dropped keyspace `id`. All members must have applied the drop. Needs cluster version 3.
+    pub fn release_keyspace_name(keyspace: &str, id: u32) -> Self {
+        Extension::ReleaseName { keyspace: keyspace.to_string(), id }.into()
+    }
+
+    /// Whether it concerns more than a setting or a comparison of states.
+    pub(super) fn changes_cluster(&self) -> bool {
+        self.is_extension() || !matches!(self, Self::Set { .. } | Self::Compare { .. })
+    }
+
+    pub(super) fn is_extension(&self) -> bool {
+        matches!(self, Self::Set { name, .. } if name == EXTENSION)
+    }
+}
+
+impl Metadata {
+    /// The cluster version.
+    pub fn version(&self) -> u32 {
+        self.rules()
+    }
+
+    pub(super) fn begin_rules(&mut self, version: u32) -> Result<Done, Refused> {
+        // While an older build is a member, this must be the refusal that it computes.
+        let is_supported = self.members().values().all(|member| member.speaks >= SPEAKS_MIN);
+        if version != self.rules() + 1 || version > if is_supported { CLUSTER_VERSION } else { RULES } {
+            return Err(Refused::OtherRules { asked: version, rules: self.rules() });
+        }
+        self.table.put("rules".to_string(), &version);
+        if version == CLUSTER_VERSION {
+            self.table.put(HANDOVER.to_string(), &Handover::default());
+            self.next_epoch();
+        }
+        Ok(Done::Rules(version))
+    }
+
+    /// Whether a build with this message version supports the cluster version.
+    pub fn admits_build(&self, speaks: u32) -> bool {
+        self.rules() < CLUSTER_VERSION || speaks >= SPEAKS_MIN
+    }
+
+    pub(super) fn check_build(&self, node: NodeId, speaks: u32) -> Result<(), Refused> {
+        if self.admits_build(speaks) {
+            return Ok(());
+        }
+        Err(Refused::TooOld { gate: "cluster version 3".to_string(), needs: SPEAKS_MIN, node, speaks })
+    }
+
+    pub(super) fn apply_extension(&mut self, encoded: &str) -> Result<Done, Refused> {
+        let done = match serde_json::from_str(encoded).map_err(|_| Refused::BadName)? {
+            Extension::DiskFilled { node, disk, epoch, unread } => self.disk_filled(node, disk, epoch, &unread),
+            Extension::PartitionsFilled { node, disk, epoch, unread } => {
+                self.partitions_filled(node, disk, epoch, unread)
+            }
+            Extension::CaughtUp { node, epoch, read } => self.caught_up(node, epoch, &read),
+            Extension::SetReplication { keyspace, replication } => self.set_replication(&keyspace, replication),
+            Extension::Resize { after_epoch } => self.begin_resize(after_epoch),
+            Extension::Truncate { keyspace } => self.truncate_keyspace(&keyspace),
+            Extension::ReleaseName { keyspace, id } => self.release_name(&keyspace, id),
+        }?;
+        self.look_again();
+        Ok(done)
+    }
+}

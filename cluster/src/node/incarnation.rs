@@ -1,0 +1,61 @@
+//! The start that a disk announces to the metadata group (`system/0/start`).
+//!
+//! Its number rises only after the group has recorded it. If it rose at every start, an old copy of the disk could be restarted until its
+//! number had passed that of the original.
+
+use engine::Db;
+use engine::world::World;
+use serde::{Deserialize, Serialize};
+
+use crate::replica::system_key;
+
+const NAME: &[u8] = b"start";
+
+/// See the module.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Incarnation {
+    pub(super) disk: u64,
+    pub(super) number: u64,
+    /// Random: it tells a repeated announcement from that of a copy.
+    pub(super) token: u64,
+    pub(super) is_recorded: bool,
+}
+
+impl Incarnation {
+    /// The start that follows `stored`. `self` counts every opening of the disk, as 161a69c does; that count is needed while such a
+    /// build may have run in between.
+    pub(super) fn after(self, stored: Option<Self>, may_have_run_older_build: bool) -> Self {
+        match stored.filter(|stored| stored.disk == self.disk) {
+            Some(stored) if may_have_run_older_build && stored.number < self.number => self,
+            Some(stored) if stored.is_recorded => Self { number: stored.number + 1, ..self },
+            stored => stored.unwrap_or(self),
+        }
+    }
+
+    /// `None` too if it is unreadable: the count of openings is never too low.
+    pub(super) async fn load<W: World>(db: &Db<W>) -> Option<Self> {
+        serde_json::from_slice(&db.get(&system_key(NAME)).await.ok()??.value).ok()
+    }
+
+    pub(super) async fn store<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
+        db.put(system_key(NAME), serde_json::to_vec(self).expect("a start is plain values")).await?;
+        db.sync().await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn restarts_that_the_group_has_not_recorded_do_not_count() {
+        let opening = |number| Incarnation { disk: 7, number, token: number, is_recorded: false };
+        let recorded = Some(Incarnation { is_recorded: true, ..opening(1) });
+        let announced = opening(5).after(recorded, false);
+        assert_eq!((announced.number, announced.token), (2, 5));
+        assert_eq!(opening(6).after(Some(announced), false), announced);
+        assert_eq!(opening(6).after(recorded, true), opening(6));
+        let other_disk = Incarnation { disk: 8, ..opening(1) };
+        assert_eq!(other_disk.after(recorded, false), other_disk);
+    }
+}

@@ -1,0 +1,141 @@
+//! Replaces a quarantined key range, one conditional batch at a time.
+//!
+//! ```text
+//!   delete the range │ put back each key that is still readable │ put the rebuilt keys │ only if the range has not changed
+//! ```
+//!
+//! A key is lost if reading it fails on a quarantined block. Only lost keys change, so candidates may be gathered long before: a key that
+//! was written since is readable. Before the batch, the corrupt block itself keeps lost keys refused, also after a crash.
+
+use std::collections::BTreeMap;
+use std::ops::{Bound, Range};
+
+use bytes::Bytes;
+use engine::world::World;
+use engine::{Batch, Snapshot};
+
+use super::{PREFIX_BYTES, Refusal, Replica, generation};
+use crate::healing::rebuilt;
+use crate::ring::PartitionId;
+
+/// The size of a batch. The key limit is halved after each conflict.
+const KEYS_MAX: usize = 1_024;
+const SALVAGED_BYTES_MAX: usize = 1 << 20;
+
+/// Consecutive conflicts after which the range is left for the next attempt.
+const CONFLICTS_MAX: usize = 64;
+
+/// The possible contents of lost keys, by engine key. A key may have none.
+pub(crate) type Candidates = BTreeMap<Bytes, Vec<Bytes>>;
+
+/// What becomes of a lost key.
+pub(crate) enum Replacement<'a> {
+    /// Its candidate, or deleted if it has none.
+    Derived,
+    /// The same, and the function may add to the batch.
+    DerivedWith(&'a (dyn Fn(&Bytes, Batch) -> Batch + Sync)),
+    /// Its candidates are the rows of other replicas, and are merged.
+    Rows { partition: PartitionId, watermark: u64, keeps_siblings: bool, index_entries: &'a Candidates },
+}
+
+/// A batch that has the readable keys, and lacks the lost ones.
+struct Draft {
+    batch: Batch,
+    end: Bytes,
+    /// With the value in an older table, if there is one.
+    lost: Vec<(Bytes, Option<Bytes>)>,
+}
+
+impl<W: World> Replica<W> {
+    /// Makes a range of engine keys readable again.
+    pub(crate) async fn replace_range(
+        &self,
+        mut range: Range<Bytes>,
+        candidates: &Candidates,
+        replacement: Replacement<'_>,
+    ) -> Result<(), Refusal> {
+        let (mut keys_max, mut conflicts) = (KEYS_MAX, 0);
+        while !range.is_empty() {
+            let snapshot = self.db.snapshot();
+            let draft =
+                self.draft(&range, candidates, keys_max, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+            let end = draft.end.clone();
+            match self.db.write(self.complete(draft, candidates, &replacement).await?).await {
+                Ok(_) => (range.start, keys_max, conflicts) = (end, KEYS_MAX.min(keys_max * 2), 0),
+                Err(engine::Error::PreconditionFailed { .. } | engine::Error::BatchTooLarge { .. })
+                    if conflicts < CONFLICTS_MAX =>
+                {
+                    (keys_max, conflicts) = (keys_max.div_ceil(2), conflicts + 1);
+                }
+                Err(error) => return Err(Refusal::of_write(&error)),
+            }
+        }
+        Ok(())
+    }
+
+    async fn draft(
+        &self,
+        range: &Range<Bytes>,
+        candidates: &Candidates,
+        keys_max: usize,
+        snapshot: &Snapshot,
+    ) -> Result<Draft, engine::Error> {
+        let until = |end: &Bytes| (Bound::Included(range.start.clone()), Bound::Excluded(end.clone()));
+        let (mut keys, mut bytes, mut end) = (BTreeMap::new(), 0, range.end.clone());
+        let mut salvage = self.db.salvage(until(&end), snapshot)?;
+        while let Some((key, entry)) = salvage.next().await? {
+            if keys.len() >= keys_max || bytes >= SALVAGED_BYTES_MAX {
+                end = key;
+                break;
+            }
+            bytes += key.len() + entry.value.len();
+            keys.insert(key, Some(entry.value));
+        }
+        for (key, _) in candidates.range(until(&end)).take(keys_max + 1) {
+            keys.entry(key.clone()).or_default();
+        }
+        let end = keys.keys().nth(keys_max).cloned().unwrap_or(end);
+        let mut batch =
+            Batch::new().delete_range(&range.start, Some(&end)).require_range(until(&end), snapshot.sequence());
+        let mut lost = Vec::new();
+        for (key, salvaged) in keys.into_iter().take(keys_max) {
+            match self.db.get_at(&key, snapshot).await {
+                Ok(Some(entry)) => batch = batch.put(key, entry.value),
+                Ok(None) => {}
+                Err(error) if self.db.is_quarantined(&error) => lost.push((key, salvaged)),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(Draft { batch, end, lost })
+    }
+
+    async fn complete(
+        &self,
+        draft: Draft,
+        candidates: &Candidates,
+        replacement: &Replacement<'_>,
+    ) -> Result<Batch, Refusal> {
+        let mut batch = draft.batch;
+        for (key, salvaged) in draft.lost {
+            let values = candidates.get(&key).map_or(&[][..], Vec::as_slice);
+            let derived = |batch| values.iter().fold(batch, |batch: Batch, value| batch.put(&key, value));
+            batch = match replacement {
+                Replacement::Derived => derived(batch),
+                Replacement::DerivedWith(extend) => extend(&key, derived(batch)),
+                Replacement::Rows { watermark, index_entries, .. } => {
+                    let copies = values.iter().map(|row| self.decode(row.clone())).collect::<Result<_, _>>()?;
+                    let row = rebuilt(copies, salvaged.map(|row| self.decode(row)).transpose()?, *watermark);
+                    let batch = index_entries.get(&key).into_iter().flatten().fold(batch, Batch::delete);
+                    let batch = row.iter().fold(batch, |batch, row| batch.put(&key, &row.stored));
+                    self.with_entries(batch, &key[PREFIX_BYTES..], None, row.as_ref()).await?
+                }
+            };
+        }
+        match replacement {
+            Replacement::Rows { partition, keeps_siblings: true, .. } => {
+                generation::advance(&self.db, *partition, batch).await.map_err(|error| Refusal::of_read(&error))
+            }
+            _ => Ok(batch),
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Hand-over: a change may end before every old member was read, and the unread ones are remembered.
+//!
+//! ```text
+//!   epoch 2   {A B C} ─▶ {B C D}    A is down; D reads B and C, which have every majority write
+//!   epoch 3   {B C D}, D lacks A    A is a pending source: it keeps its rows, and D counts in no read that needs them
+//!   epoch 4   {B C D}               A returned and D read it; A deletes its rows
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::{Configuration, count, majority};
+use crate::replica_set::Disk;
+use crate::world::NodeId;
+
+/// What a serving member has not read of earlier members.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Backlog {
+    /// The pending sources: nodes that it must still read.
+    pub sources: BTreeSet<NodeId>,
+    /// Every node that it missed, including lost disks. It holds each write that more replicas than these acknowledged.
+    pub missed: BTreeSet<NodeId>,
+}
+
+impl Backlog {
+    pub(super) fn among(&self, nodes: impl Fn(NodeId) -> bool) -> Self {
+        let part = |all: &BTreeSet<NodeId>| all.iter().copied().filter(|node| nodes(*node)).collect();
+        Self { sources: part(&self.sources), missed: part(&self.missed) }
+    }
+}
+
+impl Configuration {
+    /// The same, with the backlogs of its serving members.
+    #[must_use]
+    pub fn with_backlogs(self, mut backlogs: BTreeMap<NodeId, Backlog>) -> Self {
+        backlogs.retain(|member, backlog| !backlog.sources.is_empty() && self.is_served_by(*member));
+        Self { backlogs, ..self }
+    }
+
+    /// The backlog of each member that has one.
+    pub fn backlogs(&self) -> &BTreeMap<NodeId, Backlog> {
+        &self.backlogs
+    }
+
+    /// Nodes that some member must still read. They keep their rows, and tombstone GC waits for them.
+    pub fn pending_sources(&self) -> BTreeSet<NodeId> {
+        self.backlogs.values().flat_map(|backlog| &backlog.sources).copied().collect()
+    }
+
+    /// Whether a receiver that has read these members may serve. A set shrinks only with nothing left to hand over: a write that was
+    /// below a majority before may count as a majority write afterwards.
+    pub fn is_received(&self, read: impl Fn(Disk) -> bool) -> bool {
+        let is_complete = self.backlogs.is_empty() && self.is_read(&read, self.size());
+        if self.next().len() < self.size() { is_complete } else { self.is_filled(read) }
+    }
+
+    /// The backlog of `receiver` once it serves, if it has read all serving members but `unread`. It inherits the pending sources that
+    /// left the set earlier.
+    pub fn backlog_after(&self, receiver: Disk, unread: &BTreeSet<NodeId>) -> Backlog {
+        let inherited = self.pending_sources().into_iter().filter(|source| !self.is_served_by(*source));
+        let sources = inherited.chain(unread.iter().copied()).filter(|source| *source != receiver.node).collect();
+        let replaced = (self.is_served_by(receiver.node) && !self.serves(receiver)).then_some(receiver.node);
+        let missed = self.backlogs.values().flat_map(|backlog| &backlog.missed).chain(unread).copied();
+        Backlog { sources, missed: missed.chain(replaced).collect() }
+    }
+
+    /// Whether `wanted` answers come from members that lack no write whose level intersects the read's.
+    pub fn is_covered(&self, answered: impl Fn(Disk) -> bool, wanted: usize) -> bool {
+        let Some(write_quorum) = self.weak_counterpart(wanted) else { return self.is_read(answered, wanted) };
+        let is_harmless = |backlog: &Backlog| {
+            backlog.missed.len() < write_quorum || backlog.sources.iter().all(|node| self.has_said(*node, &answered))
+        };
+        self.is_read(|disk| answered(disk) && self.backlogs.get(&disk.node).is_none_or(is_harmless), wanted)
+    }
+
+    /// Whether enough of the next set answered a read to show that it has not taken over, and acknowledged a write, meanwhile.
+    pub fn is_current(&self, answered: impl Fn(Disk) -> bool, wanted: usize) -> bool {
+        let Some(next) = &self.next else { return true };
+        let of_next = self.next_quorum(wanted);
+        // `is_held` has a majority of the next set confirm such a read.
+        let is_confirmed_later = wanted >= majority(self.size()) && of_next <= majority(next.len());
+        is_confirmed_later || count(next, &answered) >= of_next
+    }
+
+    /// Whether a write is safe from pending sources, which may not know that their epoch is over: those that lack it must be too few to
+    /// answer a read whose level intersects the write's.
+    pub fn is_fenced(&self, acknowledged: impl Fn(Disk) -> bool, wanted: usize) -> bool {
+        self.weak_counterpart(wanted).is_none_or(|read_quorum| {
+            self.pending_sources().iter().filter(|node| !self.has_said(**node, &acknowledged)).count() < read_quorum
+        })
+    }
+
+    /// A hash of everything but the epoch. What a member has read stays valid across consecutive epochs with the same fingerprint.
+    pub fn fingerprint(&self) -> u64 {
+        xxh3_64(format!("{:?}", (&self.serving, &self.next, &self.backlogs)).as_bytes())
+    }
+
+    /// The smallest quorum that intersects one of `wanted`, unless backlogs cannot affect it. Every receiver has read, and thereby
+    /// fenced, a member of each majority of the whole set.
+    fn weak_counterpart(&self, wanted: usize) -> Option<usize> {
+        let majority = majority(self.size());
+        match () {
+            () if self.backlogs.is_empty() => None,
+            () if self.is_local => Some(majority),
+            () => Some((self.size() + 1).saturating_sub(wanted)).filter(|quorum| *quorum < majority),
+        }
+    }
+
+    fn is_served_by(&self, node: NodeId) -> bool {
+        self.serving.iter().any(|disk| disk.node == node)
+    }
+
+    fn has_said(&self, node: NodeId, said: &impl Fn(Disk) -> bool) -> bool {
+        self.serving.iter().any(|disk| disk.node == node && said(*disk))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn disk(node: u16) -> Disk {
+        Disk { node: NodeId(node), number: 0 }
+    }
+
+    fn among(nodes: &[u16]) -> impl Fn(Disk) -> bool {
+        move |disk| nodes.contains(&disk.node.0)
+    }
+
+    /// The set after `receiver` took the place of node 1 among `size` without reading `unread`.
+    fn after(size: u16, receiver: Disk, unread: &[u16]) -> Configuration {
+        let next = (2..=size).map(disk).chain([receiver]).collect();
+        let changing = Configuration::between(2, (1..=size).map(disk).collect(), next).unwrap();
+        let backlog = changing.backlog_after(receiver, &unread.iter().copied().map(NodeId).collect());
+        changing.completed(|_| true).unwrap().with_backlogs(BTreeMap::from([(receiver.node, backlog)]))
+    }
+
+    #[test]
+    fn a_pending_source_blocks_all_and_neither_one_nor_quorum() {
+        let set = after(3, disk(4), &[1]);
+        assert!(set.is_covered(among(&[4]), 1) && set.is_covered(among(&[3, 4]), 2));
+        assert!(set.is_fenced(among(&[4]), 1) && set.is_fenced(among(&[3, 4]), 2));
+        assert!(!set.is_covered(|_| true, 3) && !set.is_fenced(|_| true, 3));
+    }
+
+    #[test]
+    fn a_lost_disk_counts_as_missed_and_is_not_waited_for() {
+        let set = after(6, Disk { number: 7, ..disk(1) }, &[2]).among(|node| node.0 <= 3).unwrap();
+        assert_eq!(set.pending_sources(), BTreeSet::from([NodeId(2)]));
+        assert!(!set.is_covered(among(&[1, 3]), 2), "the write may have been on node 2 and the lost disk");
+        assert!(set.is_covered(among(&[1, 2]), 2) && set.is_covered(among(&[2, 3]), 2));
+    }
+}

@@ -1,0 +1,224 @@
+//! Restores keyspaces of a cluster backup into a running cluster of any size.
+//!
+//! ```text
+//!   source   finds the parts of a backup, and opens verified copies     rows     merges the rows of all nodes
+//!   plan     what is created, resumed or refused                        target   the metadata of the running cluster
+//!   load     writes rows through clients
+//!
+//!   plan all keyspaces ─▶ verify the backup ─▶ create them ─▶ for each: load its partitions, set its schema
+//! ```
+//!
+//! Rows are written as ordinary client requests and get new versions. Their old stamps, ballots and dots mean nothing in another cluster,
+//! and could lie below its GC watermarks. Each row is read before it is written, so repeating any part of a restore is harmless.
+
+mod load;
+mod plan;
+mod rows;
+mod source;
+mod target;
+
+use std::path::Path;
+use std::time::Duration;
+
+use engine::world::Clock;
+use serde::{Deserialize, Serialize};
+
+use self::load::Loader;
+use self::plan::{Definition, Plan, Stage};
+use self::rows::{PartitionRows, Replica};
+pub use self::source::Source;
+use self::target::{Retry, Target};
+use crate::client::Client;
+use crate::outcome::Failure;
+use crate::ring::PartitionId;
+use crate::world::ClusterWorld;
+
+/// The minimum time between two progress records. Each is an entry in the metadata log.
+const RECORD_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The number of rejected rows after which a keyspace is given up.
+const REJECTED_MAX: u64 = 100;
+
+/// What happens to a key that has a value in both the cluster and the backup.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Existing {
+    /// The cluster's value stays.
+    Keep,
+    /// The backup's value replaces it.
+    Overwrite,
+}
+
+/// What to restore, and how.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Options {
+    /// Keyspaces of the backup; none means all. The default keyspace has the empty name.
+    pub keyspaces: Vec<String>,
+    /// Another name for the one selected keyspace.
+    pub rename: Option<String>,
+    /// Another replication factor for named keyspaces.
+    pub replication: Option<usize>,
+    /// `None` refuses a keyspace that already has rows.
+    pub existing: Option<Existing>,
+    /// The timeout of one request. Failed requests are retried for six times as long.
+    pub timeout: Duration,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { keyspaces: Vec::new(), rename: None, replication: None, existing: None, timeout: Duration::from_secs(5) }
+    }
+}
+
+/// The progress of one keyspace. Row counts cover this run only; in a wide keyspace they count cells.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Progress {
+    /// Its name in the running cluster.
+    pub keyspace: String,
+    /// Its name in the backup.
+    pub from: String,
+    /// The number of partitions in the backup.
+    pub partitions: u32,
+    /// Partitions that are done, including the skipped ones.
+    pub partitions_done: u32,
+    /// Partitions that an earlier run has loaded.
+    pub partitions_skipped: u32,
+    /// Rows that were written.
+    pub written: u64,
+    /// Rows that already had the backup's value.
+    pub unchanged: u64,
+    /// Rows that had another value and kept it.
+    pub kept: u64,
+    /// Rows that the cluster does not accept. The restore is incomplete unless this is 0.
+    pub rejected: u64,
+}
+
+/// What a restore reports while it runs.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub enum Event<'a> {
+    /// A message for the operator.
+    Notice(&'a str),
+    /// A batch of rows was loaded.
+    Loading(&'a Progress),
+    /// The work on a keyspace has ended.
+    Finished(&'a Progress),
+}
+
+/// Why a restore stopped.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RestoreError {
+    /// The options do not fit the backup or the cluster. No row was written.
+    #[error("{0}")]
+    Refused(String),
+    /// The backup may lack acknowledged writes. Nothing was changed.
+    #[error("backup {number} is INCOMPLETE: {defect}")]
+    Incomplete {
+        /// The number of the backup.
+        number: u32,
+        /// What is missing.
+        defect: String,
+    },
+    /// The backup is missing or its parts do not fit together: use another one.
+    #[error("{0}")]
+    Unusable(String),
+    /// The backup is damaged, or a local disk failed.
+    #[error(transparent)]
+    Storage(#[from] engine::Error),
+    /// A request kept failing: run the restore again to resume it.
+    #[error(transparent)]
+    Cluster(#[from] Failure),
+}
+
+/// Restores `source` into the cluster of `clients`, with one request in flight for each client. `scratch` is an empty folder with room
+/// for a copy of the backup; the caller removes it afterwards.
+///
+/// # Errors
+///
+/// See [`RestoreError`]. Rejected rows are not an error: check [`Progress::rejected`].
+pub async fn restore<W: ClusterWorld>(
+    world: &W,
+    source: &Source,
+    scratch: &Path,
+    clients: Vec<Client<W>>,
+    options: &Options,
+    mut report: impl FnMut(Event<'_>),
+) -> Result<Vec<Progress>, RestoreError> {
+    let mut target = Target::new(clients, Retry { clock: world.clock(), timeout: options.timeout })?;
+    let backup = source.read_metadata(world, scratch, &mut report).await?;
+    let mut plans = Vec::new();
+    for (from, definition) in plan::select(&backup, options)? {
+        let found = target.inspect(options.rename.as_ref().unwrap_or(&from)).await?;
+        plans.push(Plan::new(source, from, definition, &found, options)?);
+    }
+    let replicas = source.open_rows(world, scratch, &mut report).await?;
+    for plan in &mut plans {
+        plan.notices.iter().for_each(|notice| report(Event::Notice(notice)));
+        target.prepare(plan).await?;
+    }
+    let mut finished = Vec::new();
+    for plan in plans {
+        let progress = load_keyspace(world, &replicas, &mut target, plan, &mut report).await?;
+        report(Event::Finished(&progress));
+        finished.push(progress);
+    }
+    Ok(finished)
+}
+
+async fn load_keyspace<W: ClusterWorld>(
+    world: &W,
+    replicas: &[Replica<W>],
+    target: &mut Target<'_, W>,
+    mut plan: Plan,
+    report: &mut impl FnMut(Event<'_>),
+) -> Result<Progress, RestoreError> {
+    let Definition { partitions, .. } = plan.source;
+    let first = plan.record.partitions_done;
+    let mut progress = Progress {
+        keyspace: plan.name.clone(),
+        from: plan.record.from.clone(),
+        partitions,
+        partitions_done: first,
+        partitions_skipped: first,
+        ..Progress::default()
+    };
+    if plan.record.stage == Stage::Done {
+        return Ok(progress);
+    }
+    let loader = Loader::new(&plan, target.retry());
+    let selection = rows::all_cells();
+    let mut recorded = world.clock().now();
+    for partition in first..partitions {
+        let mut rows = PartitionRows::new(replicas, &plan.source, PartitionId(partition as u16), &selection);
+        while let Some(batch) = rows.next_batch().await? {
+            let rejections = loader.load(target.clients(&plan.name), &batch, &mut progress).await?;
+            rejections.iter().take(REJECTED_MAX as usize).for_each(|reason| report(Event::Notice(reason)));
+            if progress.rejected >= REJECTED_MAX {
+                return Ok(progress);
+            }
+            report(Event::Loading(&progress));
+        }
+        progress.partitions_done = partition + 1;
+        // The record never passes a rejected row, so the next run tries it again.
+        if progress.rejected == 0 && world.clock().now().saturating_since(recorded) >= RECORD_INTERVAL {
+            plan.record.partitions_done = progress.partitions_done;
+            target.record(&plan).await?;
+            recorded = world.clock().now();
+        }
+    }
+    target.set_schema(&plan).await?;
+    if progress.rejected == 0 {
+        (plan.record.stage, plan.record.partitions_done) = (Stage::Done, partitions);
+        target.record(&plan).await?;
+    }
+    Ok(progress)
+}
+
+/// Names a keyspace in a message.
+pub fn describe_keyspace(name: &str) -> String {
+    if name.is_empty() { "the default keyspace".to_string() } else { format!("keyspace `{}`", name.escape_debug()) }
+}

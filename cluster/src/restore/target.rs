@@ -1,0 +1,216 @@
+//! Reads and changes the metadata of the cluster that is restored into.
+//!
+//! A change with an unknown outcome is repeated only if it is idempotent. Otherwise the definition is read again, and `plan` decides anew.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+use serde_json::Value;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::plan::{Definition, Found, Plan, Stage};
+use super::rows::all_cells;
+use super::{RestoreError, describe_keyspace};
+use crate::cells::Selection;
+use crate::client::Client;
+use crate::metadata::{Answer, Command, Kind, Metadata, Request};
+use crate::outcome::{Failure, FailureKind, Level};
+use crate::world::ClusterWorld;
+
+/// For how many request timeouts an operation is retried.
+const RETRY_TIMEOUTS: u32 = 6;
+
+/// The retry policy.
+pub(super) struct Retry<'a, C> {
+    pub(super) clock: &'a C,
+    pub(super) timeout: Duration,
+}
+
+impl<C: Clock> Retry<'_, C> {
+    /// Waits before the next attempt of an operation that `began` earlier, or returns the failure if it is final.
+    pub(super) async fn back_off(&self, began: Instant, failure: Failure) -> Result<(), Failure> {
+        let elapsed = self.clock.now().saturating_since(began);
+        if failure.kind == FailureKind::BadRequest || elapsed >= self.timeout.saturating_mul(RETRY_TIMEOUTS) {
+            return Err(failure);
+        }
+        self.clock
+            .sleep_until(self.clock.now() + elapsed.clamp(Duration::from_millis(20), Duration::from_secs(1)))
+            .await;
+        Ok(())
+    }
+}
+
+pub(super) struct Target<'a, W: ClusterWorld> {
+    /// Not empty.
+    clients: Vec<Client<W>>,
+    retry: Retry<'a, W::Clock>,
+}
+
+impl<'a, W: ClusterWorld> Target<'a, W> {
+    pub(super) fn new(clients: Vec<Client<W>>, retry: Retry<'a, W::Clock>) -> Result<Self, RestoreError> {
+        if clients.is_empty() {
+            return Err(RestoreError::Refused("a restore needs at least one client".into()));
+        }
+        Ok(Self { clients: clients.into_iter().map(Client::without_session).collect(), retry })
+    }
+
+    pub(super) fn retry(&self) -> Retry<'a, W::Clock> {
+        Retry { clock: self.retry.clock, timeout: self.retry.timeout }
+    }
+
+    /// The clients, switched to a keyspace.
+    pub(super) fn clients(&mut self, keyspace: &str) -> &mut [Client<W>] {
+        self.clients = self.clients.drain(..).map(|client| client.in_keyspace(keyspace)).collect();
+        &mut self.clients
+    }
+
+    pub(super) async fn inspect(&mut self, name: &str) -> Result<Found, Failure> {
+        let metadata = self.metadata(name).await?;
+        let (nodes, partitions) = metadata.plan().map_or((0, 0), |plan| (plan.nodes.len(), plan.partitions));
+        let keyspace = Definition::of(&metadata, name);
+        let setting = format!("setting/{}", record_name(name));
+        let record = self.page(&setting, "").await?.remove(&setting);
+        let record = record.and_then(|setting| serde_json::from_str(setting["value"].as_str()?).ok());
+        let began = self.retry.clock.now();
+        let has_rows = loop {
+            let Some(keyspace) = &keyspace else { break false };
+            match self.has_rows(name, &keyspace.kind).await {
+                Ok(has_rows) => break has_rows,
+                Err(failure) => self.retry.back_off(began, failure).await?,
+            }
+        };
+        Ok(Found { nodes, partitions, keyspace, has_rows, record })
+    }
+
+    async fn has_rows(&mut self, name: &str, kind: &Kind) -> Result<bool, Failure> {
+        let timeout = self.retry.timeout;
+        let client = &mut self.clients(name)[0];
+        if matches!(kind, Kind::Wide(_)) {
+            return Ok(first_cell(client, all_cells(), Level::Quorum, timeout).await?.is_some());
+        }
+        let mut from = Bytes::new();
+        loop {
+            let page = client.scan(from, Bytes::new(), 100, Level::Quorum, timeout).await.result?;
+            match page.next {
+                Some(next) if page.rows.is_empty() => from = next,
+                _ => return Ok(!page.rows.is_empty()),
+            }
+        }
+    }
+
+    /// Records the restore, and creates the keyspace if the plan says so.
+    pub(super) async fn prepare(&mut self, plan: &mut Plan) -> Result<(), RestoreError> {
+        if plan.record.stage == Stage::Creating {
+            self.record(plan).await?;
+            plan.record.keyspace_id = self.create(plan).await?;
+            plan.record.stage = Stage::Loading;
+        }
+        if plan.record.stage == Stage::Loading {
+            self.record(plan).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the id of the keyspace.
+    async fn create(&mut self, plan: &Plan) -> Result<u32, RestoreError> {
+        let (began, mut is_in_doubt) = (self.retry.clock.now(), false);
+        loop {
+            let current = Definition::of(&self.metadata(&plan.name).await?, &plan.name);
+            let Some(command) = plan.next_command(current.as_ref()) else {
+                return Ok(current.expect("a missing keyspace needs a command").settings.id);
+            };
+            let Err(failure) = self.clients[0].metadata(&Request::Change(command), self.retry.timeout).await else {
+                continue;
+            };
+            is_in_doubt |= failure.unknown;
+            if failure.kind == FailureKind::Refused && !is_in_doubt {
+                if current.is_none() {
+                    self.set_record(&plan.name, None).await?;
+                }
+                let keyspace = describe_keyspace(&plan.name);
+                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.reason)));
+            }
+            self.retry.back_off(began, failure).await?;
+        }
+    }
+
+    pub(super) async fn set_schema(&mut self, plan: &Plan) -> Result<(), Failure> {
+        if plan.record.creates && plan.source.schema.is_some() {
+            let command = Command::SetSchema { keyspace: plan.name.clone(), schema: plan.source.schema.clone() };
+            self.request(&Request::Change(command)).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn record(&mut self, plan: &Plan) -> Result<(), Failure> {
+        self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record is plain values"))).await
+    }
+
+    async fn set_record(&mut self, keyspace: &str, value: Option<String>) -> Result<(), Failure> {
+        let command = Command::Set { name: record_name(keyspace), value, expected: None };
+        self.request(&Request::Change(command)).await.map(drop)
+    }
+
+    /// The placement and the definition of one keyspace, without its schema.
+    async fn metadata(&mut self, name: &str) -> Result<Metadata, Failure> {
+        let mut documents = BTreeMap::new();
+        if !name.is_empty() {
+            for document in ["keyspace", "kind", "migration"].map(|prefix| format!("{prefix}/{name}")) {
+                documents.extend(self.page(&document, "").await?.remove_entry(&document));
+            }
+        }
+        for prefix in ["placement".to_string(), format!("index/{name}/")] {
+            let mut page = self.page(&prefix, "").await?;
+            while let Some(last) = page.keys().next_back().cloned() {
+                documents.append(&mut page);
+                page = self.page(&prefix, &last).await?;
+            }
+        }
+        Metadata::told(documents).map_err(|error| Failure::not_applied(FailureKind::Other, error.to_string()))
+    }
+
+    async fn page(&mut self, prefix: &str, after: &str) -> Result<BTreeMap<String, Value>, Failure> {
+        match self.request(&Request::Read { prefix: prefix.into(), after: after.into(), stale: false }).await? {
+            Answer::Documents { documents, .. } => Ok(documents),
+            _ => Err(Failure::not_applied(FailureKind::Other, "unexpected reply to a metadata read")),
+        }
+    }
+
+    /// Sends an idempotent request.
+    async fn request(&mut self, request: &Request) -> Result<Answer, Failure> {
+        let began = self.retry.clock.now();
+        loop {
+            match self.clients[0].metadata(request, self.retry.timeout).await {
+                Err(failure) => self.retry.back_off(began, failure).await?,
+                answer => return answer,
+            }
+        }
+    }
+}
+
+/// The value of the first visible cell of a selection.
+pub(super) async fn first_cell<W: ClusterWorld>(
+    client: &mut Client<W>,
+    mut selection: Selection,
+    level: Level,
+    timeout: Duration,
+) -> Result<Option<Bytes>, Failure> {
+    loop {
+        let page = client.cells(&selection, level, timeout).await.result?;
+        match (page.cells.into_iter().next(), page.next) {
+            (None, Some(next)) => selection = selection.after(next),
+            (cell, _) => return Ok(cell.map(|cell| cell.value)),
+        }
+    }
+}
+
+/// The setting that holds a keyspace's record. A name that would not make a valid setting name is hashed.
+fn record_name(keyspace: &str) -> String {
+    if keyspace.len() > 200 || keyspace.contains('/') {
+        format!("restore-{:016x}", xxh3_64(keyspace.as_bytes()))
+    } else {
+        format!("restore.{keyspace}")
+    }
+}

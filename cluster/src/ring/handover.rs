@@ -1,0 +1,94 @@
+//! The part of a placement that cluster version 3 adds: pending sources, abandoned disks, and changed replication factors.
+//!
+//! ```text
+//!   {"pending":[{"replication":3,"member":"n4","backlog":{"sources":["n1"],..},"partitions":[2,7]}],
+//!    "factors":{"2":{"now":1,"next":3}}, "abandoned":[]}
+//! ```
+//!
+//! Keyspaces with the same replication factor share their replica sets, and so their backlogs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::PartitionId;
+use crate::replica_set::Backlog;
+use crate::world::NodeId;
+
+/// A replication factor, and the one that follows it; equal unless it is changing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Factor {
+    pub(crate) now: usize,
+    pub(crate) next: usize,
+}
+
+impl Factor {
+    pub(crate) fn stable(replication: usize) -> Self {
+        Self { now: replication, next: replication }
+    }
+}
+
+/// Backlogs by replication factor, partition and member.
+pub(crate) type Backlogs = BTreeMap<(usize, PartitionId, NodeId), Backlog>;
+
+/// Partitions in which a member has the same backlog.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Pending {
+    replication: usize,
+    member: NodeId,
+    backlog: Backlog,
+    partitions: BTreeSet<PartitionId>,
+}
+
+/// See the module.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Handover {
+    pending: Vec<Pending>,
+    /// By keyspace id. Overrides the keyspace's own record, which a node may know from another epoch.
+    pub(crate) factors: BTreeMap<u32, Factor>,
+    /// Nodes whose old disks an operator has given up.
+    pub(crate) abandoned: BTreeSet<NodeId>,
+}
+
+impl Handover {
+    pub(crate) fn is_resizing(&self) -> bool {
+        self.factors.values().any(|factor| factor.now != factor.next)
+    }
+
+    /// The backlogs in one replica set.
+    pub(crate) fn of_set(&self, replication: usize, partition: PartitionId) -> BTreeMap<NodeId, Backlog> {
+        let is_it = |pending: &&Pending| pending.replication == replication && pending.partitions.contains(&partition);
+        self.pending.iter().filter(is_it).map(|pending| (pending.member, pending.backlog.clone())).collect()
+    }
+
+    /// The partitions that each pending source must still hand over.
+    pub(crate) fn sources(&self) -> BTreeMap<NodeId, BTreeSet<PartitionId>> {
+        let mut sources: BTreeMap<NodeId, BTreeSet<PartitionId>> = BTreeMap::new();
+        for Pending { backlog, partitions, .. } in &self.pending {
+            backlog.sources.iter().for_each(|source| sources.entry(*source).or_default().extend(partitions));
+        }
+        sources
+    }
+
+    pub(crate) fn backlogs(&self) -> Backlogs {
+        let mut all = Backlogs::new();
+        for Pending { replication, member, backlog, partitions } in &self.pending {
+            all.extend(partitions.iter().map(|partition| ((*replication, *partition, *member), backlog.clone())));
+        }
+        all
+    }
+
+    /// Replaces all backlogs. Abandoned nodes are no sources, and a backlog without sources is over.
+    pub(crate) fn set_backlogs(&mut self, backlogs: Backlogs) {
+        let mut groups: BTreeMap<_, BTreeSet<PartitionId>> = BTreeMap::new();
+        for ((replication, partition, member), mut backlog) in backlogs {
+            backlog.sources.retain(|source| !self.abandoned.contains(source));
+            if !backlog.sources.is_empty() {
+                groups.entry((replication, member, backlog)).or_default().insert(partition);
+            }
+        }
+        let pending =
+            |((replication, member, backlog), partitions)| Pending { replication, member, backlog, partitions };
+        self.pending = groups.into_iter().map(pending).collect();
+    }
+}

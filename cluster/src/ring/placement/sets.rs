@@ -1,0 +1,77 @@
+//! The replica sets of a placement: which disks serve a partition, which are to, and which must still hand it over.
+//!
+//! There is one set for each partition and replication factor.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{DATA_KEYSPACE, Placement};
+use crate::replica_set::{Configuration, Disk, NewDisk};
+use crate::ring::{Factor, Handover, PartitionId};
+use crate::world::NodeId;
+
+/// Keyspaces that share their replica sets.
+#[derive(Debug)]
+pub(crate) struct KeyspaceGroup {
+    /// That of one of them.
+    pub(crate) placement: Placement,
+    pub(crate) keyspaces: BTreeSet<u32>,
+}
+
+impl Placement {
+    /// The replica set of a partition: which disks answer, and which are to.
+    pub fn configuration(&self, partition: PartitionId) -> Configuration {
+        let replicas = self.replicas(partition);
+        let next = self.next_replicas(partition).iter().map(|node| self.disk(*node)).collect();
+        let configuration = if self.is_moving() || self.new_disks.values().any(|new| new.instead_of != 0) {
+            let serving = replicas.iter().map(|node| match self.new_disks.get(node) {
+                Some(NewDisk { instead_of, .. }) if *instead_of != 0 => Disk { node: *node, number: *instead_of },
+                _ => self.disk(*node),
+            });
+            Configuration::joint(self.epoch, serving.collect(), next)
+        } else {
+            Configuration::founded(self.epoch, next)
+        };
+        let backlogs = self.handover().map(|handover| handover.of_set(self.replication, partition));
+        configuration.expect("replicas are distinct nodes").with_backlogs(backlogs.unwrap_or_default())
+    }
+
+    /// `None` before cluster version 3.
+    pub(crate) fn handover(&self) -> Option<&Handover> {
+        self.handover.as_deref()
+    }
+
+    /// Nodes that may hold the only copy of a write, with the partitions that they must still hand over, in any keyspace.
+    pub fn pending_sources(&self) -> BTreeMap<NodeId, BTreeSet<PartitionId>> {
+        self.handover().map(Handover::sources).unwrap_or_default()
+    }
+
+    /// Whether a replica of the partition has a pending source.
+    pub(crate) fn has_backlog(&self, partition: PartitionId) -> bool {
+        self.handover().is_some_and(|handover| !handover.of_set(self.replication, partition).is_empty())
+    }
+
+    /// Whether a node must keep its rows of a partition.
+    pub(crate) fn is_retained_by(&self, partition: PartitionId, node: NodeId) -> bool {
+        self.concerned(partition).contains(&node) || self.configuration(partition).pending_sources().contains(&node)
+    }
+
+    /// The factor in this epoch of a keyspace whose record says `replication`.
+    pub(super) fn factor_of(&self, keyspace: u32, replication: usize) -> Factor {
+        let changed = self.handover().and_then(|handover| handover.factors.get(&keyspace));
+        changed.copied().unwrap_or(Factor::stable(replication))
+    }
+
+    /// The default keyspace and the named ones, given by id and replication factor, grouped by their replica sets. One that this
+    /// placement has too few nodes for belongs to a later epoch, and is left out.
+    pub(crate) fn groups(&self, named: impl Iterator<Item = (u32, usize)>) -> BTreeMap<Factor, KeyspaceGroup> {
+        let mut ids: BTreeMap<Factor, BTreeSet<u32>> = BTreeMap::new();
+        for (keyspace, replication) in named.chain([(DATA_KEYSPACE, self.replication)]) {
+            ids.entry(self.factor_of(keyspace, replication)).or_default().insert(keyspace);
+        }
+        let group = |(factor, keyspaces): (Factor, BTreeSet<u32>)| {
+            let placement = self.of_keyspace(*keyspaces.first()?, factor.now).ok()?;
+            Some((factor, KeyspaceGroup { placement, keyspaces }))
+        };
+        ids.into_iter().filter_map(group).collect()
+    }
+}

@@ -1,0 +1,193 @@
+//! Real processes whose replica sets change: hand-over, accepted losses, replication factors and truncation.
+//! In each test every acknowledged write must survive unless the operator gave it up.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+
+mod support;
+
+use std::collections::BTreeMap;
+
+use support::{Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
+use tempfile::TempDir;
+
+struct Cluster {
+    servers: BTreeMap<usize, Server>,
+    ports: Vec<u16>,
+    folder: TempDir,
+}
+
+impl Cluster {
+    fn new(founders: usize) -> Self {
+        let mut cluster = Self { servers: BTreeMap::new(), ports: free_ports(6), folder: tempfile::tempdir().unwrap() };
+        (1..=founders).for_each(|node| cluster.start(node));
+        let members: Vec<String> = (1..=founders).map(|node| format!("n{node}={}", cluster.address(node))).collect();
+        let init = format!("cluster init --partitions 8 {}", members.join(" "));
+        assert_eq!(stormglass(&init.split(' ').collect::<Vec<_>>()).code, 0);
+        cluster.eventually(1, "put a b --consistency all");
+        cluster
+    }
+
+    fn address(&self, node: usize) -> String {
+        format!("127.0.0.1:{}", self.ports[node - 1])
+    }
+
+    fn start(&mut self, node: usize) {
+        let config = self.folder.path().join(format!("n{node}.yaml"));
+        let text = format!("node: n{node}\ndata: n{node}\nlisten: {}\nwal_segment_bytes: 1MiB\n", self.address(node));
+        std::fs::write(&config, text).unwrap();
+        self.servers.insert(
+            node,
+            Server::start(std::process::Command::new(STORMGLASS).args(["serve", "--config"]).arg(config)),
+        );
+    }
+
+    fn kill(&mut self, node: usize) {
+        self.servers.remove(&node).unwrap().kill();
+    }
+
+    fn add(&mut self, node: usize) {
+        self.start(node);
+        self.run(1, &format!("cluster add n{node} {}", self.address(node)));
+    }
+
+    fn ask(&self, node: usize, words: &str) -> Printed {
+        stormglass(&words.split(' ').chain(["--node", &self.address(node)]).collect::<Vec<_>>())
+    }
+
+    #[track_caller]
+    fn run(&self, node: usize, words: &str) -> String {
+        let printed = self.ask(node, &format!("{words} --timeout 20s"));
+        assert_eq!(printed.code, 0, "{words}: {printed:?}");
+        printed.out
+    }
+
+    fn eventually(&self, node: usize, words: &str) {
+        wait_until(words, || self.ask(node, words).code == 0);
+    }
+
+    fn wait_for_status(&self, text: &str) {
+        wait_until(text, || self.ask(1, "cluster status").out.contains(text));
+    }
+}
+
+#[test]
+fn a_node_drained_while_down_hands_over_the_only_copies_when_it_returns() {
+    let mut cluster = Cluster::new(4);
+    cluster.eventually(4, "scan --consistency all");
+    (1..=3).for_each(|node| cluster.kill(node));
+    let is_acknowledged =
+        |key: &u32| cluster.ask(4, &format!("put k{key} v --consistency one --timeout 500ms")).code == 0;
+    let keys: Vec<u32> = (0..12).filter(is_acknowledged).collect();
+    assert!(!keys.is_empty());
+    cluster.kill(4);
+    (1..=3).for_each(|node| cluster.start(node));
+    cluster.run(1, "cluster drain n4");
+    wait_until("n4 is drained", || !cluster.run(1, "metadata get placement").contains("n4"));
+    cluster.wait_for_status("n4 has yet to hand over");
+    let blocked = cluster.ask(1, &format!("get k{} --consistency all --timeout 5s", keys[0]));
+    assert!(blocked.code == 3 && blocked.err.contains("needs n4"), "{blocked:?}");
+    assert_eq!(cluster.run(1, "get a"), "b");
+    assert!(cluster.run(1, "cluster backup --without n4").contains("only writes acknowledged by 2 of 3"));
+
+    cluster.start(4);
+    wait_until("n4 has handed over", || !cluster.run(1, "cluster status").contains("hand over"));
+    cluster.kill(4);
+    for key in keys {
+        assert_eq!(cluster.run(1, &format!("get k{key} --consistency all")), "v");
+    }
+}
+
+#[test]
+fn accepting_the_loss_of_a_single_replica_keeps_the_locks_of_another_keyspace() {
+    let mut cluster = Cluster::new(3);
+    cluster.run(1, "keyspace create cache --replication 1");
+    cluster.run(1, "keyspace create locks --conflict linearizable");
+    cluster.kill(2);
+    for lock in 1..=3 {
+        cluster.run(3, &format!("put lock{lock} alice --keyspace locks --if-absent"));
+    }
+    cluster.kill(3);
+    std::fs::remove_dir_all(cluster.folder.path().join("n3")).unwrap();
+    (2..=3).for_each(|node| cluster.start(node));
+    cluster.wait_for_status("accept-loss n3");
+    assert_eq!(cluster.ask(1, "cluster accept-loss n1").code, 3, "n1 has lost nothing");
+    cluster.run(1, "cluster accept-loss n3");
+    cluster.eventually(2, "scan --consistency all");
+    cluster.kill(1);
+    for lock in 1..=3 {
+        assert_eq!(cluster.run(2, &format!("get lock{lock} --keyspace locks")), "alice");
+    }
+}
+
+#[test]
+fn a_dead_node_with_single_replicas_is_replaced_once_their_loss_is_accepted() {
+    let mut cluster = Cluster::new(3);
+    cluster.run(1, "keyspace create cache --replication 1");
+    cluster.kill(3);
+    cluster.add(4);
+    cluster.run(1, "cluster drain n3");
+    cluster.wait_for_status("accept-loss n3");
+    cluster.eventually(1, "cluster accept-loss n3");
+    cluster.run(1, &format!("cluster replace n3 n4 {}", cluster.address(4)));
+    cluster.eventually(1, "get a --consistency all");
+}
+
+#[test]
+fn a_node_that_was_given_up_and_returns_offers_its_rows() {
+    let mut cluster = Cluster::new(4);
+    cluster.run(1, "keyspace create cache --replication 1");
+    (0..16).for_each(|key| drop(cluster.run(1, &format!("put k{key} v --keyspace cache"))));
+    let rows = |cluster: &Cluster| cluster.ask(1, "scan --keyspace cache").out.lines().count();
+    cluster.kill(4);
+    cluster.run(1, "cluster drain n4");
+    cluster.eventually(1, "cluster accept-loss n4");
+    wait_until("n4 is drained", || !cluster.run(1, "metadata get placement").contains("n4"));
+    assert!(rows(&cluster) < 16);
+    cluster.start(4);
+    wait_until("its rows are back", || rows(&cluster) == 16);
+}
+
+#[test]
+fn one_node_grows_to_three_replicas_under_load_and_shrinks_again() {
+    let mut cluster = Cluster::new(1);
+    cluster.run(1, "keyspace create locks --conflict linearizable");
+    cluster.run(1, "put lock alice --keyspace locks");
+    assert!(cluster.ask(1, "cluster replication 3").err.contains("need as many nodes"));
+    (2..=3).for_each(|node| cluster.add(node));
+    let acked = cluster.folder.path().join("acked.tsv").display().to_string();
+    let load =
+        format!("bench --operations 3000 --clients 2 --timeout 20s --acked {acked} --node {}", cluster.address(1));
+    let load = std::thread::spawn(move || stormglass(&load.split(' ').collect::<Vec<_>>()));
+    cluster.run(1, "cluster replication 3");
+    cluster.run(1, "keyspace alter locks --replication 3");
+    cluster.run(1, "cluster rebalance");
+    assert_eq!(load.join().unwrap().code, 0);
+
+    let verify = |cluster: &Cluster| {
+        assert!(cluster.run(2, &format!("bench --verify {acked}")).contains("\n0 violations"));
+        cluster.eventually(2, "get lock --keyspace locks");
+    };
+    cluster.eventually(2, "scan --consistency 3 --keyspace locks");
+    cluster.kill(1);
+    verify(&cluster);
+    cluster.start(1);
+    cluster.run(2, "cluster replication 1");
+    cluster.run(2, "keyspace alter locks --replication 2");
+    verify(&cluster);
+}
+
+#[test]
+fn truncation_and_name_reuse_empty_a_keyspace_and_need_all_nodes() {
+    let mut cluster = Cluster::new(3);
+    cluster.run(1, "keyspace create users");
+    for commands in [&["keyspace truncate users"][..], &["keyspace drop users", "keyspace create users"]] {
+        cluster.run(2, "put old v --keyspace users");
+        commands.iter().for_each(|command| drop(cluster.run(1, command)));
+        cluster.run(3, "put new v --keyspace users");
+        assert_eq!(cluster.run(2, "scan --keyspace users --consistency all").trim(), "new\tv");
+    }
+    cluster.kill(3);
+    cluster.run(1, "metadata set has-leader yes");
+    let refused = cluster.ask(1, "keyspace truncate users --timeout 2s");
+    assert!(refused.code == 3 && refused.err.contains("nothing was truncated"), "{refused:?}");
+    assert_eq!(cluster.run(1, "get new --keyspace users"), "v");
+}
