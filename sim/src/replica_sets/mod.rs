@@ -12,6 +12,7 @@
 //! row at any time* stands for every other write, repair, late message and dead coordinator, in any number.
 
 mod explore;
+pub mod handover;
 mod rule;
 mod state;
 #[cfg(test)]

@@ -17,3 +17,13 @@ fn without_any_one_of_the_rules_a_client_is_deceived() {
         assert!(story.contains("the client is told: nothing"), "{rule}:\n{story}");
     }
 }
+
+#[test]
+fn hand_over_keeps_every_write_and_needs_each_of_its_rules() {
+    for scope in handover::SCOPES {
+        handover::explore(scope, None).unwrap_or_else(|steps| panic!("{scope}:\n{steps}"));
+    }
+    for rule in handover::RULES {
+        assert!(handover::counterexample(*rule).is_some(), "{rule}");
+    }
+}

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use clap::Args;
 use serde_json::json;
-use sim::replica_sets::{Rule, Scope, explore};
+use sim::replica_sets::{Rule, Scope, explore, handover};
 
 use crate::{print, progress};
 
@@ -32,29 +32,37 @@ pub(crate) fn replica_sets(arguments: &ReplicaSets, json: bool) -> ExitCode {
         bar.finish_and_clear();
         (explored, started.elapsed().as_secs_f64())
     };
-    for scope in &Scope::ALL {
-        let (explored, seconds) = explored(scope, None, scope.name.to_string());
+    let at_quorum =
+        Scope::ALL.iter().map(|scope| (scope.name.to_string(), explored(scope, None, scope.name.to_string())));
+    let at_any_level = handover::SCOPES.iter().map(|scope| {
+        let started = Instant::now();
+        (scope.to_string(), (handover::explore(scope, None), started.elapsed().as_secs_f64()))
+    });
+    for (name, (explored, seconds)) in at_quorum.chain(at_any_level) {
         is_good &= explored.is_ok();
         match explored {
             Ok(explored) => {
-                scopes.push(json!({ "scope": scope.name, "states": explored.states, "steps": explored.steps }));
+                scopes.push(json!({ "scope": name, "states": explored.states, "steps": explored.steps }));
                 if !json {
-                    print(&format!("holds   {}: {} states, {seconds:.1} s", scope.name, explored.states));
+                    print(&format!("holds   {name}: {} states, {seconds:.1} s", explored.states));
                 }
             }
             Err(story) => {
-                scopes.push(json!({ "scope": scope.name, "broken": story }));
+                scopes.push(json!({ "scope": name, "broken": story }));
                 if !json {
-                    print(&format!("BROKEN  {}\n{story}", scope.name));
+                    print(&format!("BROKEN  {name}\n{story}"));
                 }
             }
         }
     }
-    for rule in Rule::ALL {
+    let at_quorum = Rule::ALL.into_iter().map(|rule| {
         let scope = if rule == Rule::FilledInOneEpoch { Scope::TURNED_TWICE } else { Scope::REPLACED };
-        let story = explored(&scope, Some(rule), format!("without: {rule}")).0.err();
+        (rule.to_string(), explored(&scope, Some(rule), format!("without: {rule}")).0.err())
+    });
+    let at_any_level = handover::RULES.iter().map(|rule| (rule.to_string(), handover::counterexample(*rule)));
+    for (rule, story) in at_quorum.chain(at_any_level) {
         is_good &= story.is_some();
-        rules.push(json!({ "rule": rule.to_string(), "without_it": story }));
+        rules.push(json!({ "rule": rule, "without_it": story }));
         if !json {
             match story {
                 Some(story) if !arguments.brief => print(&format!("\nneeded  {rule}; without it:\n{story}")),
