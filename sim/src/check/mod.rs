@@ -5,6 +5,7 @@
 //! | each key behaves like one register | `linearizable/` | Herlihy & Wing 1990 | history |
 //! | each object of any database behaves like its model | `order/`, `models/` | Herlihy & Wing 1990; Wing & Gong 1993; Gibbons & Korach 1997; Henzinger et al. 2013; Lowe 2017; Porcupine | journal |
 //! | no acknowledged write is lost | `lost_writes.rs` | Jepsen's set and register tests | history, value of each key after healing |
+//! | only a fault or an operator destroys the last copy of a write | `ledger/` | | history, rows in disk images, clock errors |
 //! | nothing that was added to a set is missing | `carts.rs` | Jepsen's set test; Dynamo's cart | history, value of each key after healing |
 //! | what was taken out of a set stays out | `removals.rs` | Dynamo's cart (DeCandia et al. 2007) | the same, and what writers had read |
 //! | the latest few cells of a column, all of them and no others | `cells.rs` | Bigtable (Chang et al. 2006) | history, value of each key after healing |
@@ -41,6 +42,7 @@ pub mod convergence;
 pub mod cycles;
 mod index;
 pub mod latency;
+pub(crate) mod ledger;
 pub mod linearizable;
 pub mod lost_writes;
 pub mod models;

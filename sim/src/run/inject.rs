@@ -101,8 +101,8 @@ struct Injector {
     links: LinkChanges,
     zero: u64,
     rng: Rng,
-    /// The copy of a disk that this fault puts back.
-    copy: Option<DiskCopy>,
+    /// The copy of a disk that this fault puts back, and how often its node had started when it was taken.
+    copy: Option<(DiskCopy, u64)>,
 }
 
 impl Injector {
@@ -124,7 +124,8 @@ impl Injector {
     async fn take_copy(&mut self, injection: &Injection) {
         if let Injection::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection {
             self.wait_until(*taken).await;
-            self.copy = Some(self.cluster.member(*node).machine.disk().copy());
+            let machine = &self.cluster.member(*node).machine;
+            self.copy = Some((machine.disk().copy(), machine.starts()));
         }
     }
 
@@ -147,6 +148,7 @@ impl Injector {
 
     /// Does one fault, waits until its end, undoes it, and tells what it met.
     async fn inject(&self, injection: &Injection, end: u64) -> u64 {
+        self.cluster.ledger.before_fault(&self.cluster, injection);
         if let Some(met) = self.inject_network(injection, end).await {
             return met;
         }

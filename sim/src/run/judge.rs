@@ -3,6 +3,7 @@
 //! ```text
 //!   expectations of the file        held │ not held │ nothing examined: vacuous │ not within bounds: undecided
 //!   no phantom values               a value that nobody wrote is never right
+//!   durability                      no acknowledged write is lost without an excuse (`ledger`)
 //!   files are sound                 what `stormglass verify` reads of every node at rest whose data no fault has damaged
 //!   refused only if need be         an operation goes on while enough replicas can answer, and there is time
 //!   the cluster comes to rest       after healing every node serves, every key is readable at `all`, its replicas are equal;
@@ -21,7 +22,7 @@ use reports::facts::{ExpectationFact, Held, Verdict};
 
 use super::memory::Memory;
 use super::nodes::{DATA, EngineWrites};
-use super::{Observed, Refusal, backups, budget, questions, whole};
+use super::{Observed, Refusal, backups, budget, ledger, questions, whole};
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
@@ -59,10 +60,12 @@ struct Found {
 }
 
 pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
-    let found = examine(plan, observed);
+    let mut found = examine(plan, observed);
+    let balance = ledger::check(plan, observed, &observed.evidence, &final_values(observed));
     let mut expectations: Vec<ExpectationFact> =
         plan.expect.iter().map(|expectation| hold(expectation, plan, observed, &found)).collect();
     expectations.push(no_phantoms(&found));
+    expectations.extend(balance.as_ref().map(ledger::fact));
     expectations.push(sound(&found));
     expectations.push(patient(&found));
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
@@ -73,6 +76,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     expectations.push(enough(plan, observed));
     let verdict = verdict(expectations.iter().map(|expectation| expectation.held));
     let failure = (!observed.unsettled.is_empty()).then(|| observed.unsettled.join("; "));
+    found.add_losses(balance.unwrap_or_default().lost);
     Judged { verdict, expectations, anomalies: found.anomalies(), failure }
 }
 
@@ -160,6 +164,13 @@ pub(super) fn final_values(observed: &Observed) -> BTreeMap<String, Option<Strin
 }
 
 impl Found {
+    /// Adds the losses that only the ledger has seen.
+    fn add_losses(&mut self, lost: Findings) {
+        let write = |anomaly: &Anomaly| anomaly.operations.first().copied();
+        let known: BTreeSet<Option<u32>> = self.lost_writes.anomalies.iter().map(write).collect();
+        self.lost_writes.anomalies.extend(lost.anomalies.into_iter().filter(|loss| !known.contains(&write(loss))));
+    }
+
     fn anomalies(self) -> Vec<Anomaly> {
         let all = [
             self.lost_writes,

@@ -21,6 +21,7 @@ pub(crate) mod documents;
 mod facts;
 mod inject;
 mod judge;
+mod ledger;
 mod links;
 mod lists;
 mod machine;
@@ -56,6 +57,7 @@ use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 use self::memory::Memory;
 use self::nodes::EngineWrites;
+#[cfg(feature = "tools")]
 pub(crate) use self::nodes::{create_keyspace, keyspace_of};
 use self::panics::PanicSlot;
 use self::questions::Answers;
@@ -147,6 +149,8 @@ struct Observed {
     memory: Memory,
     /// The disks when everything was at rest.
     disks: Vec<NodeAtRest>,
+    /// Disk snapshots and clock errors, for the durability ledger.
+    evidence: ledger::Evidence,
     /// What nodes have told an operator; nothing unless one asked.
     answers: Answers,
     /// What came out of a backup; nothing unless one was made.
@@ -317,6 +321,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         unsettled: rest.failures,
         unhealed: rest.unhealed,
         refusals: rest.refusals,
+        evidence: cluster.ledger.finish(&cluster, zero),
         counters: laboratory.counters(),
         node_counters: cluster.take_counters(),
         buggified: laboratory.buggified(),

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -52,6 +52,8 @@ pub(super) struct Cluster {
     first: Arc<Placement>,
     /// The newest that was computed for the keyspace of the clients, where its replication is not the cluster's.
     own: Arc<Mutex<Arc<Placement>>>,
+    /// The id of that keyspace, once its replication factor may change.
+    resized: Arc<OnceLock<u32>>,
     survival: Survival,
     /// Whether what is legal but rare is common.
     pub(super) is_buggified: bool,
@@ -61,6 +63,8 @@ pub(super) struct Cluster {
     requests: Arc<Mutex<u64>>,
     /// Nodes that a fault has crashed and will start again.
     away: Arc<Mutex<BTreeSet<NodeId>>>,
+    /// Takes the snapshots for the durability ledger.
+    pub(super) ledger: super::ledger::Recorder,
 }
 
 impl Cluster {
@@ -97,11 +101,13 @@ impl Cluster {
             members: Arc::new(members),
             own: Arc::new(Mutex::new(first.clone())),
             first,
+            resized: Arc::default(),
             survival,
             is_buggified: plan.cluster.buggify,
             keeps_what_is_synced: plan.faults.iter().all(|fault| fault.action.damage(synced).is_none()),
             requests: Arc::default(),
             away: Arc::default(),
+            ledger: super::ledger::Recorder::new(laboratory, plan),
         };
         cluster.nodes().for_each(|node| cluster.member(node).start());
         let deadline = laboratory.now_micros() + START_MICROS;
@@ -146,15 +152,21 @@ impl Cluster {
     pub(super) fn placement(&self) -> Arc<Placement> {
         let replication = self.first.replication();
         let Some(newest) = self.newest() else { return self.first.clone() };
-        if newest.replication() == replication {
+        let resized = self.resized.get().copied();
+        if resized.map_or(newest.replication() == replication, |id| id == newest.keyspace()) {
             return newest;
         }
         let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
         if own.epoch() != newest.epoch() || own.cluster() != newest.cluster() {
-            let of_keyspace = newest.of_keyspace(0, replication);
+            let of_keyspace = newest.of_keyspace(resized.unwrap_or(0), replication);
             *own = Arc::new(of_keyspace.expect("nodes are only drained while enough are left for each keyspace"));
         }
         own.clone()
+    }
+
+    /// From now on [`Self::placement`] follows changes of this keyspace's replication factor.
+    pub(super) fn follow_keyspace(&self, id: u32) {
+        self.resized.get_or_init(|| id);
     }
 
     /// Where a key of a keyspace lives.
@@ -202,8 +214,8 @@ impl Cluster {
         };
         // Each request is that of a client of its own: two faults may ask at once.
         let group = node.group()?.clone();
-        let asked = async move { group.request(request, (OPERATOR + sequence, 1), patience).await };
-        self.unless_it_dies(asked, patience).await
+        let asked = async { group.request(request.clone(), (OPERATOR + sequence, 1), patience).await };
+        self.ledger.operate(self, &request, self.unless_it_dies(asked, patience)).await
     }
 
     /// What a node's own code answers; `None` when it is dead or stands still: its clocks say nothing more then.
@@ -299,14 +311,15 @@ impl Cluster {
         }
     }
 
-    /// Waits until every new disk was filled; says which is not. One that goes on may take longer: over a slow link many partitions
+    /// Waits until every new disk is filled and all is handed over; says what is not. One that goes on may take longer: over a slow link many partitions
     /// take minutes. Where nobody has what a disk had, the operator does without.
     pub(super) async fn wait_until_filled(&self, laboratory: &Laboratory, deadline_micros: u64) -> Option<String> {
         let (mut before, mut went_on_micros) = (Vec::new(), 0);
         loop {
             let serving = || self.members.iter().filter_map(|(node, member)| Some((*node, member.serving()?)));
             let is_hopeless = |serving: &Node<NodeWorld>| serving.filling().is_some_and(|filling| filling.is_hopeless);
-            if let Some((node, _)) = serving().find(|(_, serving)| is_hopeless(serving)) {
+            for node in serving().filter(|(_, serving)| is_hopeless(serving)).map(|(node, _)| node).collect::<Vec<_>>()
+            {
                 let accept = Request::Change(metadata::Command::AcceptLoss { node });
                 self.operate(accept, Duration::from_secs(1)).await;
             }
@@ -317,7 +330,11 @@ impl Cluster {
                 }
                 _ => None,
             });
-            let filling: Vec<String> = filling.collect();
+            let pending = self.newest().map(|newest| newest.pending_sources()).unwrap_or_default();
+            let pending = pending
+                .iter()
+                .map(|(node, partitions)| format!("{node} has not handed over {} partitions", partitions.len()));
+            let filling: Vec<String> = filling.chain(pending).collect();
             let now_micros = laboratory.now_micros();
             let stands_still = now_micros >= went_on_micros + STANDSTILL_MICROS || now_micros >= 10 * deadline_micros;
             if filling.is_empty() || (now_micros >= deadline_micros && stands_still) {

@@ -3,6 +3,7 @@
 //! ```text
 //!   data        n3 is to hold 250% ─▶ half of a step is copied, n3 dies ─▶ the step is given up ─▶ n3 comes back to the next one
 //!   machines    n6 joins with an empty disk ─▶ n2 is drained, removed, closed ─▶ n2 joins as somebody new, or never comes back
+//!   replicas    the keyspace gets 5 replicas ─▶ then 1, perhaps before the first change has ended
 //!   restarts    n4 is told to stop, closes its data, loses power, comes back, at another address now and then ─▶ n1 ...
 //! ```
 //!
@@ -17,9 +18,9 @@ use engine::world::{Rng, TaskHandle as _};
 use super::arrived;
 use super::machine::address;
 use super::members::Operator;
-use super::nodes::{Cluster, LOOK_MICROS};
+use super::nodes::{Cluster, LOOK_MICROS, keyspace_of};
 use crate::history::OperationKind;
-use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, Target};
+use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, Target, damage};
 use crate::world::{Laboratory, SimulatedTask};
 
 /// Larger values do not move.
@@ -42,6 +43,7 @@ enum Chore {
     Data,
     Machines,
     Restarts,
+    Replication,
 }
 
 /// Whether a run has operators at all.
@@ -61,8 +63,27 @@ fn chores(laboratory: &Laboratory, plan: &Plan) -> Vec<Chore> {
     let may_join = plan.workload.consistency.read != Level::LocalQuorum;
     let may_move = plan.workload.target != Target::Settings && plan.cluster.replication < plan.cluster.node_count;
     let mut rng = laboratory.rng("operators");
-    let possible = [(Chore::Data, may_move), (Chore::Machines, may_join), (Chore::Restarts, true)];
+    let possible = [
+        (Chore::Data, may_move),
+        (Chore::Machines, may_join),
+        (Chore::Restarts, true),
+        (Chore::Replication, may_resize(plan)),
+    ];
     possible.into_iter().filter(|(_, may_be)| rng.chance(1, 2) && *may_be).map(|(chore, _)| chore).collect()
+}
+
+/// Whether a plan's expectations hold for every replication factor.
+fn may_resize(plan: &Plan) -> bool {
+    let levels = plan.workload.consistency;
+    let always_intersect = match (levels.read, levels.write) {
+        (Level::Quorum, Level::Quorum) | (Level::All, Level::ONE) => true,
+        // With one replica such reads are expected to be linearizable too.
+        (Level::ONE, Level::All) => plan.cluster.replication > 1,
+        _ => false,
+    };
+    let is_undamaged = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
+    let has_own_levels = matches!(plan.workload.target, Target::Settings | Target::Defaults);
+    always_intersect && levels.delete == levels.write && is_undamaged && !has_own_levels
 }
 
 /// The machine that joins the cluster of a run, if one does.
@@ -123,6 +144,7 @@ impl Shift<'_> {
             match chore {
                 Chore::Data => self.change_their_mind().await,
                 Chore::Restarts => self.restart_in_turn().await,
+                Chore::Replication => self.resize().await,
                 Chore::Machines => {
                     chores.retain(|chore| *chore != Chore::Machines);
                     self.replace_a_machine().await;
@@ -180,6 +202,22 @@ impl Shift<'_> {
         }
         self.operator.ask(EVENLY, end + LATE_MICROS).await;
         self.pause(100_000..2_000_000).await;
+    }
+
+    /// Gives the clients' keyspace another replication factor.
+    async fn resize(&mut self) {
+        let name = keyspace_of(self.plan);
+        let id = match name {
+            "" => Some(u64::from(self.cluster.placement().keyspace())),
+            name => {
+                let document = format!("keyspace/{name}");
+                self.operator.read(&document, self.end).await.get(&document).and_then(|found| found["id"].as_u64())
+            }
+        };
+        let Some(id) = id else { return };
+        self.cluster.follow_keyspace(id as u32);
+        let replication = 1 + self.rng.below(self.cluster.nodes().count() as u64) as usize;
+        self.operator.ask(Command::set_replication(name, replication), self.end).await;
     }
 
     /// Kills a node so many microseconds after it has heard that an epoch is over, or after a while.
@@ -294,13 +332,21 @@ impl Shift<'_> {
         let empty = self.end.min(self.laboratory.now_micros() + EMPTY_MICROS);
         while self.laboratory.now_micros() < empty {
             // Refused while it holds something.
-            if self.operator.ask(Command::RemoveNode { node }, empty).await {
+            if self.may_remove(node) && self.operator.ask(Command::RemoveNode { node }, empty).await {
                 return true;
             }
             self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
         }
         // Also refused when it was removed by a request whose answer was lost.
         !self.operator.ask(Command::ResumeNode { node }, self.end + LATE_MICROS).await && self.is_removed(node).await
+    }
+
+    /// Removing a node that is down gives up what it has not handed over. That is safe only for clients that use quorums.
+    fn may_remove(&self, node: NodeId) -> bool {
+        let uses_quorums =
+            OperationKind::ALL.iter().all(|kind| self.plan.workload.consistency.of(*kind) == Level::Quorum);
+        let placement = self.cluster.placement();
+        uses_quorums || !(placement.members().contains(&node) || placement.pending_sources().contains_key(&node))
     }
 
     /// Whether the group says that a node is no member.

@@ -17,7 +17,7 @@ use reports::RunDetail;
 use reports::facts::{ExpectationFact, Held};
 
 use super::detail::{self, Choice};
-use super::{Injected, Observed, Refusal, Run, facts, inject, judge, phases, replicas};
+use super::{Injected, Observed, Refusal, Run, facts, inject, judge, ledger, phases, replicas};
 use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::Swap;
 use crate::check::removals::Rewrites;
@@ -29,8 +29,8 @@ use crate::world::{MessageLog, Sealed};
 const NOT_EXAMINED: &str = "not examined with --real";
 
 /// Rows of the verdict that need the disks or the memory of the nodes, by name.
-const INSIDE: [&str; 6] =
-    ["files are sound", "metadata agrees", "writes_held_back", "memory", "unhealed", "missing_rows"];
+const INSIDE: [&str; 7] =
+    [ledger::NAME, "files are sound", "metadata agrees", "writes_held_back", "memory", "unhealed", "missing_rows"];
 
 /// What real clients and processes showed. Times are microseconds of the workload.
 #[derive(Debug, Default)]

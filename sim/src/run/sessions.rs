@@ -116,7 +116,7 @@ pub(super) async fn run_workload(
     if plan.workload.operations.is_empty() {
         send_drawn(&shared, cluster, &mut sessions, progress).await;
     } else {
-        send_listed(&shared, &sessions, progress).await;
+        send_listed(&shared, cluster, &sessions, progress).await;
     }
     drain(&shared).await;
     let wrong = match changes {
@@ -159,6 +159,7 @@ async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sess
     while let Some(at_micros) = arrivals.next_micros() {
         laboratory.sleep_until_micros(shared.zero + at_micros).await;
         progress.store(at_micros, Ordering::Relaxed);
+        cluster.ledger.poll(cluster);
         let place = arrivals.place(sessions.next.len());
         let idle = arrivals.take_idle(&mut lock(&shared.idle)[place]);
         let session = idle.unwrap_or_else(|| sessions.open(shared, sessions.next[place]));
@@ -170,11 +171,12 @@ async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sess
 }
 
 /// Sends what the scenario lists.
-async fn send_listed(shared: &Arc<Shared>, sessions: &Sessions, progress: &Progress) {
+async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Sessions, progress: &Progress) {
     let (laboratory, workload) = (&shared.laboratory, &shared.plan.workload);
     for (operation, number) in workload.operations.iter().zip(1..) {
         laboratory.sleep_until_micros(shared.zero + operation.at_micros).await;
         progress.store(operation.at_micros, Ordering::Relaxed);
+        cluster.ledger.poll(cluster);
         let order = Order::listed(&shared.plan, operation, number);
         // A client that was closed sends nothing more; one that is busy finds it in its queue.
         let _ = sessions.orders[&operation.client].send(order);

@@ -32,6 +32,8 @@ pub(super) struct ClockState {
     anchor_now_nanos: u64,
     anchor_wall_nanos: i128,
     drift_ppm: i64,
+    /// True time and skew at the start, and before and after each change.
+    skews: Vec<(u64, i64)>,
 }
 
 impl ClockState {
@@ -43,6 +45,7 @@ impl ClockState {
             anchor_now_nanos: zero_nanos,
             anchor_wall_nanos: wall_micros * 1_000,
             drift_ppm: drift_ppm.clamp(-MAX_DRIFT_PPM, MAX_DRIFT_PPM),
+            skews: vec![(0, skew_micros)],
         }
     }
 
@@ -64,6 +67,16 @@ impl ClockState {
     pub(super) fn wall(&self, true_micros: u64) -> WallTime {
         let nanos = self.anchor_wall_nanos + i128::from(self.elapsed_nanos(true_micros));
         WallTime { micros: u64::try_from((nanos / 1_000).max(0)).unwrap_or(u64::MAX) }
+    }
+
+    fn skew_micros(&self, true_micros: u64) -> i64 {
+        let wall = i128::from(self.wall(true_micros).micros);
+        let honest = i128::from(WALL_ZERO_MICROS) + i128::from(true_micros);
+        i64::try_from(wall - honest).unwrap_or(if wall < honest { i64::MIN } else { i64::MAX })
+    }
+
+    fn note_skew(&mut self, true_micros: u64) {
+        self.skews.push((true_micros, self.skew_micros(true_micros)));
     }
 
     /// The first true microsecond at which `now` has reached `deadline`; `None` when no run lasts that long.
@@ -177,7 +190,9 @@ impl ClockControl {
         let now = state.now_micros();
         let seat = state.seat_mut(self.seat);
         let peer = seat.peer;
+        seat.clock.note_skew(now);
         seat.clock.stood_still(since_micros, now);
+        seat.clock.note_skew(now);
         state.record("clock stood still", peer, &[now - since_micros]);
     }
 
@@ -191,9 +206,14 @@ impl ClockControl {
     /// How far the wall clock is ahead of true time, in microseconds.
     pub fn skew_micros(&self) -> i64 {
         let state = self.shared.lock();
-        let wall = i128::from(state.seat(self.seat).clock.wall(state.now_micros()).micros);
-        let honest = i128::from(WALL_ZERO_MICROS) + i128::from(state.now_micros());
-        i64::try_from(wall - honest).unwrap_or(if wall < honest { i64::MIN } else { i64::MAX })
+        state.seat(self.seat).clock.skew_micros(state.now_micros())
+    }
+
+    /// Points of true time and skew, in microseconds, from the start until now. The skew is linear between two points.
+    pub(crate) fn skew_history(&self) -> Vec<(u64, i64)> {
+        let state = self.shared.lock();
+        let (clock, now) = (&state.seat(self.seat).clock, state.now_micros());
+        clock.skews.iter().copied().chain([(now, clock.skew_micros(now))]).collect()
     }
 
     fn change(&self, kind: &'static str, amount: i64, change: impl FnOnce(&mut ClockState)) {
@@ -201,7 +221,9 @@ impl ClockControl {
         let now = state.now_micros();
         let seat = state.seat_mut(self.seat);
         seat.clock.anchor_at(now);
+        seat.clock.note_skew(now);
         change(&mut seat.clock);
+        seat.clock.note_skew(now);
         let peer = seat.peer;
         state.record(kind, peer, &[amount as u64]);
     }

@@ -61,6 +61,7 @@ pub use self::rules::{NetworkRule, NetworkVerdict, RuleId};
 #[cfg(feature = "tools")]
 pub(crate) use self::solo::turns;
 pub use self::solo::{OUTAGE, SoloMachine, SoloWorld};
+pub(crate) use self::state::is_buggify_site_active;
 use self::state::{Shared, State};
 pub use self::tasks::{SimulatedTask, SimulatedTasks};
 pub use self::trace::{Event, EventSink, Recording, TraceHash};

@@ -32,6 +32,12 @@ use super::watch::Watches;
 /// The streams from which the unusual is drawn, one of the run and one of each process.
 const BUGGIFY: &str = "buggify";
 
+/// Whether a buggify site is active in the run of `seed`, on machines that buggify at all.
+pub(crate) fn is_buggify_site_active(seed: u64, site: &'static str) -> bool {
+    let run = Rng::from_seed(seed).fork(BUGGIFY);
+    Buggify::drawn(run.clone(), run).fires_one_in(1, site)
+}
+
 /// A seat's place in the state's table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct SeatIndex(pub(super) u32);

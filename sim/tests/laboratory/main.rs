@@ -5,6 +5,7 @@
 //!   crashes        no crash state of the engine breaks a promise; disks that lie are found out
 //!   transactions   the engine keeps its isolation, and write skew is seen where it is allowed
 //!   soundness      an image of a disk is verified, and one flipped bit is placed
+//!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
 //!   shrinking      a plan whose draws are written down is the same run again
 //!   amplification  the model writes and keeps what the engine does
 //!   cap            the runs of the CAP report measure the same whoever makes them
@@ -19,6 +20,7 @@ mod cap;
 mod crashes;
 mod faults;
 mod foretold;
+mod ledger;
 mod shrinking;
 mod soundness;
 mod transactions;

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use cluster::world::{NodeId, Peer};
 
 use super::Injector;
+use crate::check::ledger::Cause;
 use crate::scenario::{Injection, Power, Turn, Victim, after_crash};
 use crate::world::{DiskCopy, Hit, Mark, NetworkRule, NetworkVerdict};
 
@@ -112,7 +113,7 @@ impl Injector {
 
     pub(super) fn strike(&self, power: Power, node: NodeId) -> u64 {
         match power {
-            Power::Lost => self.cluster.power_loss(node),
+            Power::Lost => self.cluster.ledger.power_loss(&self.cluster, node),
             Power::Kept => self.cluster.kill(node),
         }
     }
@@ -124,17 +125,27 @@ impl Injector {
 
     /// Takes a node's power and its disk; it comes back with an empty one, or with the copy.
     async fn replace(&self, node: NodeId, with_copy: bool, down_micros: u64) -> u64 {
-        let copy: Option<&DiskCopy> = self.copy.as_ref();
+        let (copy, starts) = self.copy.as_ref().map(|(copy, starts)| (copy, *starts)).unzip();
         if with_copy != copy.is_some() || !self.cluster.leaves(node) {
             return 0;
         }
         let back = self.laboratory.now_micros() + down_micros;
-        self.cluster.power_loss(node);
-        let lost = self.cluster.member(node).machine.disk().replace(copy);
+        // The metadata group can recognise a copy from an earlier incarnation, but not one from the current.
+        let is_current = starts == Some(self.cluster.member(node).machine.starts());
+        let (_, lost) = self.swap_disk(node, copy, if is_current { Cause::Silent } else { Cause::Detectable });
         self.laboratory.sleep_until_micros(back).await;
         self.restart(node);
         self.cluster.is_back(node);
         lost
+    }
+
+    /// Takes a node's power and replaces its disk. Returns the old disk, and how many files are gone or changed.
+    fn swap_disk(&self, node: NodeId, new: Option<&DiskCopy>, cause: Cause) -> (DiskCopy, u64) {
+        self.cluster.ledger.destroy(&self.cluster, node, cause, || {
+            self.cluster.power_loss(node);
+            let disk = self.cluster.member(node).machine.disk();
+            (disk.copy(), disk.replace(new))
+        })
     }
 
     /// Has a node run on an empty disk until the end, and on its own again then.
@@ -142,14 +153,10 @@ impl Injector {
         if !self.cluster.leaves(node) {
             return 0;
         }
-        self.cluster.power_loss(node);
-        let disk = self.cluster.member(node).machine.disk();
-        let own = disk.copy();
-        disk.replace(None);
+        let (own, _) = self.swap_disk(node, None, Cause::Detectable);
         self.restart(node);
         let met = self.sent_until(node, end).await;
-        self.cluster.power_loss(node);
-        disk.replace(Some(&own));
+        self.swap_disk(node, Some(&own), Cause::Detectable);
         self.restart(node);
         self.cluster.is_back(node);
         met

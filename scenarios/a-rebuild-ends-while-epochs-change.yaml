@@ -1,0 +1,20 @@
+name: a rebuild ends while epochs change
+about: >-
+  Epochs come faster than the disk is rebuilt. They leave its replica sets unchanged, so progress is kept.
+seed: 1
+cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
+network: { latency: { median: 1ms, p99: 5ms } }
+workload:
+  clients: 6
+  duration: 60s
+  rate: 200/s
+  keys: { count: 2000, distribution: uniform }
+  value_bytes: 2000..4000
+  mix: { read: 50, write: 50 }
+faults:
+  - { at: 10s, wipe: { node: n3, down: 500ms } }
+  - { at: 0s, for: 60s, capacity: { from: [n1, n2], to: [n3], bytes_per_second: 1000000 } }
+  - { every: 3s..4s, for: 1s, from: 11s, until: 58s, metadata: new_epoch }
+  - { at: 40s, for: 15s, isolate: { node: n1 } }
+expect:
+  availability: [{ during: 42s..55s, through: [n2, n3], is: ">= 80%" }]

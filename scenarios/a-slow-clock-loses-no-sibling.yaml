@@ -1,0 +1,15 @@
+name: a slow clock loses no sibling
+about: >-
+  A new dot is lifted above the GC watermark. Below it, other replicas would take it for a deleted one.
+seed: 3
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, metadata: true }
+network: { latency: { median: 1ms, p99: 5ms } }
+clocks: [{ node: n1, skew: -20s }]
+workload:
+  clients: 10
+  duration: 60s
+  rate: 150/s
+  target: carts
+  keys: { count: 500, distribution: uniform }
+  mix: { read: 30, write: 40, delete: 30 }
+expect: { lost_writes: 0, stale_reads: 0 }

@@ -1,0 +1,11 @@
+name: an old copy of a disk brings no deleted sibling back
+about: >-
+  A rebuild drops the siblings below the GC watermark that its sources lack.
+seed: 3
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, metadata: true }
+network: { latency: { median: 200us, p99: 500us } }
+workload: { clients: 6, duration: 70s, rate: 100/s, target: carts, keys: { count: 900, distribution: uniform }, mix: { read: 40, write: 20, delete: 40 } }
+faults:
+  - { at: 21s, crash: { node: n1, down: 100ms } }
+  - { at: 60s, restore_backup: { node: n1, taken: 20s, down: 100ms } }
+expect: { lost_writes: 0, resurrections: 0 }

@@ -1,0 +1,12 @@
+name: siblings written at ONE survive a partition that leaves and returns
+about: >-
+  The old owner keeps its rows until they are handed over, and is another actor when the partition returns.
+seed: 6
+cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
+network: { latency: { median: 1ms, p99: 5ms } }
+workload: { clients: 8, duration: 16s, rate: 100/s, target: carts, keys: { count: 60, distribution: uniform }, mix: { read: 10, write: 90 }, consistency: { read: one, write: one } }
+faults:
+  - { at: 2s, for: 5s, isolate: { node: n4 } }
+  - { at: 3s, for: 10s, metadata: rebalance }
+  - { at: 1s, for: 14s, drop: { message: replica_hints } }
+expect: { lost_writes: 0 }

@@ -1,0 +1,12 @@
+name: writes at ONE survive a move while their only holder is down
+about: >-
+  The holder stays a pending source, and hands its rows over when it returns.
+seed: 6
+cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
+network: { latency: { median: 1ms, p99: 5ms } }
+workload: { clients: 8, duration: 14s, rate: 100/s, keys: { count: 1500, distribution: uniform }, mix: { read: 10, write: 90 }, consistency: { read: one, write: one } }
+faults:
+  - { at: 2s, for: 1s, isolate: { node: n4 } }
+  - { at: 2900ms, crash: { node: n4, power: kept, down: 4s } }
+  - { at: 3s, for: 10s, metadata: rebalance }
+expect: { lost_writes: 0 }

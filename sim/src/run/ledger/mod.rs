@@ -1,0 +1,110 @@
+//! Feeds the durability ledger (`check::ledger`) from a run.
+//!
+//! ```text
+//!   inside the simulated world     │ after the run
+//!   record: images of the disks ───┼─▶ rows: open each image ─▶ check::ledger ─▶ the verdict's `durability` row
+//! ```
+
+mod record;
+mod rows;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use cluster::ring::Placement;
+use cluster::world::NodeId;
+use reports::facts::{ExpectationFact, Held};
+
+use self::record::Snapshot;
+pub(super) use self::record::{Evidence, Recorder};
+use self::rows::{Reader, Rows};
+use super::{Observed, cells};
+use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Model};
+use crate::check::lost_writes::FinalValues;
+use crate::scenario::{Plan, Target};
+
+/// The name of the row in the verdict.
+pub(super) const NAME: &str = "durability";
+
+/// Runs the ledger; `None` if the workload stores no rows.
+pub(super) fn check(plan: &Plan, observed: &Observed, evidence: &Evidence, last: &FinalValues) -> Option<Balance> {
+    let model = match plan.workload.target {
+        Target::Rows | Target::Keyspace | Target::Defaults => Model::LastWriteWins,
+        Target::Registers | Target::Documents => Model::Linearizable,
+        Target::Carts => Model::Siblings,
+        Target::Cells => Model::Cells,
+        Target::Settings => return None,
+    };
+    if evidence.snapshots.is_empty() {
+        // Real processes, or a run that ended early.
+        return Some(Balance::default());
+    }
+    let mut ledger = Ledger::new(model, &observed.history, &observed.rewrites, &evidence.clocks);
+    let mut reader = Reader::new(plan, model);
+    for snapshot in &evidence.snapshots {
+        let opened = Opened::new(snapshot, &mut reader);
+        ledger.observe(snapshot.at_micros.saturating_sub(observed.zero_micros), |key| opened.key(model, key));
+    }
+    Some(ledger.close(last, observed.settled_micros))
+}
+
+/// The rows of a snapshot, after its loss.
+struct Opened<'s> {
+    snapshot: &'s Snapshot,
+    disks: BTreeMap<NodeId, Rc<Rows>>,
+    /// What the node that lost copies held before.
+    before: Option<(NodeId, Cause, Rc<Rows>)>,
+}
+
+impl<'s> Opened<'s> {
+    fn new(snapshot: &'s Snapshot, reader: &mut Reader<'_>) -> Self {
+        let mut disks: BTreeMap<NodeId, Rc<Rows>> =
+            snapshot.disks.iter().map(|disk| (disk.node, reader.read(disk.node, &disk.image))).collect();
+        let before = snapshot.loss.as_ref().and_then(|(node, cause, left)| {
+            let left = left.as_ref().map(|image| reader.read(*node, image)).unwrap_or_default();
+            Some((*node, *cause, disks.insert(*node, left)?))
+        });
+        Self { snapshot, disks, before }
+    }
+
+    fn key(&self, model: Model, key: &str) -> KeyState {
+        let Snapshot { placements, corrupt, .. } = self.snapshot;
+        let current = placements.last().expect("a snapshot has the current placement");
+        let partition = match model {
+            Model::Cells => cells::explain(current, key).partition,
+            _ => current.partition_of(key.as_bytes()),
+        };
+        let copies: BTreeMap<_, _> =
+            self.disks.iter().filter_map(|(node, rows)| Some((*node, rows.get(key)?.clone()))).collect();
+        let next = current.next_replicas(partition);
+        let keeps = |node: &NodeId| next.contains(node) && !corrupt.contains_key(node);
+        let keepers = current.replicas(partition).iter().copied().filter(keeps).collect();
+        let changed = self.before.as_ref().filter(|(node, _, rows)| rows.get(key) != copies.get(node));
+        let destroyed = changed.map(|(_, cause, rows)| (*cause, rows.get(key).cloned().unwrap_or_default()));
+        let holds = |placement: &Placement, node| placement.concerned(partition).contains(node);
+        let affected = corrupt.iter().filter(|(node, _)| placements.iter().any(|placement| holds(placement, *node)));
+        KeyState { copies, keepers, destroyed, corruption: affected.map(|(_, cause)| *cause).max() }
+    }
+}
+
+/// The row of the verdict.
+pub(super) fn fact(balance: &Balance) -> ExpectationFact {
+    let lost = &balance.lost.anomalies;
+    let excuses = [
+        (balance.excused_by_fault, "fault"),
+        (balance.excused_by_operator, "operator"),
+        (balance.excused_by_clock, "clock"),
+    ];
+    let excused: u64 = excuses.iter().map(|(count, _)| count).sum();
+    let causes: Vec<String> =
+        excuses.iter().filter(|(count, _)| *count > 0).map(|(count, cause)| format!("{cause}: {count}")).collect();
+    let causes = if causes.is_empty() { String::new() } else { format!(" ({})", causes.join(", ")) };
+    ExpectationFact {
+        name: NAME.to_string(),
+        demanded: "0 lost".to_string(),
+        observed: format!("{} lost, {excused} excused{causes}", lost.len()),
+        examined: balance.lost.examined,
+        held: if lost.is_empty() { Held::Yes } else { Held::No },
+        note: lost.first().map(|first| first.explanation.clone()).unwrap_or_default(),
+    }
+}

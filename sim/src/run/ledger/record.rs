@@ -1,0 +1,205 @@
+//! Takes the ledger's snapshots inside the simulated world. It starts no task, sets no timer and draws nothing, so traces do not change.
+//!
+//! ```text
+//!   always        when a fault or an operator takes copies away, and at the end
+//!   rate-limited  soon after a placement change or a crash, when the next operation arrives
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use cluster::coordinator::Failure;
+use cluster::metadata::{Answer, Command, Request};
+use cluster::ring::Placement;
+use cluster::world::NodeId;
+
+use crate::check::ledger::{Cause, Clocks};
+use crate::check::soundness::NodeAtRest;
+use crate::run::nodes::Cluster;
+use crate::scenario::{Durability, Injection, Plan};
+use crate::world::{DiskFault, DiskImage, FileKind, Laboratory};
+
+/// Nodes get this long to act on a change before their disks are imaged.
+const DELAY_MICROS: u64 = 100_000;
+
+/// Limits the rate of the snapshots that follow placement changes and crashes.
+const SNAPSHOTS_PER_RUN: u64 = 10;
+
+/// All disks at one moment.
+#[derive(Debug, Clone)]
+pub(in crate::run) struct Snapshot {
+    /// Since the run began.
+    pub(super) at_micros: u64,
+    pub(super) disks: Vec<NodeAtRest>,
+    /// The placements since the previous snapshot; the last is the current one.
+    pub(super) placements: Vec<Arc<Placement>>,
+    pub(super) corrupt: BTreeMap<NodeId, Cause>,
+    /// The node that loses copies right afterwards, and what is left of its disk.
+    pub(super) loss: Option<(NodeId, Cause, Option<DiskImage>)>,
+}
+
+/// What a run leaves for the ledger.
+#[derive(Debug, Clone, Default)]
+pub(in crate::run) struct Evidence {
+    /// In time order.
+    pub(super) snapshots: Vec<Snapshot>,
+    pub(super) clocks: Clocks,
+}
+
+/// Collects the evidence of one run. Clones share it.
+#[derive(Clone)]
+pub(in crate::run) struct Recorder {
+    laboratory: Laboratory,
+    interval_micros: u64,
+    syncs_every_write: bool,
+    state: Arc<Mutex<State>>,
+}
+
+#[derive(Default)]
+struct State {
+    snapshots: Vec<Snapshot>,
+    placements: Vec<Arc<Placement>>,
+    corrupt: BTreeMap<NodeId, Cause>,
+    due_micros: Option<u64>,
+}
+
+impl Recorder {
+    pub(in crate::run) fn new(laboratory: &Laboratory, plan: &Plan) -> Self {
+        Self {
+            laboratory: laboratory.clone(),
+            interval_micros: plan.workload.duration_micros / SNAPSHOTS_PER_RUN,
+            syncs_every_write: plan.cluster.durability == Durability::Always,
+            state: Arc::default(),
+        }
+    }
+
+    /// Notices placement changes, and takes a snapshot if one is due.
+    pub(in crate::run) fn poll(&self, cluster: &Cluster) {
+        self.follow_placement(cluster);
+        if self.lock().due_micros.take_if(|due| *due <= self.laboratory.now_micros()).is_some() {
+            self.keep(self.snapshot(cluster));
+        }
+    }
+
+    /// Runs a fault that may destroy copies on a node.
+    pub(in crate::run) fn destroy<T>(
+        &self,
+        cluster: &Cluster,
+        node: NodeId,
+        cause: Cause,
+        fault: impl FnOnce() -> T,
+    ) -> T {
+        let before = self.snapshot(cluster);
+        let result = fault();
+        let left = cluster.member(node).machine.disk().image();
+        self.keep(Snapshot { loss: Some((node, cause, Some(left))), ..before });
+        self.schedule();
+        result
+    }
+
+    /// Takes a node's power. That excuses nothing if writes are synced before they are acknowledged.
+    pub(in crate::run) fn power_loss(&self, cluster: &Cluster, node: NodeId) -> u64 {
+        if !self.syncs_every_write {
+            return self.destroy(cluster, node, Cause::Unsynced, || cluster.power_loss(node));
+        }
+        self.schedule();
+        cluster.power_loss(node)
+    }
+
+    /// Notes a fault that is about to begin, if it corrupts a disk.
+    pub(in crate::run) fn before_fault(&self, cluster: &Cluster, injection: &Injection) {
+        let Some((node, cause)) = corruption(injection, self.syncs_every_write) else { return };
+        if self.lock().corrupt.get(&node) < Some(&cause) {
+            self.keep(self.snapshot(cluster));
+            self.lock().corrupt.insert(node, cause);
+        }
+    }
+
+    /// Awaits the answer to an operator's request. One that gives a disk up counts unless it certainly had no effect.
+    pub(in crate::run) async fn operate(
+        &self,
+        cluster: &Cluster,
+        request: &Request,
+        answer: impl Future<Output = Option<Result<Answer, Failure>>>,
+    ) -> Option<Result<Answer, Failure>> {
+        let Request::Change(Command::AcceptLoss { node } | Command::RemoveNode { node }) = request else {
+            return answer.await;
+        };
+        let before = self.snapshot(cluster);
+        let answer = answer.await;
+        if !matches!(&answer, Some(Err(failure)) if !failure.unknown) {
+            self.keep(Snapshot { loss: Some((*node, Cause::Operator, None)), ..before });
+        }
+        answer
+    }
+
+    /// Takes the last snapshot. The workload began at `zero_micros`.
+    pub(in crate::run) fn finish(&self, cluster: &Cluster, zero_micros: u64) -> Evidence {
+        let last = self.snapshot(cluster);
+        let errors = |disk: &NodeAtRest| {
+            let points = cluster.member(disk.node).machine.clock().skew_history();
+            points.into_iter().map(|(at, skew)| (at as i64 - zero_micros as i64, skew)).collect()
+        };
+        let clocks = Clocks(last.disks.iter().map(errors).collect());
+        self.keep(last);
+        let mut snapshots = std::mem::take(&mut self.lock().snapshots);
+        snapshots.sort_by_key(|snapshot| snapshot.at_micros);
+        Evidence { snapshots, clocks }
+    }
+
+    /// Epochs only rise here, even while the nodes that know the newest one are down.
+    fn follow_placement(&self, cluster: &Cluster) {
+        let known = self.lock().placements.last().map(|placement| placement.epoch());
+        if known < Some(cluster.epoch()) {
+            self.lock().placements.push(cluster.placement());
+            if known.is_some() {
+                self.schedule();
+            }
+        }
+    }
+
+    fn schedule(&self) {
+        let mut state = self.lock();
+        let earliest = state.snapshots.last().map_or(0, |last| last.at_micros + self.interval_micros);
+        state.due_micros.get_or_insert(earliest.max(self.laboratory.now_micros() + DELAY_MICROS));
+    }
+
+    fn snapshot(&self, cluster: &Cluster) -> Snapshot {
+        self.follow_placement(cluster);
+        let state = self.lock();
+        let (placements, corrupt) = (state.placements.clone(), state.corrupt.clone());
+        Snapshot { at_micros: self.laboratory.now_micros(), disks: cluster.disks(), placements, corrupt, loss: None }
+    }
+
+    fn keep(&self, snapshot: Snapshot) {
+        let mut state = self.lock();
+        let epoch = snapshot.placements.last().map_or(0, |current| current.epoch());
+        state.placements.retain(|placement| placement.epoch() >= epoch);
+        state.snapshots.push(snapshot);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The disk that a fault corrupts. Checksums reveal a damaged table, but a damaged log may pass for one with a torn tail.
+fn corruption(injection: &Injection, syncs_every_write: bool) -> Option<(NodeId, Cause)> {
+    let (node, file) = match injection {
+        Injection::BitRot { node, file, .. } => (node, file),
+        Injection::Disk { node, fault, file, .. } => match fault {
+            DiskFault::ReadError | DiskFault::ShortRead | DiskFault::MisdirectedRead | DiskFault::AppendError => {
+                return None;
+            }
+            DiskFault::SyncError if syncs_every_write => return None,
+            DiskFault::SyncError
+            | DiskFault::LostWrite
+            | DiskFault::MisdirectedWrite
+            | DiskFault::LyingSync
+            | DiskFault::LyingSyncDir
+            | DiskFault::StaleBlock => (node, file),
+        },
+        _ => return None,
+    };
+    Some((*node, if *file == Some(FileKind::Table) { Cause::Detectable } else { Cause::Silent }))
+}
