@@ -1,9 +1,9 @@
-//! One drawn scenario in twelve has documents, and one in twelve rows of cells; both need a metadata group. Of the others one in five has
-//! such a group. In half of those the clients read and write its settings, in a quarter the rows of a keyspace, whose writes are agreed on
-//! in every second one and whose own levels count in every fourth. In the others they put things into carts, and mostly take some out. A
-//! scenario that loses a disk has a group too, which has it filled.
+//! One drawn scenario in twelve has documents, and one in twelve rows of cells; both need a metadata group. Of the others one in five uses
+//! its features. In half of those the clients read and write its settings, in a quarter the rows of a keyspace, whose writes are agreed on
+//! in every second one and whose own levels count in every fourth. In the others they put things into carts, and mostly take some out.
+//! The rest use the default keyspace, mostly with a group too: at least nine scenarios in ten have one.
 //!
-//! A group outlives crashes, and one disk that is gone. It cannot outlive a disk that silently forgets what it has promised:
+//! A group outlives crashes, and one lost or corrupt disk at a time. It cannot outlive a disk that silently forgets what it has promised:
 //! no protocol of this family can, and such faults are left out here.
 
 use cluster::coordinator::Level;
@@ -21,7 +21,13 @@ use crate::world::{FileKind, FileOperation};
 /// Each change of a document is read and written as text several times: larger ones take minutes.
 const DOCUMENT_BYTES_MOST: u32 = 256 << 10;
 
-/// Gives some plans a metadata group. The others are as if there were none.
+/// Time for an undisturbed group to elect a leader and record a restart.
+const RECORDING_MICROS: u64 = 3_000_000;
+
+/// Time for an undisturbed group to get a voter back that has lost its disk.
+pub(super) const REBUILD_MICROS: u64 = 8_000_000;
+
+/// Gives most plans a metadata group, and chooses the kind of keyspace.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     // Where the members are fixed nobody can tell a new disk from a new cluster.
     let loses_a_disk = plan.faults.iter().any(|fault| fault.action.loses_a_disk());
@@ -43,6 +49,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         return;
     }
     if !rng.chance(1, 5) {
+        draw_for_rows(plan, &mut rng.fork("rows"));
         return;
     }
     (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
@@ -82,6 +89,18 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     for _ in 0..rng.below(losses_of_power) {
         let fault = power_loss_at_a_sync(plan, rng);
         plan.faults.push(fault);
+    }
+}
+
+/// Production always runs a group. The few fixed rings are mostly for the disk faults that a group cannot survive.
+fn draw_for_rows(plan: &mut Plan, rng: &mut Rng) {
+    let is_damaged = plan.faults.iter().any(|fault| damage(plan, &fault.action).is_some());
+    if is_damaged || rng.chance(1, 25) {
+        return;
+    }
+    (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
+    if rng.chance(1, 3) {
+        draw_metadata_faults(plan, rng);
     }
 }
 
@@ -129,16 +148,52 @@ fn power_loss_at_a_sync(plan: &Plan, rng: &mut Rng) -> FaultPlan {
     FaultPlan { times: Times::When(trigger), lasts: None, action }
 }
 
+/// Lets some clusters with a group acknowledge writes before they are synced.
+pub(super) fn relax_durability(plan: &mut Plan, rng: &mut Rng) {
+    // These workloads have checks of their own that allow no loss.
+    let is_strict = matches!(plan.workload.target, Target::Settings | Target::Documents);
+    // The fault budget cannot tell whose power this takes.
+    let crashes_leader = plan.faults.iter().any(|fault| fault.action == Action::Metadata(MetadataFault::CrashLeader));
+    if plan.cluster.metadata && !is_strict && !crashes_leader && rng.chance(1, 5) {
+        let interval = Durability::Interval { micros: one_of(rng, &[1_000, 10_000, 200_000]) };
+        plan.cluster.durability = one_of(rng, &[interval, Durability::None]);
+    }
+}
+
+/// Whether a fault puts back a disk copy that the group must recognise as old: its node restarted after the copy was taken, and no
+/// other fault began until the group had time to record that.
+pub(super) fn is_recognisably_old_copy(plan: &Plan, fault: &FaultPlan) -> bool {
+    let Action::RestoreBackup { node: node @ NodeChoice::Named(_), taken_micros, .. } = fault.action else {
+        return false;
+    };
+    let Some((first, others)) = plan.faults.split_first() else { return false };
+    let (Times::At { micros }, Action::Crash { victims, down, .. }) = (first.times, &first.action) else {
+        return false;
+    };
+    let recorded = micros + down.most_micros + RECORDING_MICROS;
+    let is_later = |other: &FaultPlan| matches!(other.times, Times::At { micros } if micros > recorded);
+    plan.cluster.metadata && *victims == Victims::One(node) && micros > taken_micros && others.iter().all(is_later)
+}
+
 /// Leaves out the faults that no group outlives.
 pub(super) fn keep_to_what_a_group_bears(plan: &mut Plan) {
     if !plan.cluster.metadata {
         return;
     }
     // What a fault does depends on the others: a sync that lies does no harm where the power stays.
-    let (drawn, mut may_lose_a_disk) = (plan.clone(), plan.cluster.node_count >= 3);
+    let (mut drawn, mut may_lose_a_disk) = (plan.clone(), plan.cluster.node_count >= 3);
+    // The metadata log is always synced, whatever the durability of rows.
+    drawn.cluster.durability = Durability::Always;
+    let are_apart = plan.faults.is_sorted_by(|one, next| match (one.times, next.times) {
+        (Times::At { micros: one }, Times::At { micros: next }) => one + REBUILD_MICROS <= next,
+        _ => false,
+    });
     plan.faults.retain(|fault| {
-        let is_lost_disk = fault.action.loses_a_disk() && !matches!(fault.times, Times::Every { .. });
-        damage(&drawn, &fault.action).is_none() || (is_lost_disk && std::mem::take(&mut may_lose_a_disk))
+        let rots = matches!(fault.action, Action::BitRot { file: Some(FileKind::Table), .. });
+        let is_one_disk = (fault.action.loses_a_disk() || rots) && !matches!(fault.times, Times::Every { .. });
+        let is_repairable = is_one_disk || is_recognisably_old_copy(&drawn, fault);
+        damage(&drawn, &fault.action).is_none()
+            || (is_repairable && may_lose_a_disk && std::mem::replace(&mut may_lose_a_disk, are_apart))
     });
 }
 

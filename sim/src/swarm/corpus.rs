@@ -125,7 +125,10 @@ fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
             let drawn = setting::draw(seed, &mut rng.fork("change"));
             plan.cluster.wal_segment_bytes = drawn.cluster.wal_segment_bytes;
             plan.cluster.memtable_bytes = drawn.cluster.memtable_bytes;
-            plan.cluster.durability = drawn.cluster.durability;
+            // With a group, only some workloads and faults allow relaxed durability.
+            if !plan.cluster.metadata {
+                plan.cluster.durability = drawn.cluster.durability;
+            }
             plan.cluster.buggify = drawn.cluster.buggify;
             plan.workload.mix = drawn.workload.mix;
             plan.workload.key_count = drawn.workload.key_count;

@@ -5,6 +5,7 @@
 //!        ─▶ faults    a few kinds of all there are, then some faults of these kinds
 //!        ─▶ agreement a metadata group for some, and what befalls it
 //!        ─▶ absence   a node that misses deletions for long, now and then
+//!        ─▶ themes    timed combinations of faults that threaten durability, for some
 //!        ─▶ promises  what levels, damage and clocks leave to be demanded ─▶ a plan, as a file could have it
 //!   corpus   the same, grown out of scenarios that reached something new
 //! ```
@@ -21,6 +22,7 @@ mod corpus;
 mod faults;
 mod promises;
 mod setting;
+mod themes;
 
 pub use corpus::{Corpus, GROWN};
 use engine::world::Rng;
@@ -41,7 +43,10 @@ pub fn draw(seed: u64) -> Plan {
     plan.faults = faults::draw(&plan, &mut rng.fork("faults"));
     agreement::draw(&mut plan, &mut rng.fork("agreement"));
     setting::spread(&mut plan, &mut rng.fork("zones"));
+    setting::add_cold_keys(&mut plan.workload, &mut rng.fork("cold keys"));
     absence::draw(&mut plan, &mut rng.fork("absence"));
+    themes::draw(&mut plan, &mut rng.fork("theme"));
+    agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
     complete(plan)
 }
 
@@ -71,6 +76,7 @@ const NOTHING_ASKED: (PerKind<u64>, Recoveries) =
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::sync::LazyLock;
 
     use super::*;
     use crate::fault::{self, fault_text};
@@ -93,6 +99,69 @@ mod tests {
             drawn, declared,
             "what is missing on the left has a declaration in sim/src/fault/ that draws nothing"
         );
+    }
+
+    /// Asserts that at least `least` of 2,000 plans have a property.
+    #[track_caller]
+    fn assert_drawn(least: usize, has: impl Fn(&Plan) -> bool) {
+        static PLANS: LazyLock<Vec<Plan>> = LazyLock::new(|| (1..=2_000).map(draw).collect());
+        let count = PLANS.iter().filter(|plan| has(plan)).count();
+        assert!(count >= least, "{count} plans, expected at least {least}");
+    }
+
+    #[test]
+    fn many_workloads_have_cold_keys() {
+        assert_drawn(600, |plan| plan.workload.key_count >= 128);
+    }
+
+    fn count(plan: &Plan, key: &str) -> usize {
+        plan.faults.iter().filter(|fault| fault.action.declaration().key == key).count()
+    }
+
+    #[test]
+    fn data_moves_during_absences_at_levels_below_a_majority() {
+        assert_drawn(100, |plan| {
+            let budget = scenario::Budget::of(plan);
+            budget.write * 2 <= budget.copies && count(plan, "partition") > 0 && count(plan, "metadata") > 0
+        });
+    }
+
+    #[test]
+    fn some_clusters_have_two_data_centres_of_three() {
+        assert_drawn(50, |plan| {
+            let size = |name| plan.cluster.nodes().filter(|node| plan.workload.data_centre(*node) == name).count();
+            (size("eu"), size("us")) == (3, 3)
+        });
+    }
+
+    #[test]
+    fn some_groups_meet_an_old_copy_of_a_disk() {
+        assert_drawn(80, |plan| plan.cluster.metadata && count(plan, "restore_backup") > 0);
+    }
+
+    #[test]
+    fn some_clocks_are_wrong_by_more_than_the_gc_grace_period() {
+        assert_drawn(15, |plan| plan.cluster.buggify && plan.clocks.iter().any(|clock| clock.skew_micros < -4_000_000));
+    }
+
+    #[test]
+    fn nine_scenarios_in_ten_run_a_metadata_group() {
+        assert_drawn(1_800, |plan| plan.cluster.metadata);
+    }
+
+    #[test]
+    fn some_groups_meet_bit_rot() {
+        assert_drawn(50, |plan| plan.cluster.metadata && count(plan, "bit_rot") > 0);
+    }
+
+    #[test]
+    fn some_groups_run_with_relaxed_durability() {
+        assert_drawn(200, |plan| plan.cluster.metadata && plan.cluster.durability != scenario::Durability::Always);
+    }
+
+    #[test]
+    fn some_groups_lose_several_disks() {
+        assert_drawn(40, |plan| plan.cluster.metadata && count(plan, "wipe") > 1);
     }
 
     /// The key that names the action of a fault as it stands in a file: the last one outside of its value.

@@ -14,9 +14,36 @@
 //! The arithmetic is that of the fault budget (`scenario::budget`); what every run must show stands beside it anyway: no
 //! value out of thin air, sound files, rest after healing.
 
-use crate::scenario::{Budget, Comparison, Expectation, Operator, Plan, ReadBy, Target, Unit};
+use cluster::coordinator::Level;
+
+use super::agreement::is_recognisably_old_copy;
+use crate::history::OperationKind;
+use crate::scenario::{
+    Action, Budget, Comparison, Coordinators, Expectation, Operator, Plan, ReadBy, Target, Unit, near_node,
+};
 
 const NONE: Comparison = Comparison { operator: Operator::Equal, bound: 0, unit: Unit::Count };
+
+/// Whether every operation uses a local quorum of the same replicas.
+fn local_quorums_intersect(plan: &Plan) -> bool {
+    let (cluster, workload) = (&plan.cluster, &plan.workload);
+    let centre = |client| workload.data_centre(near_node(client, cluster.node_count));
+    OperationKind::ALL.iter().all(|kind| workload.consistency.of(*kind) == Level::LocalQuorum)
+        && cluster.replication == cluster.node_count
+        && workload.coordinators == Coordinators::Any
+        && (0..workload.client_count).all(|client| centre(client) == centre(0))
+}
+
+/// An old disk copy that the group recognises is rebuilt before it serves, so it costs no more than an empty disk.
+fn budget(plan: &Plan) -> Budget {
+    let mut equivalent = plan.clone();
+    for fault in equivalent.faults.iter_mut().filter(|fault| is_recognisably_old_copy(plan, fault)) {
+        if let Action::RestoreBackup { node, down, .. } = fault.action {
+            fault.action = Action::Wipe { node, down };
+        }
+    }
+    Budget::of(&equivalent)
+}
 
 /// The demands on a plan, in the order in which files have them.
 pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
@@ -28,8 +55,9 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     }
     // What a read returns is no single value.
     let are_sets = matches!(plan.workload.target, Target::Carts | Target::Cells);
-    let (budget, in_step) = (Budget::of(plan), plan.clocks_in_step() || plan.needs_no_clocks());
+    let (budget, in_step) = (budget(plan), plan.clocks_in_step() || plan.needs_no_clocks());
     let (keeps, fresh) = (budget.keeps() && in_step, budget.is_fresh() && budget.keeps());
+    let locally_fresh = keeps && budget.forgetful == 0 && local_quorums_intersect(plan);
     let majority = budget.copies / 2 + 1;
     let writes_back = fresh && budget.read >= majority;
     let deletes = plan.workload.mix.delete > 0;
@@ -38,7 +66,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     let are_cells = plan.workload.target == Target::Cells;
     let demands = [
         (keeps, Expectation::LostWrites(NONE)),
-        (fresh && in_step, Expectation::StaleReads(NONE)),
+        ((fresh && in_step) || locally_fresh, Expectation::StaleReads(NONE)),
         (fresh && in_step && deletes && !are_cells, Expectation::Resurrections(NONE)),
         ((writes_back || (keeps && remembers)) && in_step && !are_sets, Expectation::MonotonicReads(NONE)),
         (writes_back && in_step && are_cells, Expectation::MonotonicReads(NONE)),

@@ -140,6 +140,15 @@ pub(super) fn enlarge(workload: &mut WorkloadPlan, rng: &mut Rng) {
     }
 }
 
+/// Gives half of the workloads a long tail of keys that are written about once, so that no later write hides a loss.
+pub(super) fn add_cold_keys(workload: &mut WorkloadPlan, rng: &mut Rng) {
+    // Scans would take too long.
+    if workload.read_by == ReadBy::Get && workload.target != Target::Settings && rng.chance(1, 2) {
+        workload.key_count = 128;
+        workload.distribution = KeyDistribution::Zipf { exponent_thousandths: 1_200 };
+    }
+}
+
 /// Puts the nodes of some clusters with a metadata group into zones, and has some clients ask only those near them.
 pub(super) fn spread(plan: &mut Plan, rng: &mut Rng) {
     if !plan.cluster.metadata || !rng.chance(1, 3) {

@@ -1,0 +1,33 @@
+//! Combinations of faults that threaten durability, and that independent draws would almost never line up.
+//!
+//! ```text
+//!   a drawn plan ─▶ at most one theme, which sets topology, workload and a few timed faults; other settings stay as drawn
+//! ```
+
+mod bit_rot;
+mod data_centres;
+mod lost_disks;
+mod moves;
+mod old_copies;
+mod parts;
+mod wrong_clocks;
+
+use engine::world::Rng;
+
+use super::DURATION_MICROS;
+use crate::scenario::Plan;
+
+/// Gives some plans a theme.
+pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+    match rng.below(48) {
+        // It has a long absence already.
+        _ if plan.workload.duration_micros != DURATION_MICROS => {}
+        0..4 => moves::draw(plan, rng),
+        4..6 => data_centres::draw(plan, rng),
+        6..9 => old_copies::draw(plan, rng),
+        9..12 => wrong_clocks::draw(plan, rng),
+        12..14 => bit_rot::draw(plan, rng),
+        14..16 => lost_disks::draw(plan, rng),
+        _ => {}
+    }
+}

@@ -1,0 +1,41 @@
+//! Partitions move while the only nodes that hold some writes are away.
+//!
+//! ```text
+//!   a minority is cut off and takes writes below a majority ─▶ it may crash ─▶ data moves ─▶ it returns with its disks intact
+//! ```
+
+use cluster::coordinator::Level;
+use engine::world::Rng;
+
+use super::parts::{SECOND, at, crash, during, levels, reset, shuffled, split};
+use crate::fault::dice::one_of;
+use crate::scenario::{Action, MessageVerdict, MetadataFault, Plan, Target};
+use crate::world::{Hit, MessageKind};
+
+pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+    let (nodes, replication, write) = one_of(rng, &[(3, 2, 1), (4, 3, 1), (4, 3, 1), (5, 3, 1), (6, 5, 2)]);
+    reset(plan, (nodes, replication), one_of(rng, &[Target::Rows, Target::Keyspace, Target::Carts, Target::Cells]));
+    let overlapping = replication as u8 + 1 - write;
+    // A cart is read before it is written, which the minority must be able to do.
+    let read = if plan.workload.target == Target::Carts { write } else { one_of(rng, &[write, overlapping]) };
+    plan.workload.consistency = levels(Level::Number(read), Level::Number(write));
+    let away = &shuffled(plan, rng)[..usize::from(write)];
+    let (cut, absence) = (rng.within(SECOND / 2..2 * SECOND), rng.within(3 * SECOND..6 * SECOND));
+    let moves = cut + rng.within(SECOND / 2..2 * SECOND);
+    plan.faults.push(during(cut, moves - cut + absence, split(plan, away)));
+    if rng.chance(1, 2) {
+        plan.faults.extend(away.iter().map(|node| at(moves, crash(*node, absence, rng))));
+    }
+    // Each picks its own node, so that an absent one is often among them.
+    for fault in [MetadataFault::Rebalance, MetadataFault::Drain] {
+        plan.faults.push(during(
+            moves + rng.below(SECOND),
+            rng.within(3 * SECOND..5 * SECOND),
+            Action::Metadata(fault),
+        ));
+    }
+    if rng.chance(1, 2) {
+        let (verdict, message) = (MessageVerdict::Drop, Some(MessageKind::ReplicaHints));
+        plan.faults.push(at(1, Action::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::All }));
+    }
+}

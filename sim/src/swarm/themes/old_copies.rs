@@ -1,0 +1,32 @@
+//! A node comes back with a copy of its disk from an earlier incarnation.
+//!
+//! ```text
+//!   copy taken ─▶ the node restarts ─▶ a peer misses writes ─▶ copy put back, both cut off from the metadata leader
+//!                                   ╰▶ tombstones are purged ─▶ copy put back, with the deleted values
+//! ```
+
+use engine::world::Rng;
+
+use super::parts::{SECOND, at, crash, during, has_short_gc_grace, reset, run_through_gc, shuffled, split};
+use crate::fault::dice::one_of;
+use crate::scenario::{Action, NodeChoice, Plan, Target, TimeRange};
+
+pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+    let purges = has_short_gc_grace(plan);
+    if purges {
+        reset(plan, (3, 3), one_of(rng, &[Target::Carts, Target::Carts, Target::Keyspace]));
+        run_through_gc(plan);
+    } else {
+        reset(plan, (5, 3), one_of(rng, &[Target::Registers, Target::Registers, Target::Carts, Target::Keyspace]));
+        plan.workload.duration_micros = 15 * SECOND;
+    }
+    let (taken_micros, restored) = if purges { (10 * SECOND, 36 * SECOND) } else { (SECOND, 7 * SECOND) };
+    let (nodes, restored) = (shuffled(plan, rng), restored + rng.below(SECOND));
+    let (node, down) = (NodeChoice::Named(nodes[0]), TimeRange::fixed(SECOND / 10));
+    plan.faults.push(at(taken_micros + SECOND / 2, crash(nodes[0], SECOND / 10, rng)));
+    plan.faults.push(at(restored, Action::RestoreBackup { node, taken_micros, down }));
+    if !purges {
+        plan.faults.push(during(restored - 2 * SECOND, 2 * SECOND, split(plan, &nodes[1..2])));
+        plan.faults.push(during(restored, rng.within(4 * SECOND..7 * SECOND), split(plan, &nodes[..2])));
+    }
+}

@@ -1,0 +1,82 @@
+//! Building blocks of the themes: a cluster with a metadata group, a workload of mostly cold keys, and timed faults.
+//!
+//! Times are microseconds of the workload.
+
+use cluster::coordinator::Level;
+use cluster::world::NodeId;
+use engine::world::Rng;
+
+use crate::fault::dice::one_of;
+use crate::scenario::{
+    Action, Coordinators, Durability, FaultPlan, KeyDistribution, Member, NodeChoice, PerKind, Plan, Power, ReadBy,
+    Target, TimeRange, Times, Victims,
+};
+use crate::world::is_buggify_site_active;
+
+pub(super) const SECOND: u64 = 1_000_000;
+
+/// Replaces topology, workload and faults. Every node has a client, and all levels are `quorum`.
+pub(super) fn reset(plan: &mut Plan, (nodes, replication): (u16, u16), target: Target) {
+    let (cluster, workload) = (&mut plan.cluster, &mut plan.workload);
+    (cluster.node_count, cluster.replication, cluster.partition_count) = (nodes, replication, 8);
+    (cluster.metadata, cluster.durability) = (true, Durability::Always);
+    (workload.target, workload.read_by, workload.read_all_one_in) = (target, ReadBy::Get, 0);
+    (workload.client_count, workload.coordinators) = (u32::from(nodes), Coordinators::Any);
+    (workload.key_count, workload.distribution) = (200, KeyDistribution::Uniform);
+    (workload.operations_per_second, workload.mix) = (60, PerKind { read: 35, write: 60, delete: 5 });
+    workload.value_bytes_most = workload.value_bytes_most.min(1_000);
+    workload.consistency = levels(Level::Quorum, Level::Quorum);
+    workload.zones.clear();
+    // The timing of a theme assumes that a request takes well under a second.
+    let latency = &mut plan.network.latency;
+    (latency.median_micros, latency.p99_micros) = (latency.median_micros.min(5_000), latency.p99_micros.min(25_000));
+    plan.disk.nodes.clear();
+    plan.clocks.clear();
+    plan.faults.clear();
+}
+
+/// Whether the seed shortens the GC grace period to seconds, as one in four does.
+pub(super) fn has_short_gc_grace(plan: &Plan) -> bool {
+    is_buggify_site_active(plan.seed, "deletions are kept for a moment")
+}
+
+/// Makes a run long enough, and anti-entropy fast enough, for tombstones to be purged.
+pub(super) fn run_through_gc(plan: &mut Plan) {
+    plan.cluster.buggify = true;
+    plan.cluster.partition_count = u32::from(plan.cluster.node_count).next_power_of_two();
+    (plan.network.latency.median_micros, plan.network.latency.p99_micros, plan.network.loss_ppm) = (200, 500, 0);
+    (plan.workload.duration_micros, plan.workload.operations_per_second) = (40 * SECOND, 30);
+    plan.workload.mix = PerKind { read: 25, write: 35, delete: 40 };
+    // A plan that demands results has no operators, whose restarts and moves would keep postponing GC.
+    plan.at_least.write = 1;
+}
+
+pub(super) fn levels(read: Level, write: Level) -> PerKind<Level> {
+    PerKind { read, write, delete: write }
+}
+
+/// The nodes in random order.
+pub(super) fn shuffled(plan: &Plan, rng: &mut Rng) -> Vec<NodeId> {
+    let mut nodes: Vec<NodeId> = plan.cluster.nodes().collect();
+    rng.shuffle(&mut nodes);
+    nodes
+}
+
+pub(super) fn at(micros: u64, action: Action) -> FaultPlan {
+    FaultPlan { times: Times::At { micros }, lasts: None, action }
+}
+
+pub(super) fn during(micros: u64, lasts_micros: u64, action: Action) -> FaultPlan {
+    FaultPlan { lasts: Some(TimeRange::fixed(lasts_micros)), ..at(micros, action) }
+}
+
+pub(super) fn crash(node: NodeId, down_micros: u64, rng: &mut Rng) -> Action {
+    let (victims, power) = (Victims::One(NodeChoice::Named(node)), one_of(rng, &[Power::Lost, Power::Kept]));
+    Action::Crash { victims, power, down: TimeRange::fixed(down_micros), again: None }
+}
+
+/// Cuts `some` off from the other nodes.
+pub(super) fn split(plan: &Plan, some: &[NodeId]) -> Action {
+    let side = |is_in| plan.cluster.nodes().filter(|node| some.contains(node) == is_in).map(Member::Node).collect();
+    Action::Partition { groups: vec![side(true), side(false)] }
+}
