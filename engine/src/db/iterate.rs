@@ -298,12 +298,9 @@ fn sources<W: World>(view: &View<W>, plan: &Plan, since: Sequence, cost: &mut Re
 /// The range tombstones of all sources that the reader sees.
 fn range_tombstones<W: World>(view: &View<W>, plan: &Plan) -> Vec<RangeTombstone> {
     let memtables = std::iter::once(&view.memtable).chain(view.frozen.iter().map(|frozen| &frozen.memtable));
-    let mut tombstones: Vec<RangeTombstone> = memtables.flat_map(|memtable| memtable.range_tombstones()).collect();
-    for table in &view.covering {
-        tombstones.extend_from_slice(table.table.range_tombstones());
-    }
-    tombstones.retain(|one| one.sequence <= plan.at && one.start < plan.end && plan.start < one.end);
-    tombstones
+    let is_seen = |one: &RangeTombstone| one.start < plan.end && plan.start < one.end && one.sequence <= plan.at;
+    let in_tables = view.covering.iter().flat_map(|table| table.table.range_tombstones()).filter(|one| is_seen(one));
+    memtables.flat_map(|memtable| memtable.range_tombstones_where(is_seen)).chain(in_tables.cloned()).collect()
 }
 
 /// A change of any key in `start..end` behind `since` and up to `at`, range tombstones included. Only what holds writes

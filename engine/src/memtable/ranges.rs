@@ -52,10 +52,11 @@ impl Ranges {
         self.trees.load().iter().filter_map(|tree| tree.tree.covering(key, at)).max()
     }
 
-    /// All of them, by start, then end, then sequence.
-    pub(super) fn all(&self) -> Vec<RangeTombstone> {
+    /// The wanted ones, by start, then end, then sequence.
+    pub(super) fn matching(&self, is_wanted: impl Fn(&RangeTombstone) -> bool) -> Vec<RangeTombstone> {
         let trees = self.trees.load();
-        let mut all: Vec<RangeTombstone> = trees.iter().flat_map(|tree| tree.tombstones.iter().cloned()).collect();
+        let wanted = trees.iter().flat_map(|tree| &tree.tombstones).filter(|tombstone| is_wanted(tombstone));
+        let mut all: Vec<RangeTombstone> = wanted.cloned().collect();
         all.sort_unstable();
         all
     }

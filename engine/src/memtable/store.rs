@@ -102,7 +102,12 @@ impl Memtable {
 
     /// All range tombstones, by start.
     pub(crate) fn range_tombstones(&self) -> Vec<RangeTombstone> {
-        self.ranges.all()
+        self.ranges.matching(|_| true)
+    }
+
+    /// Those of them that are wanted. The others are not copied.
+    pub(crate) fn range_tombstones_where(&self, is_wanted: impl Fn(&RangeTombstone) -> bool) -> Vec<RangeTombstone> {
+        self.ranges.matching(is_wanted)
     }
 
     /// A cursor over everything that is inserted by now.
