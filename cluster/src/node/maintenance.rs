@@ -139,6 +139,7 @@ fn observe<W: ClusterWorld>(shared: &Shared<W>) -> Vec<QuarantinedBlock> {
 /// Makes one attempt, and returns whether no quarantined block is left.
 async fn heal<W: ClusterWorld>(shared: &Arc<Shared<W>>, accepts_loss: bool) -> bool {
     let mut healer = shared.maintenance.healer.lock().await;
+    db(shared).recheck_quarantined().await;
     let blocks = observe(shared);
     if blocks.is_empty() {
         return true;

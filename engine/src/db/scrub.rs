@@ -65,6 +65,14 @@ impl<W: World> Db<W> {
         open.table.scrub().await
     }
 
+    /// Reads the quarantined blocks again, and releases those that pass their checksum now.
+    pub async fn recheck_quarantined(&self) {
+        let tables: Vec<_> = self.core.view.load().tables().cloned().collect();
+        for open in tables {
+            open.table.recheck().await;
+        }
+    }
+
     /// The blocks that [`Db::scrub`] has found and [`Db::reclaimer`] has not removed yet.
     pub fn quarantined(&self) -> Vec<QuarantinedBlock> {
         let (view, published) = self.core.read_view();

@@ -1,7 +1,7 @@
 //! The known corrupt blocks of an open table.
 //!
 //! ```text
-//!   a read fails ─▶ suspect ─▶ scrub reads every block ─▶ gaps: never served again, not even from the cache
+//!   a read fails ─▶ suspect ─▶ scrub reads every block ─▶ gaps: not served, not even from the cache, unless a recheck passes
 //! ```
 //!
 //! The state is in memory only. After a restart the block fails its checksum again.
@@ -17,6 +17,7 @@ use crate::error::Error;
 #[derive(Debug, Clone)]
 pub(crate) struct Gap {
     pub(crate) offset: u64,
+    pub(super) length: u64,
     /// The internal keys whose newest version in this table may be lost. Empty for metadata that the open table holds in memory.
     pub(crate) start: Bytes,
     pub(crate) end: Bytes,
@@ -58,12 +59,17 @@ impl Quarantine {
         gaps.iter().find(|gap| gap.offset == offset).map_or(Ok(()), |gap| Err(gap.error.clone()))
     }
 
+    /// The block at `offset` was read intact.
+    pub(super) fn release(&self, offset: u64) {
+        self.gaps.lock().unwrap_or_else(PoisonError::into_inner).retain(|gap| gap.offset != offset);
+    }
+
     /// Quarantines the block that a read found corrupt. Other errors pass through.
     pub(super) fn absorb<T>(&self, read: Result<T, Error>, start: &Bytes, end: &Bytes) -> Result<Option<T>, Error> {
-        let Err(error @ Error::Corrupt { offset, .. }) = read else { return read.map(Some) };
+        let Err(error @ Error::Corrupt { offset, length, .. }) = read else { return read.map(Some) };
         let mut gaps = self.gaps.lock().unwrap_or_else(PoisonError::into_inner);
         if gaps.iter().all(|gap| gap.offset != offset) {
-            gaps.push(Gap { offset, start: start.clone(), end: end.clone(), error });
+            gaps.push(Gap { offset, length, start: start.clone(), end: end.clone(), error });
         }
         self.has_gaps.store(true, Ordering::Release);
         Ok(None)

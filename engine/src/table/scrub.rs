@@ -10,7 +10,7 @@ use super::reader::read_footer;
 use crate::cost::ReadCost;
 use crate::error::Error;
 use crate::format::partition::Partition;
-use crate::format::seal::Handle;
+use crate::format::seal::{self, Handle};
 use crate::world::File;
 
 impl<F: File> Table<F> {
@@ -43,6 +43,22 @@ impl<F: File> Table<F> {
         }
         self.quarantine().set_suspect(false);
         Ok(())
+    }
+
+    /// Reads the quarantined blocks again, and releases those that are intact: the fault may have been in the read.
+    pub(crate) async fn recheck(&self) {
+        for gap in self.quarantine().gaps() {
+            let handle = Handle { offset: gap.offset, length_bytes: gap.length as u32 };
+            let is_intact = if gap.offset + gap.length == self.source.file_bytes {
+                read_footer(&self.source).await.is_ok()
+            } else {
+                let sealed = self.source.read(handle, &mut ReadCost::default()).await;
+                sealed.is_ok_and(|sealed| seal::open(self.source.number, gap.offset, &sealed).is_ok())
+            };
+            if is_intact {
+                self.quarantine().release(gap.offset);
+            }
+        }
     }
 
     async fn scrub_block(&self, handle: Handle, start: &Bytes, end: &Bytes) -> Result<Option<Bytes>, Error> {
