@@ -35,6 +35,10 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const PAGE_ATTEMPTS: u32 = 3;
 const PAUSE: Duration = Duration::from_millis(100);
 
+/// In the text of `engine::Error::Corrupt`. It only selects advice.
+const CORRUPT: &str = ": corrupt at offset ";
+const GIVE_UP: &str = "restore a backup or run `stormglass scrub --accept-loss`";
+
 /// Greater than every engine key of a node.
 const LAST_KEY: &[u8] = &[u8::MAX; PREFIX_BYTES];
 
@@ -141,11 +145,14 @@ impl<W: ClusterWorld> Pass<'_, W> {
         match region {
             Some((Content::System, _)) => return self.rebuild_system(range).await,
             Some((Content::Rows(keyspace), partition)) => {
+                let entries = self.coordinator(keyspace)?.replica().entries_of_rows(partition, &range).await;
+                let entries = entries.map_err(|error| error.to_string())?;
                 while !range.is_empty() {
-                    range.start = self.rebuild_page(keyspace, partition, range.clone()).await.map_err(|reason| {
-                        let name = self.keyspaces.name_of(keyspace).map(|name| format!(" of keyspace `{name}`"));
-                        format!("cannot rebuild partition {partition}{}: {reason}", name.unwrap_or_default())
-                    })?;
+                    range.start =
+                        self.rebuild_page((keyspace, partition), range.clone(), &entries).await.map_err(|reason| {
+                            let name = self.keyspaces.name_of(keyspace).map(|name| format!(" of keyspace `{name}`"));
+                            format!("cannot rebuild partition {partition}{}: {reason}", name.unwrap_or_default())
+                        })?;
                 }
                 return Ok(());
             }
@@ -167,14 +174,18 @@ impl<W: ClusterWorld> Pass<'_, W> {
     /// Rebuilds as many rows as one page of every source covers, and returns the key after them.
     async fn rebuild_page(
         &mut self,
-        keyspace: u32,
-        partition: PartitionId,
+        (keyspace, partition): (u32, PartitionId),
         mut range: Range<Bytes>,
+        index_entries: &Candidates,
     ) -> Result<Bytes, String> {
-        let coordinator = self.coordinator(keyspace)?;
-        let (nodes, suffice) = sources(&coordinator.placement().configuration(partition), self.shared.config.node);
+        let (coordinator, node) = (self.coordinator(keyspace)?, self.shared.config.node);
+        // A block of a small table spans partitions that this node does not hold.
+        let (nodes, suffice) = match coordinator.placement().is_retained_by(partition, node) {
+            true => sources(&coordinator.placement().configuration(partition), node),
+            false => (Vec::new(), true),
+        };
         if !suffice && !self.accepts_loss {
-            return Err("too few other replicas hold it".to_string());
+            return Err(format!("too few other replicas hold it; {GIVE_UP}"));
         }
         let from = range.start.slice(PREFIX_BYTES.min(range.start.len())..);
         let request = Body::ReplicaFill(ReplicaFill { partition: u32::from(partition.0), from });
@@ -183,6 +194,9 @@ impl<W: ClusterWorld> Pass<'_, W> {
             let page = match self.read_page(&coordinator, node, &request).await {
                 Ok(page) => page,
                 Err(_) if self.accepts_loss => continue,
+                Err(reason) if reason.contains(CORRUPT) => {
+                    return Err(format!("it is corrupt on {node} too; if that lasts, {GIVE_UP}"));
+                }
                 Err(reason) => return Err(format!("{node}: {reason}")),
             };
             if page.newer_epoch > 0 {
@@ -198,8 +212,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
             }
         }
         let (replica, end) = (coordinator.replica(), range.end.clone());
-        let index_entries = &replica.entries_of_rows(partition, &range).await.map_err(|error| error.to_string())?;
-        for row in index_entries.keys() {
+        for (row, _) in index_entries.range(range.clone()) {
             candidates.entry(row.clone()).or_default();
         }
         let record = self.keyspaces.name_of(keyspace).and_then(|name| self.keyspaces.get(name));
