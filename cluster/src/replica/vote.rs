@@ -133,10 +133,14 @@ impl<W: World> Replica<W> {
         Ok(Found { row, acceptor, row_at, promise_at })
     }
 
-    /// Whether the row of a key counted as this replica's vote at some moment; one that is not agreed on always does.
+    /// Whether the row of a key counted as this replica's vote at some moment; one that is not agreed on always does. A row of an older
+    /// epoch never does: repair may have spread it to a majority while another replica holds a higher ballot that does not know of it.
     pub(super) async fn is_vote_at(&self, key: &[u8], row: &ReadRow, snapshot: &Snapshot) -> Result<bool, Refusal> {
         if row.agreed.is_none() {
             return Ok(true);
+        }
+        if row.epoch() != self.placement.epoch() {
+            return Ok(false);
         }
         let promise_key = promise_key(self.placement.keyspace(), self.placement.partition_of(key), key);
         let promise = self.db.get_at(&promise_key, snapshot).await.map_err(|error| Refusal::of_read(&error))?;
