@@ -240,6 +240,8 @@ pub(super) async fn answer<W: World>(replica: &Replica<W>, body: Body) -> Result
         Body::ReplicaHeal(ReplicaHeal { rows }) | Body::ReplicaHints(ReplicaHints { rows, .. }) => {
             let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
             let stored = replica.take_in(&rows).await? as u32;
+            // The sender may delete its own copy after this reply.
+            replica.sync_relaxed_writes().await?;
             (Vec::new(), ReplicaCompared { stored, ..Default::default() })
         }
         Body::ReplicaSettle(step) => {

@@ -262,6 +262,19 @@ impl<W: World> Replica<W> {
         self.world.clock().wall()
     }
 
+    /// Syncs the log on a node that acknowledges ordinary writes before they are synced.
+    pub(crate) async fn sync_relaxed_writes(&self) -> Result<(), Refusal> {
+        if self.life == 0 {
+            return Ok(());
+        }
+        self.db.sync().await.map_err(|error| Refusal::of_write(&error))
+    }
+
+    /// The time by which data may be removed from this disk (`gc_clock.rs`), in microseconds since 1970.
+    pub(crate) fn gc_micros(&self) -> u64 {
+        self.floors.gc_micros(self.world.clock())
+    }
+
     /// The row of a key that this node holds a replica of, or is to: what that counts for while it is being filled, whoever asks decides.
     pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<ReadRow>, Refusal> {
         let key = self.own_key(key, Request::Confirm)?;

@@ -33,7 +33,7 @@ impl<W: World> Replica<W> {
     pub(crate) async fn look(&self, key: &[u8]) -> Result<Vote, Refusal> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         let found = self.find(&keys).await?;
-        self.sync_votes().await?;
+        self.sync_relaxed_writes().await?;
         Ok(self.vote(found))
     }
 
@@ -83,7 +83,7 @@ impl<W: World> Replica<W> {
             match found.acceptor.accept(ballot, next) {
                 Ok(true) => {}
                 Ok(false) => {
-                    self.sync_votes().await?;
+                    self.sync_relaxed_writes().await?;
                     return Ok(Ok(ballot.stamp));
                 }
                 Err(refused) => return Ok(Err(refused)),
@@ -155,17 +155,9 @@ impl<W: World> Replica<W> {
     /// Writes both down for good; `false` when one of them has changed meanwhile.
     async fn write_vote(&self, batch: Batch) -> Result<bool, Refusal> {
         match self.db.write(batch).await {
-            Ok(_) => self.sync_votes().await.map(|()| true),
+            Ok(_) => self.sync_relaxed_writes().await.map(|()| true),
             Err(engine::Error::PreconditionFailed { .. }) => Ok(false),
             Err(error) => Err(Refusal::of_write(&error)),
         }
-    }
-
-    /// Where not every write is synced, votes are.
-    async fn sync_votes(&self) -> Result<(), Refusal> {
-        if self.life == 0 {
-            return Ok(());
-        }
-        self.db.sync().await.map_err(|error| Refusal::of_write(&error))
     }
 }
