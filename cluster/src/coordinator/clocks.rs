@@ -69,7 +69,8 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// A ballot by the clocks that are known.
     pub(super) fn ballot_above(&self, ahead: Option<Stamp>) -> Stamp {
         let wall = self.time_of_most();
-        let above = ahead.map_or(0, |ahead| ahead.time.saturating_add(1));
+        // Acceptors refuse ballots below their GC watermark.
+        let above = ahead.map_or(0, |ahead| ahead.time.saturating_add(1)).max(self.replica.floors().highest());
         Stamp { time: Stamp::time_of_wall(wall.micros).max(above), node: self.node }
     }
 

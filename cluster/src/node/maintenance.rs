@@ -3,6 +3,7 @@
 //! ```text
 //!   every 5 s      free the space of dropped keyspaces and moved partitions
 //!   every 500 ms   scrub tables in which a read met corruption, and heal quarantined blocks (`healing.rs`)
+//!   every minute   store how long tombstone GC and retention have waited
 //!   continuously   scrub all tables at 1 MiB/s, so that rot in cold data is found while other copies exist
 //! ```
 
@@ -18,10 +19,12 @@ use super::Shared;
 use super::healing::Healer;
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
 use crate::replica::Refusal;
+use crate::ring::is_wide;
 use crate::wire::ClientReply;
 use crate::world::ClusterWorld;
 
 const RECLAIM_INTERVAL: Duration = Duration::from_secs(5);
+const GC_CLOCK_INTERVAL: Duration = Duration::from_secs(60);
 const HEAL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The pause before each scrub of all tables, and its average rate.
@@ -67,6 +70,17 @@ pub(super) fn start<W: ClusterWorld>(shared: &Arc<Shared<W>>) {
     drop(tasks.spawn("reclaiming space", keep_reclaiming(shared.clone())));
     drop(tasks.spawn("scrubbing", keep_scrubbing(shared.clone())));
     drop(tasks.spawn("healing", keep_healing(shared.clone())));
+    drop(tasks.spawn("GC clock", keep_gc_clock(shared.clone())));
+}
+
+async fn keep_gc_clock<W: ClusterWorld>(shared: Arc<Shared<W>>) {
+    let replica = shared.coordinator().replica().clone();
+    loop {
+        let has_cells = shared.group.iter().any(|group| group.keyspaces().numbers().any(|(id, _)| is_wide(id)));
+        // Without the record, the next process waits longer.
+        let _ = replica.floors().store_waits(replica.db(), shared.world.clock(), has_cells).await;
+        shared.sleep(GC_CLOCK_INTERVAL.min(replica.floors().kept() / 4)).await;
+    }
 }
 
 async fn keep_reclaiming<W: ClusterWorld>(shared: Arc<Shared<W>>) {

@@ -218,7 +218,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
         let floors = coordinator.replica().floors();
         let kept_micros = floors.kept().as_micros() as u64;
-        let floor_micros = self.world.clock().wall().micros.saturating_sub(kept_micros / 2);
+        let floor_micros = coordinator.replica().gc_micros().saturating_sub(kept_micros / 2);
         // Where keys are deleted all the time, many go at once: each step is synced by all replicas.
         let is_soon = Stamp::time_of_wall(floor_micros.saturating_sub(kept_micros / 8))
             < floors.of((placement.keyspace(), partition)).closed;

@@ -240,8 +240,8 @@ impl<W: World> Replica<W> {
         Ok(ReplicaReply { rows, cells_cost: Some(Box::new(cost)), ..Default::default() })
     }
 
-    /// Leaves out what retention has dropped, here or on another replica, of a page that begins at `from`: neither is a copy of it missing
-    /// anywhere, nor does a new disk need it. Returns also how much of that was written before the hybrid time `old`.
+    /// Leaves out what retention has dropped, here or on another replica, of a page that begins at `from`: no copy of it
+    /// is missing anywhere. Returns also how much of that was written before the hybrid time `old`.
     pub(super) async fn leave_out_dropped(
         &self,
         partition: PartitionId,
@@ -289,10 +289,11 @@ impl<W: World> Replica<W> {
         let floor = self.floors.of((self.placement.keyspace(), partition));
         let is_alone = self.placement.concerned(partition).len() == 1 && !self.placement.has_backlog(partition);
         // What the only replica does not know of was never acknowledged.
-        let known = if is_alone { self.wall().micros.saturating_sub(ON_ITS_WAY_MICROS) } else { 0 };
+        let now_micros = self.gc_micros();
+        let known = if is_alone { now_micros.saturating_sub(ON_ITS_WAY_MICROS) } else { 0 };
         let closed = floor.closed.max(Stamp::time_of_wall(known));
         let floors = (closed, self.floors.purged(floor, self.world.clock().now()));
-        Some(Reclaimer::new(layout, self.wall().micros, floors))
+        Some(Reclaimer::new(layout, now_micros, floors))
     }
 
     /// Goes through a page of them, and removes what may go; returns where the next one begins.

@@ -9,7 +9,7 @@
 //!
 //! A deletion is a row, so that it wins against what an absent replica still has. It may go when no such replica is left, and nothing
 //! from the past is let in: a frame that was long on its way, a disk that was restored from a backup. Written down for each partition
-//! (`system/0/floor/...`) before anybody hears of it.
+//! (`system/0/floor/...`) before anybody hears of it. The waits are in monotonic time, and add up across restarts (`system/0/gc`).
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -18,15 +18,21 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Instant, World};
+use engine::world::{Clock, Instant, World};
 use engine::{Batch, Db, ScanLimits};
 
+use serde::{Deserialize, Serialize};
+
+use super::gc_clock::GcClock;
 use super::{Refusal, system_key};
 use crate::ring::PartitionId;
 
 /// What the names of the records begin with, and what lies behind them.
 const NAME: &[u8] = b"floor/";
 const BEHIND: &[u8] = b"floor0";
+
+/// The name of the record of [`Waits`].
+const WAITS: &[u8] = b"gc";
 
 /// How long deletions are kept at least, unless a node is told otherwise.
 const KEPT: Duration = Duration::from_secs(3_600);
@@ -40,24 +46,38 @@ pub(crate) struct Floor {
     due: u64,
     /// Those below this go next: what `closed` was at that time. It rises while keys are deleted all the time, and waits for none of it.
     next: (u64, Instant),
+    /// How long that has waited before the node was started.
+    waited: Duration,
+}
+
+/// The uptime that earlier processes have waited. An outdated or missing record only makes a node wait longer.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Waits {
+    clock: Option<GcClock>,
+    /// Of a keyspace and partition: the next time below which tombstones go, and how long it has waited.
+    floors: Vec<((u32, PartitionId), u64, Duration)>,
 }
 
 impl Floor {
-    /// What nodes know when they start: how long ago it was closed is forgotten.
+    /// As if it had been closed just now.
     fn stored(promised: u64, closed: u64, now: Instant) -> Self {
-        Self { promised, closed, due: 0, next: (closed, now) }
+        Self { promised, closed, due: 0, next: (closed, now), waited: Duration::ZERO }
+    }
+
+    fn waited(&self, now: Instant) -> Duration {
+        self.waited.saturating_add(now.saturating_since(self.next.1))
     }
 
     fn due(&self, kept: Duration, now: Instant) -> u64 {
-        let (next, since) = self.next;
-        if now.saturating_since(since) < kept / 2 { self.due } else { next }
+        if self.waited(now) < kept / 2 { self.due } else { self.next.0 }
     }
 
     fn raised(self, promised: u64, closed: u64, kept: Duration, now: Instant) -> Self {
         let due = self.due(kept, now);
         // One that is on its way arrives before the next one sets out.
-        let next = if due == self.next.0 && closed > self.closed { (closed, now) } else { self.next };
-        Self { promised: promised.max(closed).max(self.promised), closed: closed.max(self.closed), due, next }
+        let sets_out = due == self.next.0 && closed > self.closed;
+        let (next, waited) = if sets_out { ((closed, now), Duration::ZERO) } else { (self.next, self.waited) };
+        Self { promised: promised.max(closed).max(self.promised), closed: closed.max(self.closed), due, next, waited }
     }
 }
 
@@ -68,12 +88,14 @@ pub(crate) struct Floors {
     /// No stamp from this one on is below any of them.
     highest: AtomicU64,
     kept_micros: AtomicU64,
+    /// With the moment at which it was last advanced.
+    clock: Mutex<Option<(GcClock, Instant)>>,
 }
 
 impl Default for Floors {
     fn default() -> Self {
         let kept_micros = AtomicU64::new(KEPT.as_micros() as u64);
-        Self { of: Mutex::default(), highest: AtomicU64::default(), kept_micros }
+        Self { of: Mutex::default(), highest: AtomicU64::default(), kept_micros, clock: Mutex::default() }
     }
 }
 
@@ -89,7 +111,55 @@ impl Floors {
             let (of, floor) = read(&key, &record.value, now).ok_or_else(unreadable)?;
             floors.put(of, floor);
         }
+        let waits = db.get(&system_key(WAITS)).await.ok().flatten();
+        floors.resume(waits.and_then(|waits| serde_json::from_slice(&waits.value).ok()).unwrap_or_default(), now);
         Ok(floors)
+    }
+
+    fn resume(&self, waits: Waits, now: Instant) {
+        *self.clock.lock().unwrap_or_else(PoisonError::into_inner) = waits.clock.map(|clock| (clock, now));
+        for (of, next, waited) in waits.floors {
+            let floor = self.of(of);
+            if next <= floor.closed {
+                self.put(of, Floor { next: (next, now), waited, ..floor });
+            }
+        }
+    }
+
+    /// A floor is recorded until its tombstones have had time to go.
+    fn waits(&self, now: Instant) -> Waits {
+        let all = self.of.lock().unwrap_or_else(PoisonError::into_inner);
+        let floors = all.iter().map(|(of, floor)| (*of, floor.next.0, floor.waited(now)));
+        let floors = floors.filter(|(_, next, waited)| *next > 0 && *waited < self.kept()).collect();
+        Waits { clock: self.clock.lock().unwrap_or_else(PoisonError::into_inner).map(|(clock, _)| clock), floors }
+    }
+
+    /// Stores how long this node has waited. Without tombstones that wait or cells that expire, an idle node writes nothing.
+    pub(crate) async fn store_waits<W: World>(
+        &self,
+        db: &Db<W>,
+        clock: &impl Clock,
+        has_cells: bool,
+    ) -> Result<(), engine::Error> {
+        self.gc_micros(clock);
+        let waits = self.waits(clock.now());
+        if has_cells || !waits.floors.is_empty() {
+            db.put(system_key(WAITS), serde_json::to_vec(&waits).expect("waits are plain values")).await?;
+        }
+        Ok(())
+    }
+
+    /// Advances the GC clock, and returns its time in microseconds since 1970.
+    pub(super) fn gc_micros(&self, clock: &impl Clock) -> u64 {
+        let (mut held, now, wall) =
+            (self.clock.lock().unwrap_or_else(PoisonError::into_inner), clock.now(), clock.wall());
+        let (before, since) = held.unwrap_or((GcClock::new(wall.micros), now));
+        held.insert((before.advanced(now.saturating_since(since), wall.micros, self.kept() / 2), now)).0.trusted
+    }
+
+    /// The highest watermark of any partition, in hybrid time.
+    pub(crate) fn highest(&self) -> u64 {
+        self.highest.load(Ordering::Acquire)
     }
 
     fn put(&self, of: (u32, PartitionId), floor: Floor) {
@@ -207,6 +277,21 @@ mod tests {
             let due = floor.due(kept, second(now));
             assert!(due <= now.saturating_sub(4) * 10, "{due} was closed less than 4 s before {now}");
             assert!(now <= 9 || due >= (now - 9) * 10, "{due} is all that goes at {now}");
+        }
+    }
+
+    #[test]
+    fn the_wait_adds_up_across_restarts() {
+        let (of, second) = ((1, PartitionId(3)), |seconds: u64| Instant::from_micros(seconds * 1_000_000));
+        let mut waits = Waits::default();
+        // Each process runs for 3 s, and the wait is 8 s.
+        for purged in [0, 0, 70] {
+            let floors = Floors::default();
+            floors.keep_for(Duration::from_secs(16));
+            floors.put(of, Floor::stored(70, 70, second(1)));
+            floors.resume(waits, second(1));
+            assert_eq!(floors.purged(floors.of(of), second(4)), purged);
+            waits = serde_json::from_slice(&serde_json::to_vec(&floors.waits(second(4))).unwrap()).unwrap();
         }
     }
 

@@ -15,6 +15,7 @@ mod epochs;
 mod failures;
 mod fill;
 mod floors;
+mod gc_clock;
 pub(crate) mod generation;
 mod indexes;
 mod inventory;
