@@ -192,7 +192,8 @@ impl Metadata {
         }
         let owners: Vec<NodeId> = placement.owners().to_vec();
         let step = if is_all { owners.len() } else { owners.len().div_ceil(PARTS) };
-        moves(&owners, placement.zones(), plan.replication, &weights, balance.evenly, step)
+        let owners_min = self.targets().into_values().fold(most, usize::max);
+        moves(&owners, placement.zones(), (plan.replication, owners_min), &weights, balance.evenly, step)
     }
 
     /// What the leader is to propose, if anything is to move.

@@ -21,23 +21,27 @@ const LOOKED_AT_MAX: usize = 128;
 
 /// Which partitions get another owner, in the order of the plan: at most so many.
 ///
-/// A node of weight 0 is to hold nothing. Unless `evenly`, nothing moves but what such nodes own.
+/// A node of weight 0 is to hold nothing. Unless `evenly`, nothing moves but what such nodes own. Shares are those of the default
+/// replication factor. At least `owners_min` nodes keep or get a partition, for keyspaces with a higher one.
 pub(crate) fn moves(
     owners: &[NodeId],
     zones: &Zones,
-    replication: usize,
+    (replication, owners_min): (usize, usize),
     weights: &BTreeMap<NodeId, u32>,
     evenly: bool,
     most: usize,
 ) -> Vec<(PartitionId, NodeId)> {
-    let wanted = shares(weights, zones, replication, owners.len());
+    let mut wanted = shares(weights, zones, replication, owners.len());
+    if wanted.values().filter(|share| **share > 0).count() < owners_min {
+        wanted.iter_mut().filter(|(node, share)| **share == 0 && weights[node] > 0).for_each(|(_, share)| *share = 1);
+    }
     if weights.values().filter(|weight| **weight > 0).count() < replication {
         return Vec::new();
     }
     let mut balance = Balance::new(owners.to_vec(), zones, replication, &wanted);
     let (mut moves, mut moved) = (Vec::new(), BTreeSet::new());
     while moves.len() < most
-        && let Some((place, to)) = balance.next(evenly)
+        && let Some((place, to)) = balance.next(evenly, owners_min)
         // One that moved already would make the plan longer, not better.
         && moved.insert(place)
     {
@@ -89,12 +93,15 @@ impl<'w> Balance<'w> {
     }
 
     /// The best partition to give away, and to whom.
-    fn next(&self, evenly: bool) -> Option<(usize, NodeId)> {
+    fn next(&self, evenly: bool, owners_min: usize) -> Option<(usize, NodeId)> {
         let leaving = self.owners.iter().position(|owner| self.is_leaving(*owner));
         if leaving.is_none() && !evenly {
             return None;
         }
         let mut takers: Vec<NodeId> = self.wanted.keys().copied().filter(|node| !self.is_leaving(*node)).collect();
+        let is_new = |node: &NodeId| !self.owned.contains_key(node);
+        let needs_owner = takers.iter().filter(|node| !is_new(node)).count() < owners_min && takers.iter().any(is_new);
+        takers.retain(|node| !needs_owner || is_new(node));
         takers.sort_by_key(|node| self.excess(*node));
         let emptiest = *takers.first()?;
         takers.truncate(2);
@@ -109,6 +116,11 @@ impl<'w> Balance<'w> {
                 if owner == taker || (leaving.is_some() && !self.is_leaving(owner)) {
                     continue;
                 }
+                let is_needed =
+                    self.owned[&owner] == 1 && (needs_owner || self.owned.len() <= owners_min && !is_new(&taker));
+                if is_needed && !self.is_leaving(owner) {
+                    continue;
+                }
                 let effect = self.effect(place, taker);
                 let better = |(node, more): (&NodeId, &i64)| {
                     let excess = self.excess(*node);
@@ -116,7 +128,7 @@ impl<'w> Balance<'w> {
                 };
                 // In thousandths, for each replica that is copied.
                 let gain = effect.held.iter().map(better).sum::<i64>() * 1_000 / effect.copied.max(1);
-                if (gain > 500 || leaving.is_some()) && best.is_none_or(|(most, _, _)| gain > most) {
+                if (gain > 500 || leaving.is_some() || needs_owner) && best.is_none_or(|(most, _, _)| gain > most) {
                     best = Some((gain, place, taker));
                 }
             }
@@ -213,10 +225,10 @@ mod tests {
         let placement = Placement::new(1, &nodes(before), 3, partitions).unwrap();
         let weights: BTreeMap<NodeId, u32> = weights.iter().map(|(node, weight)| (NodeId(*node), *weight)).collect();
         let first: Vec<NodeId> = placement.owners().to_vec();
-        let whole = moves(&first, zones, 3, &weights, true, usize::MAX);
+        let whole = moves(&first, zones, (3, 3), &weights, true, usize::MAX);
         let (mut owners, mut steps) = (first.clone(), Vec::new());
         loop {
-            let step = moves(&owners, zones, 3, &weights, true, 7);
+            let step = moves(&owners, zones, (3, 3), &weights, true, 7);
             if step.is_empty() {
                 break;
             }
@@ -295,6 +307,27 @@ mod tests {
     }
 
     #[test]
+    fn every_step_leaves_enough_owners_for_the_highest_replication_factor() {
+        let mut rng = engine::world::Rng::from_seed(9);
+        let count = |owners: &[NodeId]| owners.iter().collect::<BTreeSet<_>>().len();
+        for _ in 0..2_000 {
+            let mut owners: Vec<NodeId> = (0..8).map(|_| NodeId(rng.within(1..5) as u16)).collect();
+            let weight = |node| (node, *rng.pick(&[0, 1, 100, 100, 400]).unwrap());
+            let weights: BTreeMap<NodeId, u32> = nodes(6).into_iter().map(weight).collect();
+            let owners_min = weights.values().filter(|weight| **weight > 0).count().min(rng.within(1..6) as usize);
+            let (first, evenly) = (count(&owners), rng.chance(1, 2));
+            for _ in 0..40 {
+                for (partition, to) in moves(&owners, &Zones::default(), (1, owners_min), &weights, evenly, 1) {
+                    owners[usize::from(partition.0)] = to;
+                }
+                assert!(count(&owners) >= owners_min.min(first), "{owners:?} by {weights:?}");
+            }
+            assert!(owners_min == 0 || owners.iter().all(|owner| weights[owner] > 0), "{owners:?} by {weights:?}");
+            assert!(!evenly || count(&owners) >= owners_min, "{owners:?} by {weights:?}");
+        }
+    }
+
+    #[test]
     fn what_is_even_stays_and_without_being_asked_only_those_who_leave_are_emptied() {
         let owners: Vec<NodeId> = {
             let placement = Placement::new(1, &nodes(3), 3, 64).unwrap();
@@ -303,15 +336,15 @@ mod tests {
         let weights =
             |leaving: u32| [(1, leaving), (2, 1), (3, 1), (4, 1)].map(|(node, weight)| (NodeId(node), weight));
         assert_eq!(
-            moves(&owners, &Zones::default(), 3, &BTreeMap::from_iter(weights(1).into_iter().take(3)), true, 9),
+            moves(&owners, &Zones::default(), (3, 3), &BTreeMap::from_iter(weights(1).into_iter().take(3)), true, 9),
             []
         );
-        assert_eq!(moves(&owners, &Zones::default(), 3, &weights(1).into(), false, 9), []);
-        let emptied = moves(&owners, &Zones::default(), 3, &weights(0).into(), false, usize::MAX);
+        assert_eq!(moves(&owners, &Zones::default(), (3, 3), &weights(1).into(), false, 9), []);
+        let emptied = moves(&owners, &Zones::default(), (3, 3), &weights(0).into(), false, usize::MAX);
         assert_eq!(emptied.len(), owners.iter().filter(|owner| **owner == NodeId(1)).count());
         // Without a node to take them there is nowhere to go.
         assert_eq!(
-            moves(&owners, &Zones::default(), 3, &BTreeMap::from_iter(weights(0).into_iter().take(3)), true, 9),
+            moves(&owners, &Zones::default(), (3, 3), &BTreeMap::from_iter(weights(0).into_iter().take(3)), true, 9),
             []
         );
     }
