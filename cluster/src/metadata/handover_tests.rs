@@ -99,6 +99,23 @@ fn a_node_drained_while_down_stays_pending_across_moves_until_it_is_read() {
 }
 
 #[test]
+fn the_replicas_that_stay_in_a_data_centre_read_the_set_when_it_loses_one_of_three() {
+    let zones = (1..).map(NodeId).zip(["eu/a", "eu/b", "eu/c", "us/a", "us/b", "us/c"].map(String::from)).collect();
+    let placement = Placement::new(1, &[1, 2, 3, 4, 5, 6].map(NodeId), 5, 8).unwrap().in_zones(zones).unwrap();
+    let leaves = placement.all().filter(|partition| placement.owners()[usize::from(partition.0)] == NodeId(1));
+    let moving = leaves.map(|partition| (partition, NodeId(4))).collect();
+    let partition =
+        placement.all().find(|partition| placement.replicas(*partition).iter().filter(|node| node.0 <= 3).count() == 3);
+    for handover in [None, Some(Handover::default())] {
+        let is_upgraded = handover.is_some();
+        let arrangement =
+            crate::ring::Arrangement { moving: BTreeMap::clone(&moving), handover, ..placement.arrangement() };
+        let moved = placement.clone().arranged(arrangement).unwrap();
+        assert_eq!(moved.arrives(partition.unwrap(), NodeId(2)), is_upgraded);
+    }
+}
+
+#[test]
 fn removing_a_pending_source_gives_it_up() {
     let (mut log, node) = (Log::new(4, 3, SPEAK_VERSION), NodeId(1));
     log.apply(Command::DrainNode { node });
@@ -150,6 +167,18 @@ fn a_resize_is_cancelled_by_another_target_or_by_a_drop() {
         log.apply(cancel);
         assert!(!log.placement().is_moving() && log.metadata.next_step().is_none());
     }
+}
+
+#[test]
+fn a_truncated_keyspace_gets_its_factor_at_once_and_leaves_the_resize_of_others_alone() {
+    let mut log = Log::new(3, 1, SPEAK_VERSION);
+    assert!(log.create(1));
+    ["", "users"].into_iter().for_each(|name| log.apply(Command::set_replication(name, 3)));
+    for _ in 0..2 {
+        log.apply(log.metadata.next_step().unwrap_or(Command::set_replication("", 3)));
+        log.apply(Command::truncate_keyspace("users"));
+    }
+    assert!(log.users().replication == 3 && log.placement().is_moving());
 }
 
 #[test]

@@ -22,6 +22,12 @@ pub const fn majority(members: usize) -> usize {
     members / 2 + 1
 }
 
+/// Whether the members that stay in a data centre must read the old set, when it goes from `now` replicas to `next`. A write at
+/// `local_quorum` on A and B of three would otherwise be missing from C, once C is the only one left. Of two replicas, both have it.
+pub const fn must_read_locally(now: usize, next: usize) -> bool {
+    next < now && majority(now) < now
+}
+
 /// Why a change is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigurationError {

@@ -24,7 +24,7 @@
 mod configuration;
 mod member;
 
-pub use configuration::{Backlog, Configuration, ConfigurationError, majority};
+pub use configuration::{Backlog, Configuration, ConfigurationError, majority, must_read_locally};
 pub use member::{Admission, Request, admit};
 
 use std::fmt;

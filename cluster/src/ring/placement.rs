@@ -24,7 +24,7 @@ use super::handover::{Factor, Handover};
 use super::token::{PartitionId, Token};
 use super::zones::{Zones, data_centre, preference_lists};
 use crate::cells::{Layout, NotACell, Scopes};
-use crate::replica_set::{Disk, NewDisk};
+use crate::replica_set::{Disk, NewDisk, must_read_locally};
 use crate::world::NodeId;
 
 /// Most partitions a ring may have: a partition's number takes two bytes of every engine key.
@@ -344,10 +344,13 @@ impl Placement {
         Cow::Owned(replicas.iter().chain(arrive).copied().collect())
     }
 
-    /// Whether a node must read a partition before the current move ends: it does not hold it yet, or stays in a set that shrinks.
+    /// Whether a node must read a partition before the current move ends: it does not hold it yet, or stays in a set that shrinks, as a
+    /// whole or in its data centre.
     pub(crate) fn arrives(&self, partition: PartitionId, node: NodeId) -> bool {
         let (now, next) = (self.replicas(partition), self.next_replicas(partition));
-        next.contains(&node) && (next.len() < now.len() || !now.contains(&node))
+        let near = |set: &[NodeId]| set.iter().filter(|other| self.is_near(**other, node)).count();
+        let shrinks_locally = || self.handover.is_some() && must_read_locally(near(now), near(next));
+        next.contains(&node) && (next.len() < now.len() || !now.contains(&node) || shrinks_locally())
     }
 
     /// The partitions that this disk of a node is to be filled with before it answers for them, ordered.

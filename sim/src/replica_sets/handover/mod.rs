@@ -43,6 +43,8 @@ pub const SCOPES: &[Scope] = &[
     scope(&["ABCDE", "BCDEF"], Level::Number(2), Level::Number(4), "A"),
     scope(&["ABCDE", "BCDEF"], Level::Number(4), Level::Number(2), ""),
     scope(&["ABCDEF", "BCDEFG"], Level::LocalQuorum, Level::LocalQuorum, "A"),
+    scope(&["ABC", "BCD", "CDE"], Level::LocalQuorum, Level::LocalQuorum, ""),
+    scope(&["CDE", "BCD", "ABC"], Level::LocalQuorum, Level::LocalQuorum, ""),
     scope(&["ABC", "BCD", "B"], Level::ONE, Level::All, ""),
     scope(&["ABCD", "AB"], Level::Quorum, Level::Quorum, ""),
 ];
@@ -68,6 +70,7 @@ pub enum Rule {
     StayingMembersRead,
     LevelsApplyToEachSet,
     ShrinkingReadsAll,
+    LocalMembersRead,
 }
 
 /// All rules.
@@ -82,6 +85,7 @@ pub const RULES: &[Rule] = &[
     Rule::StayingMembersRead,
     Rule::LevelsApplyToEachSet,
     Rule::ShrinkingReadsAll,
+    Rule::LocalMembersRead,
 ];
 
 impl fmt::Display for Rule {
@@ -96,6 +100,7 @@ impl fmt::Display for Rule {
             Self::ProgressNeedsTheSameSet => "a transfer starts again when its set changes",
             Self::StayingMembersRead => "when a set shrinks, the members that stay read the others",
             Self::ShrinkingReadsAll => "a set shrinks only with nothing left to hand over",
+            Self::LocalMembersRead => "when a data centre loses replicas, the members that stay in it read the others",
             Self::LevelsApplyToEachSet => "a level is evaluated for each set",
         })
     }

@@ -3,10 +3,10 @@
 //! A read is a predicate on one state. That loses nothing: while a node answers in an epoch it only gains rows, so a read that can miss the
 //! row can miss it at once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::coordinator::Level;
-use cluster::replica_set::{Backlog, Configuration, Disk, majority};
+use cluster::replica_set::{Backlog, Configuration, Disk, majority, must_read_locally};
 use cluster::world::NodeId;
 
 use super::{Rule, Scope};
@@ -180,10 +180,21 @@ impl<'s> Model<'s> {
         steps
     }
 
+    /// The members that must read the old set before the current change ends.
+    fn receivers(&self, state: &State) -> Vec<Disk> {
+        let Decision { set, begun, .. } = &self.decisions[state.decision as usize];
+        let local = |disks: &[Disk]| disks.iter().copied().filter(|disk| among(LOCAL)(*disk)).collect::<Vec<_>>();
+        let (now, next) = (local(set.serving()), local(&disks(self.scope.sets[begun - 1])));
+        let is_due = self.scope.read == Level::LocalQuorum && set.is_changing() && self.keeps(Rule::LocalMembersRead);
+        let staying = (is_due && must_read_locally(now.len(), next.len())).then_some(next);
+        Vec::from_iter(set.receivers().chain(staying.into_iter().flatten()).collect::<BTreeSet<_>>())
+    }
+
     fn transfers(&self, state: &State) -> Vec<(State, Step)> {
         let set = self.current(state);
         let intact = || set.serving().iter().map(|disk| disk.node).filter(|node| state.lost & bit(*node) == 0);
-        let fills = set.receivers().flat_map(|receiver| intact().map(move |source| (receiver.node, source)));
+        let fills =
+            self.receivers(state).into_iter().flat_map(|receiver| intact().map(move |source| (receiver.node, source)));
         // A pending source that lost its disk is read when it is back with an empty one.
         let catch_ups =
             set.backlogs().iter().flat_map(|(member, backlog)| backlog.sources.iter().map(|source| (*member, *source)));
@@ -242,18 +253,19 @@ impl<'s> Model<'s> {
     fn completed(&self, state: &State) -> Option<Configuration> {
         let set = self.current(state);
         let must_read = |disk: Disk| self.keeps(Rule::StayingMembersRead) || !set.serves(disk);
-        let next = set.completed(|disk| {
+        let receivers: Vec<Disk> = self.receivers(state).into_iter().filter(|disk| must_read(*disk)).collect();
+        let is_ready = |disk: &Disk| {
             let read = |source: Disk| state.has_read(disk.node, source.node);
-            !must_read(disk)
-                || if self.keeps(Rule::ShrinkingReadsAll) { set.is_received(read) } else { set.is_filled(read) }
-        })?;
+            if self.keeps(Rule::ShrinkingReadsAll) { set.is_received(read) } else { set.is_filled(read) }
+        };
+        let next = set.completed(|_| true).filter(|_| receivers.iter().all(is_ready))?;
         let mut backlogs: BTreeMap<NodeId, Backlog> = set.backlogs().clone();
         let before = if self.keeps(Rule::BacklogsAreInherited) {
             set.clone()
         } else {
             set.clone().with_backlogs(BTreeMap::new())
         };
-        for receiver in set.receivers().filter(|disk| must_read(*disk)) {
+        for receiver in receivers {
             let unread =
                 set.serving().iter().map(|disk| disk.node).filter(|source| !state.has_read(receiver.node, *source));
             backlogs.insert(receiver.node, before.backlog_after(receiver, &unread.collect()));
