@@ -9,7 +9,7 @@
 //! A number is never given to a second keyspace. A name is, once it was released: until every node has applied the removal, one of them
 //! may still accept writes for the old keyspace. `removed/users/2` keeps the number of a released or truncated keyspace.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::kinds::{Index, KeyspaceSchema, Kind};
@@ -27,6 +27,7 @@ use crate::ring::{DATA_KEYSPACE, is_wide, wide_keyspace};
 pub struct Keyspaces {
     named: BTreeMap<String, Keyspace>,
     removed: BTreeMap<String, u32>,
+    removed_ids: BTreeSet<u32>,
     kinds: BTreeMap<String, Kind>,
     indexes: BTreeMap<String, Vec<(String, Index)>>,
     schemas: BTreeMap<String, KeyspaceSchema>,
@@ -55,7 +56,17 @@ impl Keyspaces {
             _ => None,
         };
         let layouts = kinds.iter().filter_map(layout).collect();
-        Self { named, removed: removed.collect(), kinds, indexes, schemas, migrations, layouts }
+        let removed: BTreeMap<String, u32> = removed.collect();
+        Self {
+            named,
+            removed_ids: removed.values().copied().collect(),
+            removed,
+            kinds,
+            indexes,
+            schemas,
+            migrations,
+            layouts,
+        }
     }
 
     /// The keyspace of this name.
@@ -106,6 +117,10 @@ impl Keyspaces {
     /// The numbers of keyspaces that are no more.
     pub fn removed(&self) -> impl Iterator<Item = u32> {
         self.removed.values().copied()
+    }
+
+    pub(crate) fn is_removed(&self, id: u32) -> bool {
+        self.removed_ids.contains(&id)
     }
 
     /// The number of each keyspace, and how many replicas its keys have.
@@ -177,9 +192,13 @@ impl Metadata {
         let (old, id) = (before.id, self.new_keyspace_id()?);
         let id = if is_wide(old) { wide_keyspace(id) } else { id };
         self.stop_resizing(old)?;
-        self.table.put(format!("keyspace/{name}"), &Keyspace { id, ..before });
+        // An empty keyspace has nothing to copy. If it joined the next resize, each truncation would cancel that for all others.
+        let (target, owners) = (self.targets().get(&old).copied(), self.plan().map_or(0, |plan| plan.nodes.len()));
+        let at_once = target.filter(|target| *target <= owners && !self.has_step());
+        let replication = at_once.unwrap_or(before.replication);
+        self.table.put(format!("keyspace/{name}"), &Keyspace { id, replication, ..before });
         self.table.put(format!("removed/{name}/{old}"), &old);
-        self.set_target(id, self.targets().get(&old).copied());
+        self.set_target(id, target.filter(|_| at_once.is_none()));
         self.forget_handover_of(old);
         Ok(Done::KeyspaceChanged(name.to_string()))
     }

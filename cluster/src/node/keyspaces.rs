@@ -5,6 +5,7 @@
 //!   replica  (2, 3) ───────────────────────────▶ the replica of its keys          refused when 2 was removed
 //! ```
 
+use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -126,7 +127,7 @@ impl<W: ClusterWorld> Shared<W> {
 
     /// Whoever serves the keys of a keyspace in the present epoch, unless it is no more.
     pub(super) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Failure> {
-        let is_removed = |group: &Group<W>| group.keyspaces().removed().any(|id| id == keyspace);
+        let is_removed = |group: &Group<W>| group.keyspaces().is_removed(keyspace);
         if keyspace <= DATA_KEYSPACE || self.group.as_ref().is_none_or(is_removed) {
             return Err(Failure::not_applied(
                 FailureKind::Refused,
@@ -157,9 +158,10 @@ impl<W: ClusterWorld> Shared<W> {
 /// Deletes the keys of keyspaces that were removed, now and whenever another one is. What comes too late for it goes
 /// when the node is started again.
 pub(super) async fn forget_removed<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
+    let mut forgotten = BTreeSet::new();
     loop {
         let keyspaces = group.keyspaces();
-        for keyspace in keyspaces.removed() {
+        for keyspace in keyspaces.removed().filter(|keyspace| forgotten.insert(*keyspace)) {
             // A full disk gets space, and a corrupt block is healed.
             while forget(shared.coordinator().replica().db(), keyspace).await.is_err() {
                 shared.sleep(RETRY).await;

@@ -83,7 +83,8 @@ impl Plan {
         plan
     }
 
-    fn resume(&mut self, saved: Saved) {
+    fn resume(&mut self, mut saved: Saved) {
+        saved.factors.retain(|keyspace, _| self.groups.values().any(|group| group.keyspaces.contains(keyspace)));
         let follows = (saved.epoch..=saved.epoch + 1).contains(&self.placement.epoch());
         if !follows || saved.disk != self.own.number || saved.factors != self.factors() {
             return;
@@ -226,6 +227,11 @@ impl Plan {
         match self.setbacks.get(&source) {
             Some(Setback::Local(reason)) => reason.clone(),
             Some(Setback::Refused(reason)) => format!("{source}: {reason}"),
+            Some(Setback::Silent) if self.placement.handover().is_some_and(Handover::is_resizing) => {
+                format!(
+                    "{source} does not answer: start it, or cancel the change by setting the old replication factor"
+                )
+            }
             Some(Setback::Silent) if self.placement.handover().is_some() => {
                 format!(
                     "{source} does not answer; if its disk is lost for good: `stormglass cluster accept-loss {source}`"
