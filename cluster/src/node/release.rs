@@ -13,7 +13,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::World;
+use engine::world::{Clock, World};
 use engine::{Batch, ScanLimits};
 
 use super::Shared;
@@ -59,8 +59,9 @@ pub(super) struct Release {
     epoch: u64,
     /// By keyspace, the role in each partition in that epoch.
     roles: BTreeMap<u32, Vec<Role>>,
-    /// Whether each must be offered first.
-    due: BTreeMap<Range, bool>,
+    /// Each with the key from which it must still be offered. A page that all replicas have stored is theirs to hand on, so the cursor
+    /// stays valid in later epochs.
+    due: BTreeMap<Range, Option<Bytes>>,
 }
 
 impl Release {
@@ -76,11 +77,11 @@ impl Release {
             for keyspace in keyspaces {
                 let before = before.remove(&keyspace).unwrap_or_default();
                 for (partition, _) in placement.all().zip(&roles).filter(|(_, role)| **role == Role::None) {
-                    let must_offer = match before.get(usize::from(partition.0)).unwrap_or(&unknown) {
-                        Role::None => due.get(&(keyspace, partition)).copied(),
-                        role => Some(*role == Role::Unrecorded || has_gap),
+                    let cursor = match before.get(usize::from(partition.0)).unwrap_or(&unknown) {
+                        Role::None => due.get(&(keyspace, partition)).cloned(),
+                        role => Some((*role == Role::Unrecorded || has_gap).then(Bytes::new)),
                     };
-                    self.due.extend(must_offer.map(|must_offer| ((keyspace, partition), must_offer)));
+                    self.due.extend(cursor.map(|cursor| ((keyspace, partition), cursor)));
                 }
                 self.roles.insert(keyspace, roles.clone());
             }
@@ -91,11 +92,12 @@ impl Release {
     pub(super) async fn run<W: ClusterWorld>(&mut self, shared: &Shared<W>, group: &Group<W>, epoch: u64) {
         let coordinator = shared.coordinator();
         while !self.due.is_empty() {
-            for (range, must_offer) in self.due.clone() {
+            for range in Vec::from_iter(self.due.keys().copied()) {
+                let cursor = self.due.get_mut(&range).expect("it was listed just now");
                 let may_delete = tokio::select! {
                     biased;
                     () = group.knows_epoch(epoch + 1) => return,
-                    may_delete = async { !must_offer || offer(shared, range).await.is_some() } => may_delete,
+                    offered = offer(shared, range, cursor) => offered.is_some(),
                 };
                 if may_delete && delete(coordinator.replica(), range).await.is_ok() {
                     self.due.remove(&range);
@@ -110,19 +112,25 @@ impl Release {
     }
 }
 
-/// Sends a range to all its replicas; `None` unless each has stored all of it.
-async fn offer<W: ClusterWorld>(shared: &Shared<W>, (keyspace, partition): Range) -> Option<()> {
-    let coordinator = shared.coordinator_for(keyspace)?;
-    let mut from = Some(Bytes::new());
-    while let Some(key) = from {
-        let (page, _) = coordinator.replica().stored_page(partition, &key).await.ok()?;
-        from = page.complete_until;
+/// Sends a range to all its replicas, from `cursor` on; `None` unless each has synced all of it.
+async fn offer<W: ClusterWorld>(
+    shared: &Shared<W>,
+    (keyspace, partition): Range,
+    cursor: &mut Option<Bytes>,
+) -> Option<()> {
+    while let Some(from) = cursor {
+        let (coordinator, began) = (shared.coordinator_for(keyspace)?, shared.world.clock().now());
+        let (page, _) = coordinator.replica().stored_page(partition, from).await.ok()?;
         if !page.rows.is_empty() {
             let rows = page.rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
             let heal = Body::ReplicaHeal(ReplicaHeal { rows });
             for replica in coordinator.placement().concerned(partition).iter() {
                 coordinator.ask_one(*replica, &heal, OFFER_TIMEOUT).await.filter(|reply| reply.refused.is_none())?;
             }
+        }
+        *cursor = page.complete_until;
+        if cursor.is_some() {
+            shared.sleep(shared.world.clock().now().saturating_since(began)).await;
         }
     }
     Some(())
