@@ -22,8 +22,11 @@ use crate::transfer::{Cursor, SetId, Setback};
 use crate::wire::{Body, ReplicaFill, ReplicaReply};
 use crate::world::{ClusterWorld, NodeId};
 
-/// Requests in flight to one source.
+/// Replica sets that are read from one source at a time.
 const LANES: usize = 2;
+
+/// Nearly empty keyspaces of one set that are read at a time.
+const WIDTH_MAX: usize = 16;
 
 const TIMEOUT_MIN: Duration = Duration::from_secs(2);
 const TIMEOUT_MAX: Duration = Duration::from_secs(128);
@@ -104,8 +107,9 @@ impl<W: ClusterWorld> Stream<'_, W> {
 
     async fn lane(&self, queue: &Mutex<VecDeque<(SetId, Cursor)>>, inventory: &Inventory) {
         let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
+        let mut width = 1;
         while let Some((id, cursor)) = next() {
-            if let Err(setback) = self.copy_set(id, cursor, inventory).await {
+            if let Err(setback) = self.copy_set(id, cursor, inventory, &mut width).await {
                 // The next inventory request tells a dead source from a lost or slow page.
                 let is_silent = setback == Setback::Silent;
                 let setback = if is_silent { Setback::Refused("a page timed out".to_string()) } else { setback };
@@ -117,28 +121,50 @@ impl<W: ClusterWorld> Stream<'_, W> {
         }
     }
 
-    async fn copy_set(&self, id: SetId, first: Cursor, inventory: &Inventory) -> Result<(), Setback> {
+    /// `width` is how many keyspaces are asked at once. It grows while each fits a small page, so that round trips and syncs are shared.
+    async fn copy_set(
+        &self,
+        id: SetId,
+        first: Cursor,
+        inventory: &Inventory,
+        width: &mut usize,
+    ) -> Result<(), Setback> {
         let mut keyspaces = self.round.plan().keyspaces_from(id, first.keyspace);
         keyspaces.retain(|keyspace| inventory.as_ref().is_none_or(|ranges| ranges.contains(&(*keyspace, id.1))));
-        for keyspace in keyspaces {
-            let mut cursor =
-                if keyspace == first.keyspace { first.clone() } else { Cursor { keyspace, key: Vec::new() } };
-            while cursor.keyspace == keyspace {
-                let epoch = self.round.coordinator.placement().epoch();
-                let coordinator =
-                    self.round.shared.coordinator_for(keyspace).filter(|found| found.placement().epoch() == epoch);
-                let coordinator = coordinator.ok_or_else(|| Setback::Local("the placement has changed".to_string()))?;
-                cursor = self.copy_page(&coordinator, id, cursor).await?;
+        let start =
+            |keyspace| if keyspace == first.keyspace { first.clone() } else { Cursor { keyspace, key: Vec::new() } };
+        let mut left: VecDeque<Cursor> = keyspaces.into_iter().map(start).collect();
+        while !left.is_empty() {
+            let (asked, began) =
+                (Vec::from_iter(left.drain(..left.len().min(*width))), self.round.shared.world.clock().now());
+            let pages =
+                together(asked.iter().map(|cursor| Box::pin(self.copy_page(id, cursor.clone()))).collect()).await;
+            let mut is_large = false;
+            for (cursor, page) in asked.iter().zip(pages).rev() {
+                let (next, bytes) = page.inspect_err(|_| *width = 1)?;
+                is_large |= bytes >= PACED_BYTES;
+                if next.keyspace == cursor.keyspace {
+                    left.push_front(next);
+                }
+            }
+            self.round.update(|plan| plan.advance(id, self.source, left.front().cloned()));
+            *width = if is_large { 1 } else { WIDTH_MAX.min(*width * 2) };
+            if is_large {
+                self.round.shared.sleep(self.round.shared.world.clock().now().saturating_since(began)).await;
             }
         }
         self.round.update(|plan| plan.advance(id, self.source, None));
         Ok(())
     }
 
-    /// Returns the cursor behind the page.
-    async fn copy_page(&self, coordinator: &Coordinator<W>, id: SetId, cursor: Cursor) -> Result<Cursor, Setback> {
+    /// Returns the cursor behind the page, and its size in bytes.
+    async fn copy_page(&self, id: SetId, cursor: Cursor) -> Result<(Cursor, usize), Setback> {
+        let epoch = self.round.coordinator.placement().epoch();
+        let coordinator =
+            self.round.shared.coordinator_for(cursor.keyspace).filter(|it| it.placement().epoch() == epoch);
+        let coordinator = &*coordinator.ok_or_else(|| Setback::Local("the placement has changed".to_string()))?;
         let (clock, replica, partition) = (self.round.shared.world.clock(), coordinator.replica(), id.1);
-        let (began, keyspace, from) = (clock.now(), cursor.keyspace, Bytes::from(cursor.key));
+        let (keyspace, from) = (cursor.keyspace, Bytes::from(cursor.key));
         let ReplicaReply { rows, complete_until, compared, .. } =
             self.fetch(coordinator, partition, from.clone()).await?;
         let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
@@ -163,14 +189,8 @@ impl<W: ClusterWorld> Stream<'_, W> {
         }
         let next = Cursor { keyspace: keyspace + u32::from(complete_until.is_empty()), key: complete_until.to_vec() };
         let bytes: usize = rows.iter().map(|(key, row)| key.len() + row.len()).sum();
-        self.round.update(|plan| {
-            plan.count_page(missing, bytes as u64);
-            plan.advance(id, self.source, Some(next.clone()));
-        });
-        if bytes >= PACED_BYTES {
-            self.round.shared.sleep(clock.now().saturating_since(began)).await;
-        }
-        Ok(next)
+        self.round.plan().count_page(missing, bytes as u64);
+        Ok((next, bytes))
     }
 
     async fn fetch(
