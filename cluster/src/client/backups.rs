@@ -173,9 +173,11 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
     ) -> Result<Self, Failure> {
         let found = group_status(client, timeout).await?;
         if (found.cluster, found.node) != (cluster, node) {
-            let of =
-                if found.cluster == 0 { "no cluster".to_string() } else { format!("cluster {:016x}", found.cluster) };
-            return Err(refused(format!("{} of {of} answers at its address", found.node)));
+            return Err(refused(match found.cluster {
+                0 if found.node == node => "it has not joined the cluster yet; try again in a moment".to_string(),
+                0 => format!("{} of no cluster answers at its address", found.node),
+                other => format!("{} of cluster {other:016x} answers at its address", found.node),
+            }));
         }
         let state = client.backup(0, timeout).await?;
         Ok(Self {

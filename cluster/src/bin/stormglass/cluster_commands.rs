@@ -20,6 +20,7 @@ use crate::cluster_arguments::{
 };
 use crate::cluster_durability::{self, Transitions};
 use crate::output::{Failed, is_unread, print, say};
+use crate::roster::Roster;
 use crate::wiring::dial;
 use crate::{cluster_backups, cluster_moving};
 
@@ -260,8 +261,9 @@ async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut all: BTreeMap<NodeId, GroupStatus> = BTreeMap::new();
     let mut filling: BTreeMap<NodeId, String> = BTreeMap::new();
     let mut corruption: BTreeMap<NodeId, String> = BTreeMap::new();
-    for (node, member) in &members {
-        if let Ok(mut client) = connect(&member.address).await
+    let roster = Roster::read(&mut client, asked.timeout).await?;
+    for node in members.keys() {
+        if let Ok(mut client) = roster.connect(*node, STATUS).await
             && let Ok(status) = status_of(&mut client, STATUS).await
         {
             all.insert(*node, status);

@@ -19,6 +19,7 @@ use crate::cluster_arguments::Asked;
 use crate::cluster_commands::{commit, document, status_of};
 use crate::cluster_moving::filling;
 use crate::output::{Failed, print, say};
+use crate::roster::Roster;
 
 const POLL: Duration = Duration::from_millis(100);
 
@@ -90,8 +91,11 @@ pub(crate) async fn require_upgrade(asked: &Asked) -> Result<(), Failed> {
 pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     if !is_upgraded(asked).await? {
         // Each node is asked itself: the metadata may not know yet that one was downgraded.
-        for (node, member) in connect(&asked.address).await?.topology(asked.timeout, false).await?.members() {
-            let speaks = status_of(&mut connect(&member.address).await?, asked.timeout).await?.speaks;
+        let mut client = connect(&asked.address).await?;
+        let members = client.topology(asked.timeout, false).await?.members();
+        let roster = Roster::read(&mut client, asked.timeout).await?;
+        for (node, member) in members {
+            let speaks = status_of(&mut roster.connect(node, asked.timeout).await?, asked.timeout).await?.speaks;
             if speaks.min(member.speaks) < SPEAK_VERSION {
                 return Err(Failed::check(format!("{node} has not joined with this build yet: nothing was changed")));
             }

@@ -43,6 +43,7 @@ mod processes;
 mod queries;
 mod repairing;
 mod ring;
+mod roster;
 mod scan;
 mod schemas;
 mod serve;

@@ -20,8 +20,8 @@ use serde_json::{Value, json};
 
 use crate::client_commands::connect;
 use crate::cluster_arguments::Asked;
-use crate::cluster_commands::members;
 use crate::output::{Failed, print, say, size};
+use crate::roster::Roster;
 
 /// Between two looks at how far the nodes are.
 const LOOK: Duration = Duration::from_millis(100);
@@ -133,12 +133,11 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
 }
 
 /// Every member that answers, and those that do not.
-/// Every member that answers, and those that do not.
 pub(crate) async fn nodes(asked: &Asked) -> Result<(Clients, Vec<NodeId>), Failed> {
-    let members = members(&mut connect(&asked.address).await?, asked.timeout).await?;
+    let roster = Roster::read(&mut connect(&asked.address).await?, asked.timeout).await?;
     let (mut nodes, mut away) = (BTreeMap::new(), Vec::new());
-    for (node, member) in members {
-        match connect(&member.address).await {
+    for node in roster.addresses.keys().copied() {
+        match roster.connect(node, asked.timeout).await {
             Ok(client) => drop(nodes.insert(node, client)),
             Err(_) => away.push(node),
         }

@@ -16,9 +16,8 @@ use serde_json::Value;
 use tokio::task::JoinSet;
 
 use super::verdict::{Seen, overview};
-use crate::client_commands::connect;
-use crate::cluster_commands::members;
 use crate::output::Failed;
+use crate::roster::Roster;
 
 /// How long a member may take to answer before it counts as away.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -40,22 +39,25 @@ impl Ask {
     }
 }
 
-/// Connections to nodes that nobody uses just now, by address.
+/// Idle connections, by node and address. Each belongs to the process that answered when it was made.
 #[derive(Clone, Default)]
-pub(crate) struct Connections(Arc<Mutex<BTreeMap<String, Connection>>>);
+pub(crate) struct Connections(Arc<Mutex<Idle>>);
+
+type Idle = BTreeMap<(NodeId, String), Connection>;
 
 impl Connections {
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, Connection>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, Idle> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The rows that the node at `address` has.
-    pub(crate) async fn rows(&self, address: &str, ask: &Ask) -> Result<Vec<Value>, Failed> {
-        let known = self.lock().remove(address);
+    /// The rows that one member has.
+    async fn rows(&self, roster: &Roster, node: NodeId, ask: &Ask) -> Result<Vec<Value>, Failed> {
+        let name = (node, roster.addresses[&node].clone());
+        let known = self.lock().remove(&name);
         let asking = async {
             let mut connection = match known {
                 Some(connection) => connection,
-                None => connect(address).await?,
+                None => roster.connect(node, PATIENCE).await?,
             };
             connection = connection.in_keyspace(&ask.keyspace);
             let rows = connection.system_table(&ask.table, ask.key.clone(), PATIENCE).await?;
@@ -63,21 +65,17 @@ impl Connections {
         };
         let late = || Failed::environment(format!("no answer within {}", humantime::format_duration(PATIENCE)));
         let (rows, connection) = tokio::time::timeout(PATIENCE, asking).await.unwrap_or_else(|_| Err(late()))?;
-        self.lock().insert(address.to_string(), connection);
+        self.lock().insert(name, connection);
         Ok(rows)
     }
 
     /// The rows of all these nodes, in their order.
-    pub(crate) async fn rows_of_all(
-        &self,
-        nodes: &BTreeMap<NodeId, String>,
-        ask: &Ask,
-    ) -> BTreeMap<NodeId, Result<Vec<Value>, String>> {
+    pub(crate) async fn rows_of_all(&self, roster: &Roster, ask: &Ask) -> BTreeMap<NodeId, Result<Vec<Value>, String>> {
         let mut asked = JoinSet::new();
-        for (node, address) in nodes.clone() {
-            let (connections, ask) = (self.clone(), ask.clone());
+        for node in roster.addresses.keys().copied() {
+            let (connections, roster, ask) = (self.clone(), roster.clone(), ask.clone());
             asked.spawn(async move {
-                let rows = connections.rows(&address, &ask).await;
+                let rows = connections.rows(&roster, node, &ask).await;
                 (node, rows.map_err(|failed| failed.message().to_string()))
             });
         }
@@ -86,12 +84,10 @@ impl Connections {
 }
 
 /// The members and their addresses, as the metadata has them; those of a cluster without it are given.
-pub(crate) async fn addresses(client: &mut Connection, fixed: &BTreeMap<NodeId, String>) -> BTreeMap<NodeId, String> {
-    match members(client, PATIENCE).await {
-        Ok(members) if !members.is_empty() => {
-            members.into_iter().map(|(node, member)| (node, member.address)).collect()
-        }
-        _ => fixed.clone(),
+pub(crate) async fn roster(client: &mut Connection, fixed: &BTreeMap<NodeId, String>) -> Roster {
+    match Roster::read(client, PATIENCE).await {
+        Ok(roster) if !roster.addresses.is_empty() => roster,
+        _ => Roster { cluster: 0, addresses: fixed.clone() },
     }
 }
 
@@ -101,12 +97,12 @@ pub(crate) async fn look(
     fixed: &BTreeMap<NodeId, String>,
     connections: &Connections,
 ) -> Value {
-    let addresses = addresses(client, fixed).await;
+    let roster = roster(client, fixed).await;
     let partitions = client.system_table("partitions", Bytes::new(), PATIENCE).await.unwrap_or_default();
-    let summaries = connections.rows_of_all(&addresses, &Ask::table("summary")).await;
+    let summaries = connections.rows_of_all(&roster, &Ask::table("summary")).await;
     let seen = summaries.into_iter().map(|(node, rows)| {
         let summary = rows.and_then(|rows| rows.into_iter().next().ok_or_else(|| "it says nothing".to_string()));
-        Seen { node, address: addresses.get(&node).cloned().unwrap_or_default(), summary }
+        Seen { node, address: roster.addresses.get(&node).cloned().unwrap_or_default(), summary }
     });
     overview(&seen.collect::<Vec<_>>(), &partitions)
 }

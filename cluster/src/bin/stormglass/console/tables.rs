@@ -12,7 +12,7 @@ use clap::Args;
 use cluster::system::TABLES;
 use serde_json::{Value, json};
 
-use super::gather::{Ask, Connections, addresses};
+use super::gather::{Ask, Connections, roster};
 use crate::client_commands::connect;
 use crate::cluster_arguments::Asked;
 use crate::output::{Failed, print};
@@ -84,7 +84,7 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
     let mut client = connect(&wanted.asked.address).await?.in_keyspace(&wanted.keyspace);
     let mut rows = Vec::new();
     if wanted.all {
-        let nodes = addresses(&mut client, &Default::default()).await;
+        let nodes = roster(&mut client, &Default::default()).await;
         let ask = Ask { table: table.clone(), key, keyspace: wanted.keyspace.clone() };
         for (node, answer) in Connections::default().rows_of_all(&nodes, &ask).await {
             match answer {

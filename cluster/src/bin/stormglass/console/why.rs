@@ -18,7 +18,7 @@ use cluster::world::NodeId;
 use cluster::world::real::RealClusterWorld;
 use serde_json::{Value, json};
 
-use super::gather::{Ask, Connections, addresses};
+use super::gather::{Ask, Connections, roster};
 use super::tables::ask;
 use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
 use crate::client_commands::connect;
@@ -96,9 +96,9 @@ pub(crate) async fn explain(
     let Some(report) = report else {
         return Err(result.err().map_or_else(|| Failed::check("the read came without a report"), Failed::from));
     };
-    let mut nodes = addresses(client, fixed).await;
+    let mut nodes = roster(client, fixed).await;
     let all = nodes.clone();
-    nodes.retain(|node, _| report.answers.contains_key(node));
+    nodes.addresses.retain(|node, _| report.answers.contains_key(node));
     let explained = connections.rows_of_all(&nodes, &ask("explain", key.clone(), &keyspace)).await;
     let pressure = connections.rows_of_all(&nodes, &Ask::table("pressure")).await;
     let mut replicas: BTreeMap<NodeId, Replica> = BTreeMap::new();

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 use super::Door;
 use super::problem::Problem;
 use super::query::{Query, rest_of_path};
-use crate::console::gather::{Ask, Connections, addresses, look};
+use crate::console::gather::{Ask, Connections, look, roster};
 use crate::console::tables::with_node;
 use crate::console::{metrics, why};
 use crate::output::Failed;
@@ -114,10 +114,10 @@ pub(super) async fn table(State(door): Door, Path(table): Path<String>, uri: Uri
         let rows = rows.map_err(|failure| Problem::of_read(failure, None))?;
         return Ok(json_of(Value::Array(rows).to_string()));
     };
-    let mut nodes = addresses(&mut client, &door.console.fixed).await;
+    let mut nodes = roster(&mut client, &door.console.fixed).await;
     if of != "all" {
-        nodes.retain(|node, _| node.to_string() == of);
-        if nodes.is_empty() {
+        nodes.addresses.retain(|node, _| node.to_string() == of);
+        if nodes.addresses.is_empty() {
             return Err(Problem::new(StatusCode::NOT_FOUND, format!("{of} is no member of this cluster")));
         }
     }
