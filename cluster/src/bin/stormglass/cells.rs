@@ -200,6 +200,23 @@ impl OfWide {
         Ok((*kind == Some(KindName::Document)).then_some(Kind::Document))
     }
 
+    /// Refuses a kind or split points that differ from those of an existing keyspace.
+    pub(crate) fn require_same(&self, existing: &Kind) -> Result<(), Failed> {
+        let (kind, splits) = match existing {
+            Kind::Wide(layout) => (KindName::Wide, &layout.splits[..]),
+            Kind::Document => (KindName::Document, &[][..]),
+            _ => (KindName::Kv, &[][..]),
+        };
+        let mut given = self.splits.clone();
+        given.sort();
+        if self.kind.is_some_and(|given| given != kind) || !(given.is_empty() || given == splits) {
+            return Err(Failed::usage(
+                "the kind and split points of a keyspace cannot be changed; create a new keyspace",
+            ));
+        }
+        Ok(())
+    }
+
     /// Families with what they keep.
     pub(crate) fn families(&self) -> BTreeMap<String, Family> {
         self.families.iter().cloned().collect()

@@ -66,7 +66,11 @@ fn settings(of: &OfKeyspace, usual: Settings) -> Settings {
 async fn alter(of: &OfKeyspace) -> Result<u64, Failed> {
     let OfKeyspace { name, asked, .. } = of;
     // If there is none, the cluster says so.
-    let before: Settings = document(&format!("keyspace/{name}"), asked).await?.unwrap_or_default();
+    let before: Option<Settings> = document(&format!("keyspace/{name}"), asked).await?;
+    if before.is_some() {
+        of.wide.require_same(&document(&format!("kind/{name}"), asked).await?.unwrap_or_default())?;
+    }
+    let before = before.unwrap_or_default();
     let wanted = settings(of, before.clone());
     let resizes = of.replication.is_some() && (wanted.replication != before.replication || is_upgraded(asked).await?);
     // Levels must fit the factor at all times: lower ones are set before it shrinks, higher ones after it has grown.
