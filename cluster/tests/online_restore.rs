@@ -159,6 +159,19 @@ fn existing_rows_are_refused_kept_or_overwritten() {
 }
 
 #[test]
+fn a_dropped_keyspace_is_restored_under_its_own_name() {
+    let cluster = Cluster::new(1, 4, "");
+    cluster.run(EVERY_KIND);
+    cluster.run("cluster backup");
+    let original = cluster.run(DUMP);
+    for _ in 0..2 {
+        cluster.run("keyspace drop users");
+        expect(&cluster.restore(&cluster, "--keyspace users"), 0, "2 row(s) written");
+        assert_eq!(cluster.run(DUMP), original);
+    }
+}
+
+#[test]
 fn options_that_do_not_fit_are_refused() {
     let cluster = Cluster::new(1, 4, "");
     cluster.run("keyspace create a\nkeyspace create b --conflict siblings\ncluster backup");

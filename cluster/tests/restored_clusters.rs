@@ -362,6 +362,18 @@ fn a_backup_without_a_node_names_what_it_covers_and_fails_if_it_lacks_partitions
 }
 
 #[test]
+fn a_restore_does_not_silently_pass_over_a_newer_backup_that_left_a_node_out() {
+    let mut cluster = Cluster::new();
+    cluster.does(1, "cluster backup");
+    cluster.does(1, "cluster backup --without n3");
+    cluster.stop(&[1, 2, 3]);
+    let refused = cluster.restore_together(&[1, 2, 3], &[]);
+    assert!(refused.code == 2 && refused.err.contains("was taken without n3"), "{refused:?}");
+    assert!(cluster.restore_together(&[1, 2, 3], &["--backup", "1"]).out.contains("is backup 1"));
+    assert!(cluster.restore_together(&[1, 2], &[]).out.contains("is backup 2"));
+}
+
+#[test]
 fn a_node_of_another_cluster_at_the_address_of_a_member_is_not_backed_up() {
     let mut cluster = Cluster::new();
     cluster.stop(&[3]);
@@ -374,4 +386,6 @@ fn a_node_of_another_cluster_at_the_address_of_a_member_is_not_backed_up() {
     let refused = cluster.ask(1, "cluster backup");
     assert!(refused.code == 3 && refused.err.contains("answers at its address"), "{refused:?}");
     assert!(!cluster.backups(1).exists());
+    let top = cluster.ask(1, "top --once").out;
+    assert!(!top.contains("stored on 3 nodes") && top.contains("n3 of cluster"), "{top}");
 }

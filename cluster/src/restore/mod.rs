@@ -135,7 +135,8 @@ pub enum RestoreError {
 }
 
 /// Restores `source` into the cluster of `clients`, with one request in flight for each client. `scratch` is an empty folder with room
-/// for a copy of the backup; the caller removes it afterwards.
+/// for a copy of the backup; the caller removes it afterwards. `release_name` is called before a keyspace is created, and must free its
+/// name if a dropped keyspace had it ([`crate::metadata::Command::release_keyspace_name`]).
 ///
 /// # Errors
 ///
@@ -146,6 +147,7 @@ pub async fn restore<W: ClusterWorld>(
     scratch: &Path,
     clients: Vec<Client<W>>,
     options: &Options,
+    mut release_name: impl AsyncFnMut(&str) -> Result<(), Failure>,
     mut report: impl FnMut(Event<'_>),
 ) -> Result<Vec<Progress>, RestoreError> {
     let mut target = Target::new(clients, Retry { clock: world.clock(), timeout: options.timeout })?;
@@ -158,6 +160,9 @@ pub async fn restore<W: ClusterWorld>(
     let replicas = source.open_rows(world, scratch, &mut report).await?;
     for plan in &mut plans {
         plan.notices.iter().for_each(|notice| report(Event::Notice(notice)));
+        if plan.record.stage == Stage::Creating {
+            release_name(&plan.name).await?;
+        }
         target.prepare(plan).await?;
     }
     let mut finished = Vec::new();
@@ -210,6 +215,7 @@ async fn load_keyspace<W: ClusterWorld>(
             recorded = world.clock().now();
         }
     }
+    target.require_same_keyspace(&plan).await?;
     target.set_schema(&plan).await?;
     if progress.rejected == 0 {
         (plan.record.stage, plan.record.partitions_done) = (Stage::Done, partitions);

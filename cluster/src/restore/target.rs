@@ -136,6 +136,16 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         }
     }
 
+    /// Fails if the keyspace was truncated or dropped since the restore began: rows that it wrote before are gone.
+    pub(super) async fn require_same_keyspace(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let current = Definition::of(&self.metadata(&plan.name).await?, &plan.name);
+        if current.is_some_and(|current| current.settings.id == plan.record.keyspace_id) {
+            return Ok(());
+        }
+        let reason = format!("{} was truncated or dropped meanwhile", describe_keyspace(&plan.name));
+        Err(Failure::not_applied(FailureKind::Refused, reason))
+    }
+
     pub(super) async fn set_schema(&mut self, plan: &Plan) -> Result<(), Failure> {
         if plan.record.creates && plan.source.schema.is_some() {
             let command = Command::SetSchema { keyspace: plan.name.clone(), schema: plan.source.schema.clone() };

@@ -80,6 +80,10 @@ pub(crate) enum Cluster {
     )]
     Move(Move),
     /// Take a node out: it votes no more, gets nothing new, and what it holds moves to the others.
+    #[command(
+        after_help = "The command returns at once; `stormglass cluster rebalance` waits until the data has moved.\n\nExample:\n  \
+        stormglass cluster drain n3"
+    )]
     Drain(Drain),
     /// Remove a drained node. If it is down, rows that it has not handed over are given up.
     Remove(OfNode),

@@ -120,6 +120,9 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
         nodes.push(found(file, restore).await?);
     }
     let number = choose(&nodes, restore.backup)?;
+    if restore.backup.is_none() {
+        refuse_older(&nodes, number).await?;
+    }
     require_one_backup(&nodes, number).await?;
     for Restored { config, backups, .. } in &nodes {
         let (node, data) = (config.node, &config.data);
@@ -161,6 +164,26 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
         }
     }
     Ok(Restored { config, backups, numbers })
+}
+
+/// Refuses to fall back on `number` silently when a later backup is complete, but left one of the named nodes out.
+async fn refuse_older(nodes: &[Restored], number: u32) -> Result<(), Failed> {
+    for Restored { backups, numbers, .. } in nodes {
+        for newer in numbers.iter().rev().take_while(|newer| **newer > number) {
+            let Ok(Some(manifest)) = Manifest::load(RealWorld::new().disk(), backups, *newer).await else { continue };
+            let named = nodes.iter().map(|node| node.config.node);
+            let absent =
+                Vec::from_iter(named.filter(|node| !manifest.nodes.contains_key(node)).map(|node| node.to_string()));
+            if manifest.defect().is_none() && !absent.is_empty() {
+                return Err(Failed::usage(format!(
+                    "the latest backup, {newer}, was taken without {0}. To restore it, leave {0} out and start that with an empty \
+                     directory; for the older one, pass `--backup {number}`. Nothing was restored",
+                    absent.join(" and ")
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Refuses parts that share a number but come from different runs of `cluster backup`.

@@ -18,10 +18,13 @@ use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::client_commands::connect;
+use crate::cluster_arguments::Asked;
 use crate::cluster_arguments::RestoreCluster;
 use crate::cluster_backups;
+use crate::keyspace_commands::release_name;
 use crate::output::{Failed, checked, print, say};
 use crate::wiring::dial;
+use cluster::coordinator::{Failure, FailureKind};
 
 pub(crate) const HELP: &str = "\
 With CONFIG files, the command recreates the data directories of stopped nodes. Move the old directories away first: nothing is \
@@ -110,11 +113,16 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
         Failed::environment(format!("cannot use {}: {error}; choose another `--scratch`", parent.display()))
     })?;
     let (options, report) = (online.options(), reporter(source.number(), json));
+    let asked = Asked { address: address.clone(), timeout: options.timeout };
+    let release = async |name: &str| {
+        let released = release_name(name, &asked).await;
+        released.map_err(|failed| Failure::not_applied(FailureKind::Refused, failed.message()))
+    };
     let finished = tokio::select! {
         biased;
         _ = interrupt.recv() => return Err(stopped("interrupted")),
         _ = terminate.recv() => return Err(stopped("terminated")),
-        done = cluster::restore::restore(&world, &source, &scratch.path, clients, &options, report) => done.map_err(failed)?,
+        done = cluster::restore::restore(&world, &source, &scratch.path, clients, &options, release, report) => done.map_err(failed)?,
     };
     match finished.iter().map(|keyspace| keyspace.rejected).sum::<u64>() {
         0 => Ok(ExitCode::SUCCESS),

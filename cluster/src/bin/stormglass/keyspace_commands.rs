@@ -105,7 +105,7 @@ async fn truncate(Named { name, asked }: &Named) -> Result<u64, Failed> {
 }
 
 /// Frees the name of a dropped keyspace, if it is one.
-async fn release_name(name: &str, asked: &Asked) -> Result<(), Failed> {
+pub(crate) async fn release_name(name: &str, asked: &Asked) -> Result<(), Failed> {
     let Some(id) = document(&format!("removed/{name}"), asked).await? else { return Ok(()) };
     require_upgrade(asked).await?;
     wait_for_all_nodes(asked, "the name of a dropped keyspace can be used again only while all nodes are up").await?;
