@@ -143,3 +143,12 @@ fn data_moves_to_nodes_that_join_and_from_those_that_leave_or_die() {
     assert_eq!(rows.len(), 4, "{rows:?}");
     assert!(rows[1..].iter().all(|row| number(row, "copied") > 50.0 && number(row, "requests") > 10.0), "{rows:?}");
 }
+
+/// Times this short say nothing, so the claim itself is not demanded.
+#[test]
+fn a_rebuild_copies_every_row_with_one_keyspace_or_many() {
+    let printed = stormglass(&["experiment", "--json", "rebuild", "--keyspaces", "20", "--keys", "300"]);
+    let lines = printed.out.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let rows = lines.filter(|line| line["line"] == "row").map(|row| (number(&row, "keys"), number(&row, "missing")));
+    assert_eq!(rows.collect::<Vec<_>>(), [(80.0, 0.0), (80.0, 0.0), (300.0, 0.0), (3_000.0, 0.0)], "{printed:?}");
+}

@@ -12,6 +12,7 @@
 //!   indexes         an index is built while clients write              what queries found, what the index costs
 //!   cells           rows of a wide keyspace, and ten times too many        blocks that reads touch, disk, the busiest partition
 //!   repair          a node misses a few writes among many keys          rows that it got, bytes that were sent
+//!   rebuild         a lost disk: many keyspaces, ten times the data     time and memory
 //!   amplification   strategies, sizes, distributions                    what the engine counts, what the kernel counts
 //! ```
 //!
@@ -33,6 +34,7 @@ mod measure;
 mod memory;
 mod movement;
 mod nodes;
+mod rebuild;
 mod repair;
 mod snapshots;
 mod table;
@@ -74,6 +76,8 @@ pub(crate) enum Experiment {
     Indexes(indexes::Indexes),
     /// That replicas which missed something get it, and nearly nothing else.
     Repair(repair::Repair),
+    /// That a rebuild takes time for its data and not for its keyspaces, in bounded memory.
+    Rebuild(rebuild::Rebuild),
     /// That reads of cells touch what they return, that retention frees the disk, and what row keys do to partitions.
     Cells(cells::Cells),
     /// That members and settings may be changed for years: memory, disk and starts stay as they are.
@@ -101,6 +105,7 @@ pub(crate) async fn run(experiment: Experiment, json: bool) -> Result<ExitCode, 
         Experiment::Changes(changes) => return changes::run(changes, json).await,
         Experiment::Movement(movement) => return movement::run(movement, json).await,
         Experiment::Repair(repair) => return repair::run(repair, json).await,
+        Experiment::Rebuild(rebuild) => return rebuild::run(rebuild, json).await,
         Experiment::Cells(cells) => return cells::run(cells, json).await,
         Experiment::Hints(hints) => return hints::run(hints, json).await,
         Experiment::Indexes(indexes) => return indexes::run(indexes, json).await,
@@ -111,6 +116,7 @@ pub(crate) async fn run(experiment: Experiment, json: bool) -> Result<ExitCode, 
         | Experiment::Changes(_)
         | Experiment::Movement(_)
         | Experiment::Repair(_)
+        | Experiment::Rebuild(_)
         | Experiment::Hints(_)
         | Experiment::Cells(_)
         | Experiment::Indexes(_) => {
