@@ -11,12 +11,11 @@
 mod support;
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use bytes::Bytes;
 use engine::{ScanLimits, all_keys};
-use support::{ClusterFiles, Printed, Server, stormglass, wait_until};
+use support::{ClusterFiles, Printed, Server, listed, rot, stormglass, wait_until};
 
 fn run(files: &ClusterFiles, node: usize, words: &str) -> Printed {
     stormglass(&words.split(' ').chain(["--node", &files.address(node)]).collect::<Vec<_>>())
@@ -32,20 +31,6 @@ fn start(files: &ClusterFiles) -> Vec<Server> {
     let servers = (1..=files.ports.len()).map(|node| files.serve(node)).collect();
     wait_until("all nodes serve", || run(files, 1, "get ready --consistency all").code == 1);
     servers
-}
-
-/// The sizes and paths of the files with this prefix.
-fn listed(folder: &Path, prefix: &str) -> Vec<(u64, PathBuf)> {
-    let entries = std::fs::read_dir(folder).unwrap().flatten();
-    let entries = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(prefix));
-    entries.filter_map(|entry| Some((entry.metadata().ok()?.len(), entry.path()))).collect()
-}
-
-/// Overwrites four bytes at each of these percentages of the largest such file.
-fn rot(folder: &Path, prefix: &str, percentages: impl IntoIterator<Item = u64>) {
-    let (bytes, path) = listed(folder, prefix).into_iter().max().unwrap();
-    let file = std::fs::OpenOptions::new().write(true).open(path).unwrap();
-    percentages.into_iter().for_each(|percent| file.write_all_at(b"XXXX", bytes * percent / 100).unwrap());
 }
 
 fn verify(data: &Path) -> Printed {

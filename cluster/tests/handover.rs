@@ -5,9 +5,23 @@
 mod support;
 
 use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
 
-use support::{Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
+use cluster::backup::Manifest;
+use cluster::world::NodeId;
+use support::{Printed, STORMGLASS, Server, free_ports, listed, rot, stormglass, wait_until};
 use tempfile::TempDir;
+
+/// A load generator that ends with the test.
+struct Load(Child);
+
+impl Drop for Load {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
 
 struct Cluster {
     servers: BTreeMap<usize, Server>,
@@ -34,10 +48,7 @@ impl Cluster {
         let config = self.folder.path().join(format!("n{node}.yaml"));
         let text = format!("node: n{node}\ndata: n{node}\nlisten: {}\nwal_segment_bytes: 1MiB\n", self.address(node));
         std::fs::write(&config, text).unwrap();
-        self.servers.insert(
-            node,
-            Server::start(std::process::Command::new(STORMGLASS).args(["serve", "--config"]).arg(config)),
-        );
+        self.servers.insert(node, Server::start(Command::new(STORMGLASS).args(["serve", "--config"]).arg(config)));
     }
 
     fn kill(&mut self, node: usize) {
@@ -176,6 +187,60 @@ fn one_node_grows_to_three_replicas_under_load_and_shrinks_again() {
 }
 
 #[test]
+fn a_cluster_that_grows_rots_and_is_backed_up_during_a_drain_keeps_every_write() {
+    let mut cluster = Cluster::new(1);
+    let path = |name: &str| cluster.folder.path().join(name).display().to_string();
+    let (acked, before_backup, backups) = (path("acked.tsv"), path("before-backup.tsv"), path("backups"));
+    let ledger = || std::fs::read_to_string(&acked).unwrap_or_default();
+    let load = format!("bench --time 10m --clients 2 --timeout 20s --acked {acked} --node {}", cluster.address(1));
+    let load = Load(Command::new(STORMGLASS).args(load.split(' ')).stdout(Stdio::null()).spawn().unwrap());
+    wait_until("there is data", || ledger().matches("acked").count() > 2_000);
+    (2..=3).for_each(|node| cluster.add(node));
+    cluster.run(1, "cluster replication 3");
+    (4..=6).for_each(|node| cluster.add(node));
+    cluster.run(1, "cluster rebalance");
+
+    for (node, percent) in [(2, 30), (5, 70)] {
+        assert_eq!(cluster.ask(node, "compact").code, 0);
+        rot(&cluster.folder.path().join(format!("n{node}")), "table-", [percent]);
+    }
+    for node in [2, 5] {
+        wait_until("the block is healed", || cluster.ask(node, "scrub").code == 0);
+    }
+
+    let acknowledged = ledger();
+    wait_until("a backup is taken before the drain has ended", || {
+        cluster.run(1, "cluster drain n3");
+        let is_complete = cluster.ask(1, "cluster backup").code == 0;
+        let manifest = listed(&Path::new(&backups).join("n1"), "cluster-").into_iter().map(|(_, path)| path).max();
+        let manifest = manifest.map(|path| serde_json::from_slice::<Manifest>(&std::fs::read(path).unwrap()).unwrap());
+        let overlaps = is_complete && manifest.unwrap().owners.contains(&NodeId(3));
+        if !overlaps {
+            cluster.run(1, "cluster drain n3 --abort");
+            cluster.run(1, "cluster rebalance");
+        }
+        overlaps
+    });
+    wait_until("n3 is drained", || !cluster.run(1, "metadata get placement").contains("n3"));
+    drop(load);
+    assert!(cluster.run(4, &format!("bench --verify {acked}")).contains("\n0 violations"));
+    cluster.servers.clear();
+
+    // Later writes may be in the backup or not.
+    let lines = |text: &str, kind| {
+        text.split_inclusive('\n').filter(|line| line.starts_with(kind) && line.ends_with('\n')).collect::<String>()
+    };
+    std::fs::write(&before_backup, lines(&ledger(), "sent") + &lines(&acknowledged, "acked")).unwrap();
+    let other = Cluster::new(3);
+    let restore = ["cluster", "restore", "--into", &other.address(1), "--backups", &backups, "--existing", "keep"];
+    let restored = stormglass(&restore);
+    assert_eq!(restored.code, 0, "{restored:?}");
+    let verified = other.run(2, &format!("bench --verify {before_backup}"));
+    assert!(verified.contains("\n0 violations"), "{verified}");
+    println!("{}{verified}", restored.out);
+}
+
+#[test]
 fn truncation_and_name_reuse_empty_a_keyspace_and_need_all_nodes() {
     let mut cluster = Cluster::new(3);
     cluster.run(1, "keyspace create users");
@@ -185,6 +250,8 @@ fn truncation_and_name_reuse_empty_a_keyspace_and_need_all_nodes() {
         cluster.run(3, "put new v --keyspace users");
         assert_eq!(cluster.run(2, "scan --keyspace users --consistency all").trim(), "new\tv");
     }
+    assert_eq!(cluster.ask(1, "keyspace alter users --kind document").code, 2);
+    cluster.run(1, "keyspace alter users --kind kv");
     cluster.kill(3);
     cluster.run(1, "metadata set has-leader yes");
     let refused = cluster.ask(1, "keyspace truncate users --timeout 2s");

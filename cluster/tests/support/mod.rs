@@ -6,6 +6,7 @@
 
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::{Arc, Mutex};
@@ -172,4 +173,18 @@ pub(crate) fn wait_until(what: &str, mut look: impl FnMut() -> bool) {
         assert!(started.elapsed() < PATIENCE, "waited in vain until {what}");
         thread::sleep(Duration::from_millis(5));
     }
+}
+
+/// The sizes and paths of the files with this prefix.
+pub(crate) fn listed(folder: &Path, prefix: &str) -> Vec<(u64, PathBuf)> {
+    let entries = std::fs::read_dir(folder).unwrap().flatten();
+    let entries = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(prefix));
+    entries.filter_map(|entry| Some((entry.metadata().ok()?.len(), entry.path()))).collect()
+}
+
+/// Overwrites four bytes at each of these percentages of the largest such file.
+pub(crate) fn rot(folder: &Path, prefix: &str, percentages: impl IntoIterator<Item = u64>) {
+    let (bytes, path) = listed(folder, prefix).into_iter().max().unwrap();
+    let file = std::fs::OpenOptions::new().write(true).open(path).unwrap();
+    percentages.into_iter().for_each(|percent| file.write_all_at(b"XXXX", bytes * percent / 100).unwrap());
 }
