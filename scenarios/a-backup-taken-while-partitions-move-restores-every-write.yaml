@@ -1,8 +1,9 @@
 name: a backup taken while partitions move restores every write
 about: >-
   All nodes take their checkpoints in one epoch. The node that leads the restored cluster may be one that was draining.
-seed: 3
+seed: 4
 cluster: { nodes: 5, replication: 1, partitions: 8, metadata: true }
+operator: { backups: true }
 network: { latency: { median: 1ms, p99: 5ms } }
 workload: { clients: 5, duration: 10s, rate: 30/s, keys: { count: 64, distribution: uniform }, mix: { read: 10, write: 90 } }
 faults:

@@ -2,7 +2,7 @@ name: a slow clock loses no sibling
 about: >-
   A new dot is lifted above the GC watermark. Below it, other replicas would take it for a deleted one.
 seed: 3
-cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, metadata: true }
+cluster: { nodes: 5, replication: 3, partitions: 16, buggify: true, gc_grace: 4s, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }
 clocks: [{ node: n1, skew: -20s }]
 workload:

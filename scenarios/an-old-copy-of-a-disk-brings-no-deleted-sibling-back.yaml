@@ -2,7 +2,7 @@ name: an old copy of a disk brings no deleted sibling back
 about: >-
   A rebuild drops the siblings below the GC watermark that its sources lack.
 seed: 3
-cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, metadata: true }
+cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s, metadata: true }
 network: { latency: { median: 200us, p99: 500us } }
 workload: { clients: 6, duration: 70s, rate: 100/s, target: carts, keys: { count: 900, distribution: uniform }, mix: { read: 40, write: 20, delete: 40 } }
 faults:

@@ -138,12 +138,7 @@ pub enum StartError {
 /// Below which times the deletions on this disk may have gone.
 async fn floors<W: ClusterWorld>(world: &W, db: &Db<W>) -> Result<Floors, StartError> {
     let floors = Floors::load(db, world.clock().now()).await;
-    let floors = floors.map_err(|refusal| StartError::PlacementRecord { reason: refusal.reason })?;
-    // The same for all nodes of a run, and long enough for their requests.
-    if world.buggify().fires_one_in(1, "deletions are kept for a moment") {
-        floors.keep_for(Duration::from_secs(4));
-    }
-    Ok(floors)
+    floors.map_err(|refusal| StartError::PlacementRecord { reason: refusal.reason })
 }
 
 /// A running node. Clones are the same node.

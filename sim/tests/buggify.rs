@@ -47,6 +47,14 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
     panic!("never fired in {SEEDS_MAX} runs: {silent:#?}; let the scenario above come by, or remove the site");
 }
 
+#[test]
+fn scenarios_can_list_every_site_and_no_other() {
+    let mut in_sources = sites();
+    // The only one of the simulator itself.
+    in_sources.insert("a node is of a newer build, and adds to its messages".to_string());
+    assert_eq!(Vec::from_iter(in_sources), sim::world::BUGGIFY_SITES, "update sim/src/world/sites.rs");
+}
+
 /// The names of all sites.
 fn sites() -> BTreeSet<String> {
     let mut places: BTreeMap<String, usize> = BTreeMap::new();

@@ -14,7 +14,7 @@
 //!
 //! Clippy keeps engine and cluster from making a [`Buggify`] that is not off: only the laboratory can.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -37,11 +37,18 @@ pub struct Buggify {
 
 #[derive(Debug)]
 struct Sites {
-    /// What decides, by a site's name, whether it is active.
-    run: Rng,
+    active: Active,
     /// What the visits of each site are drawn from, by its name.
     process: Rng,
     seen: Mutex<BTreeMap<&'static str, Site>>,
+}
+
+/// Which sites are active.
+#[derive(Debug)]
+enum Active {
+    /// Drawn from this stream, by the name of the site.
+    Drawn(Rng),
+    Listed(BTreeSet<String>),
 }
 
 #[derive(Debug)]
@@ -59,7 +66,12 @@ impl Buggify {
 
     /// Sites are active as `run` says, the same for all its processes, and fire as `process` says. For the laboratory.
     pub fn drawn(run: Rng, process: Rng) -> Self {
-        Self { sites: Some(Arc::new(Sites { run, process, seen: Mutex::default() })) }
+        Self { sites: Some(Arc::new(Sites { active: Active::Drawn(run), process, seen: Mutex::default() })) }
+    }
+
+    /// Exactly these sites are active, and fire as `process` says. For the simulator.
+    pub fn listed(sites: BTreeSet<String>, process: Rng) -> Self {
+        Self { sites: Some(Arc::new(Sites { active: Active::Listed(sites), process, seen: Mutex::default() })) }
     }
 
     /// Whether the unusual happens at this visit to `site`.
@@ -98,7 +110,10 @@ impl Sites {
     fn draw(&self, name: &'static str, draw: impl FnOnce(&mut Rng) -> bool) -> bool {
         let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         let site = seen.entry(name).or_insert_with(|| {
-            let is_active = self.run.fork(name).chance(1, ACTIVE_ONE_IN);
+            let is_active = match &self.active {
+                Active::Drawn(run) => run.fork(name).chance(1, ACTIVE_ONE_IN),
+                Active::Listed(sites) => sites.contains(name),
+            };
             Site { visits: is_active.then(|| self.process.fork(name)), fired: 0 }
         });
         let fires = site.visits.as_mut().is_some_and(draw);
@@ -134,6 +149,12 @@ mod tests {
     fn off_never_fires() {
         assert!((0..1_000).all(|_| !Buggify::off().fires("a") && Buggify::off().pause("a").is_none()));
         assert_eq!(Buggify::off().fired(), []);
+    }
+
+    #[test]
+    fn only_listed_sites_fire() {
+        let buggify = Buggify::listed(["b".to_string()].into(), Rng::from_seed(1));
+        assert_eq!(["a", "b"].map(|site| buggify.fires_one_in(1, site)), [false, true]);
     }
 
     #[test]

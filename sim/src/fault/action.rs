@@ -328,6 +328,11 @@ impl Action {
         matches!(self, Self::Wipe { .. } | Self::Unmount { .. })
     }
 
+    /// Whether a node comes back with an empty disk, or with an old copy.
+    pub(crate) fn replaces_a_disk(&self) -> bool {
+        self.loses_a_disk() || matches!(self, Self::RestoreBackup { .. })
+    }
+
     /// Those whom it is about: one, or everybody.
     pub(crate) fn victims(&self) -> Victims {
         self.clone().node_mut().map_or(Victims::All, |node| Victims::One(*node))

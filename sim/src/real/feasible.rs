@@ -11,8 +11,8 @@ use std::collections::BTreeMap;
 
 use crate::run::outside::is_examined_outside;
 use crate::scenario::{
-    Action, Comparison, Expectation, Injection, Operator, Plan, Power, Recoveries, ScheduledFault, Times, WayVerdict,
-    schedule,
+    Action, Comparison, Expectation, Extras, Injection, Operator, OperatorPlan, Plan, Power, Recoveries,
+    ScheduledFault, Times, WayVerdict, schedule,
 };
 use crate::world::laboratory_rng;
 
@@ -100,6 +100,14 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
         plan.cluster.buggify = false;
         left_out.push("cluster.buggify: shipped programs do nothing unusual on purpose".to_string());
     }
+    let Extras { gc_grace_micros, buggify_sites: _, keyspaces, operator } = plan.extras();
+    let extras = [
+        (gc_grace_micros.is_some(), "cluster.gc_grace: real nodes keep their default"),
+        (!keyspaces.is_empty(), "keyspaces: only the simulator's ledger checks them"),
+        (operator != OperatorPlan::default(), "operator: only simulated runs have one"),
+    ];
+    left_out.extend(extras.into_iter().filter(|(is_given, _)| *is_given).map(|(_, reason)| reason.to_string()));
+    plan.change_extras(|extras| *extras = Extras::default());
     if plan.at_least_recoveries != Recoveries::default() {
         plan.at_least_recoveries = Recoveries::default();
         left_out.push("at_least: only the laboratory counts recoveries".to_string());

@@ -14,8 +14,9 @@ use std::time::Duration;
 use cluster::versioning::Stamp;
 use cluster::world::NodeId;
 
-use super::nodes::{Cluster, LOOK_MICROS, keyspace_of};
+use super::nodes::{Cluster, LOOK_MICROS};
 use super::sessions::key_name;
+use super::setup::keyspace_of;
 use crate::scenario::{Plan, Target, damage};
 use crate::world::Laboratory;
 

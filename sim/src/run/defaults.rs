@@ -198,7 +198,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &P
     let mut wrong = Vec::new();
     for node in cluster.nodes() {
         let mut client = guests.client(node, KEYSPACE);
-        while let Err(why) = uses_present_levels(cluster, &mut client).await {
+        while let Err(why) = uses_present_levels(cluster, plan, &mut client).await {
             if laboratory.now_micros() >= end {
                 wrong.push(format!("{node} does not follow its keyspace's settings: {why}"));
                 break;
@@ -229,7 +229,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &P
 }
 
 /// Whether a node reads and writes at the levels that the keyspace has now, when none is named.
-async fn uses_present_levels(cluster: &Cluster, client: &mut Client<ClientWorld>) -> Result<(), String> {
+async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client<ClientWorld>) -> Result<(), String> {
     let document = format!("keyspace/{KEYSPACE}");
     let request = Request::Read { prefix: document.clone(), after: String::new(), stale: false };
     let Some(Ok(Answer::Documents { mut documents, .. })) = cluster.operate(request, TIMEOUT).await else {
@@ -238,10 +238,13 @@ async fn uses_present_levels(cluster: &Cluster, client: &mut Client<ClientWorld>
     let settings = documents.remove(&document).and_then(|found| serde_json::from_value::<Keyspace>(found).ok());
     let Keyspace { read, write, .. } = settings.ok_or("it is gone")?;
     let key = Bytes::from_static(REST_KEY);
-    let reported = [
-        ("reads", read, client.get(key.clone(), None, TIMEOUT).await.report),
-        ("writes", write, client.put(key, Bytes::from_static(b"rest"), None, TIMEOUT).await.report),
-    ];
+    let mut reported = vec![("reads", read, client.get(key.clone(), None, TIMEOUT).await.report)];
+    let put = client.put(key, Bytes::from_static(b"rest"), None, TIMEOUT).await;
+    // A node whose clock is out of step refuses to coordinate writes, and reports no level.
+    let is_refused = put.result.is_err_and(|failure| failure.reason.contains("differs from most others"));
+    if plan.clocks_in_step() || !is_refused {
+        reported.push(("writes", write, put.report));
+    }
     for (what, wanted, report) in reported {
         // Where no replica is near it, a node refuses this level at once, and reports none.
         if report.is_none() && wanted == Level::LocalQuorum.to_string() {

@@ -32,7 +32,7 @@ pub(super) fn facts(
     let (bucket_micros, throughput) = throughput(&observed.history, duration);
     RunFacts {
         scenario: plan.name.clone(),
-        about: plan.about.clone(),
+        about: plan.description().to_string(),
         file: plan.file.clone(),
         seed,
         cluster: format!(

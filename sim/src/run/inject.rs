@@ -22,7 +22,8 @@ use engine::world::{Rng, TaskHandle as _};
 
 use super::Injected;
 use super::links::LinkChanges;
-use super::nodes::{Cluster, peer};
+use super::nodes::Cluster;
+use super::setup::peer;
 use crate::scenario::{Damage, Event, Happening, Injection, Plan, ScheduledFault, Trigger, damage, note};
 use crate::world::{DiskCopy, Laboratory, Mark, SimulatedTask, Watch, Watched};
 

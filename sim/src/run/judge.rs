@@ -21,7 +21,8 @@ use std::path::Path;
 use reports::facts::{ExpectationFact, Held, Verdict};
 
 use super::memory::Memory;
-use super::nodes::{DATA, EngineWrites};
+use super::nodes::EngineWrites;
+use super::setup::DATA;
 use super::{Observed, Refusal, backups, budget, ledger, questions, whole};
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use cluster::world::Peer;
 
-use super::nodes::plan_links;
+use super::setup::plan_links;
 use crate::scenario::Plan;
 use crate::world::{Laboratory, Latency, LinkSettings};
 

@@ -6,8 +6,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use cluster::config::NodeConfig;
+use cluster::metadata::GroupStatus;
 use cluster::node::Node;
 use cluster::world::NodeId;
 
@@ -66,13 +68,14 @@ pub(super) struct Machine {
     pub(super) machine: SimulatedNode,
     config: NodeConfig,
     beginning: Beginning,
+    gc_grace: Duration,
     slot: Arc<Mutex<Slot>>,
 }
 
 impl Machine {
-    pub(super) fn new(machine: SimulatedNode, config: NodeConfig, beginning: Beginning) -> Self {
+    pub(super) fn new(machine: SimulatedNode, config: NodeConfig, beginning: Beginning, gc_grace: Duration) -> Self {
         let slot = Slot { is_outside: beginning == Beginning::Joins, ..Slot::default() };
-        Self { machine, config, beginning, slot: Arc::new(Mutex::new(slot)) }
+        Self { machine, config, beginning, gc_grace, slot: Arc::new(Mutex::new(slot)) }
     }
 
     /// Starts a process on this machine, which must have none.
@@ -86,6 +89,7 @@ impl Machine {
         if moves > 0 {
             config.nodes.insert(config.node, address(config.node, moves));
         }
+        let gc_grace = self.gc_grace;
         drop(self.machine.start(move |world| async move {
             let started = match beginning {
                 Beginning::Fixed => Node::start(world, config).await,
@@ -94,6 +98,7 @@ impl Machine {
             };
             match started {
                 Ok(node) => {
+                    node.keep_deletions_for(gc_grace);
                     let node = Arc::new(node);
                     {
                         let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
@@ -149,6 +154,25 @@ impl Machine {
             (None, None) => Some(format!("{node} has not finished its start")),
             (None, Some(_)) => None,
         }
+    }
+
+    /// Whether its transfer waits for `accept-loss`.
+    pub(super) fn asks_to_accept_loss(&self) -> bool {
+        self.serving().and_then(|node| node.filling()).is_some_and(|progress| progress.is_hopeless)
+    }
+
+    /// What the node knows of the metadata group, for the report of a failure.
+    pub(super) fn describe(&self, node: NodeId) -> String {
+        let view = self.serving().and_then(|serving| Some(serving.group()?.view()));
+        let Some(view) = view else { return self.trouble(node).unwrap_or_else(|| format!("{node} has no group")) };
+        let GroupStatus { role, term, applied, last, voters, learners, stopped, .. } = &view.status;
+        let names = |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
+        let state = stopped.as_ref().map_or(role.clone(), |reason| format!("stopped ({reason})"));
+        format!(
+            "{node}: {state}, term {term}, entry {applied} of {last}, voters [{}], learners [{}]",
+            names(voters),
+            names(learners)
+        )
     }
 
     pub(super) fn lock(&self) -> std::sync::MutexGuard<'_, Slot> {

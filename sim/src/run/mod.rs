@@ -15,6 +15,7 @@ mod backups;
 mod budget;
 pub(crate) mod carts;
 pub(crate) mod cells;
+mod cold;
 mod defaults;
 mod detail;
 pub(crate) mod documents;
@@ -41,6 +42,8 @@ mod replicas;
 pub(crate) mod sessions;
 pub(crate) mod settings;
 mod settle;
+mod setup;
+mod transfers;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -57,10 +60,10 @@ use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 use self::memory::Memory;
 use self::nodes::EngineWrites;
-#[cfg(feature = "tools")]
-pub(crate) use self::nodes::{create_keyspace, keyspace_of};
 use self::panics::PanicSlot;
 use self::questions::Answers;
+#[cfg(feature = "tools")]
+pub(crate) use self::setup::{create_keyspace, keyspace_of};
 use crate::check::Phase;
 use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::{Swap, with_what_swaps_saw};
@@ -149,6 +152,8 @@ struct Observed {
     memory: Memory,
     /// The disks when everything was at rest.
     disks: Vec<NodeAtRest>,
+    /// The writes to cold keyspaces, and what was read back.
+    cold: Vec<cold::Written>,
     /// Disk snapshots and clock errors, for the durability ledger.
     evidence: ledger::Evidence,
     /// What nodes have told an operator; nothing unless one asked.
@@ -275,7 +280,7 @@ pub fn fault_schedule(plan: &Plan, seed: u64) -> Vec<ScheduledFault> {
 
 /// The options of a node's engine in runs of `plan`, for whoever foretells what it does.
 pub fn engine_options(plan: &Plan, node: NodeId) -> engine::Options {
-    nodes::config(plan, node).engine_options()
+    setup::config(plan, node).engine_options()
 }
 
 /// The random stream that faults are drawn from.
@@ -296,18 +301,23 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let scheduled = schedule(&plan, &laboratory.rng(FAULTS));
     let operators = operators::begin(&laboratory, &cluster, &plan, zero);
     let asking = questions::begin(&laboratory, &cluster, &plan, (&scheduled, operators.are_at_work()), zero);
-    let keeping = backups::begin(&laboratory, &cluster, &plan, operators.are_at_work(), zero);
+    let keeping = backups::begin(&laboratory, &cluster, &plan, zero);
+    let writers = cold::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
     let sessions::Seen { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
+    // Operators need a metadata quorum to end what they have begun.
+    cluster.reopen_what_stopped();
     let wrongly_moved = operators.finish().await;
     cluster.reopen_what_stopped();
     let mut rest = settle::settle(&laboratory, &cluster, &plan, zero).await;
-    rest.failures.extend(wrong.into_iter().chain(wrongly_moved));
+    let is_undamaged = injected.iter().all(|fault| fault.damaged.is_empty());
+    let (cold, unreadable) = writers.finish(&laboratory, &cluster, !rest.keys.is_empty()).await;
+    rest.failures.extend(wrong.into_iter().chain(wrongly_moved).chain(unreadable.filter(|_| is_undamaged)));
     progress.store(plan.workload.duration_micros, Ordering::Relaxed);
     let rests = rest.failures.is_empty() && rest.refusals.is_empty();
-    let is_whole = rests && injected.iter().all(|fault| fault.damaged.is_empty());
+    let is_whole = rests && is_undamaged;
     let answers = questions::finish(asking, is_whole).await;
     let mut observed = Observed {
         history,
@@ -321,6 +331,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         unsettled: rest.failures,
         unhealed: rest.unhealed,
         refusals: rest.refusals,
+        cold,
         evidence: cluster.ledger.finish(&cluster, zero),
         counters: laboratory.counters(),
         node_counters: cluster.take_counters(),
@@ -336,7 +347,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         zero_micros: zero,
     };
     // The last thing that happens: all nodes stop for it.
-    observed.restored = backups::restore(keeping, is_whole).await;
+    observed.restored = backups::restore(keeping, is_whole, &observed.cold).await;
     observed
 }
 

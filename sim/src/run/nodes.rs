@@ -6,33 +6,28 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::config::NodeConfig;
 use cluster::coordinator::Failure;
-use cluster::metadata::{self, Answer, Request};
-use cluster::node::Node;
+use cluster::metadata::{Answer, Request};
 use cluster::ring::{KeyPlacement, Placement};
 use cluster::versioning::{MalformedRow, Row};
-use cluster::world::{NodeId, Peer};
-use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
+use cluster::world::NodeId;
 
 pub(super) use super::machine::EngineWrites;
 use super::machine::{Beginning, Machine, address};
-use super::{cells, defaults, documents, operators};
+use super::setup::{CELLS, config, create_keyspace, gc_grace, replication_of_others, set_up_network, settings};
+use super::{cells, cold, documents, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
-use crate::scenario::{self, Compaction, Member, Plan, Recoveries, Target};
-use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings, NodeWorld, Survival};
+use crate::scenario::{self, GC_GRACE_MICROS, Plan, Recoveries, Target};
+use crate::world::{Laboratory, Survival};
 
 /// How long the nodes of a new cluster may take to start.
 const START_MICROS: u64 = 30_000_000;
-
-/// When nothing was filled for so long nothing more will be.
-const STANDSTILL_MICROS: u64 = 10_000_000;
 
 /// How long a node may take to close its data.
 const CLOSING: Duration = Duration::from_secs(5);
@@ -42,6 +37,9 @@ pub(super) const LOOK_MICROS: u64 = 10_000;
 
 /// The identities of operators, out of the way of clients.
 const OPERATOR: u64 = 1 << 50;
+
+/// A row, and its bytes on disk.
+pub(super) type HeldRow = (Row, Bytes);
 
 /// All machines. Cheap to clone.
 #[derive(Clone)]
@@ -54,9 +52,15 @@ pub(super) struct Cluster {
     own: Arc<Mutex<Arc<Placement>>>,
     /// The id of that keyspace, once its replication factor may change.
     resized: Arc<OnceLock<u32>>,
+    /// The names of wide keyspaces.
+    wide: Arc<BTreeSet<String>>,
     survival: Survival,
     /// Whether what is legal but rare is common.
     pub(super) is_buggified: bool,
+    /// How long nodes keep tombstones at least.
+    pub(super) gc_grace: Duration,
+    /// Whether some fault takes or damages a disk, so that a rebuild may rightly ask for `accept-loss`.
+    pub(super) may_lose_disks: bool,
     /// Whether no fault has a disk forget what was synced, with the power or without.
     keeps_what_is_synced: bool,
     /// How often the metadata group was asked for something by operators.
@@ -71,7 +75,8 @@ impl Cluster {
     /// Sets up network and machines, and waits until every node serves; also says why some do not.
     pub(super) async fn start(laboratory: &Laboratory, plan: &Plan) -> (Self, Vec<String>) {
         set_up_network(laboratory, plan);
-        let mut members = BTreeMap::new();
+        plan.extras().buggify_sites.into_iter().for_each(|sites| laboratory.list_buggify_sites(sites));
+        let (mut members, gc_grace) = (BTreeMap::new(), gc_grace(laboratory, plan));
         let replication = replication_of_others(laboratory, plan);
         let newcomer = operators::newcomer(laboratory, plan);
         for node in plan.cluster.nodes().chain(newcomer) {
@@ -85,7 +90,7 @@ impl Cluster {
             if beginning == Beginning::Joins {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }
-            members.insert(node, Machine::new(machine, config, beginning));
+            members.insert(node, Machine::new(machine, config, beginning, gc_grace));
         }
         let placement = config(plan, NodeId(1)).placement();
         let placement = placement.and_then(|placement| placement.in_zones(plan.workload.zones.clone()));
@@ -102,8 +107,11 @@ impl Cluster {
             own: Arc::new(Mutex::new(first.clone())),
             first,
             resized: Arc::default(),
+            wide: Arc::new(cold::wide_names(plan).chain([CELLS.to_string()]).collect()),
             survival,
             is_buggified: plan.cluster.buggify,
+            gc_grace,
+            may_lose_disks: plan.faults.iter().any(|fault| fault.action.damage(synced).is_some()),
             keeps_what_is_synced: plan.faults.iter().all(|fault| fault.action.damage(synced).is_none()),
             requests: Arc::default(),
             away: Arc::default(),
@@ -115,11 +123,11 @@ impl Cluster {
         while plan.cluster.metadata && cluster.metadata_leader().is_none() && laboratory.now_micros() < deadline {
             laboratory.sleep_micros(LOOK_MICROS).await;
         }
-        while let Some(create) = create_keyspace(plan)
-            && laboratory.now_micros() < deadline
-        {
-            if let Some(Ok(_)) = cluster.operate(Request::Change(create), Duration::from_secs(1)).await {
-                break;
+        for create in create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan)) {
+            while laboratory.now_micros() < deadline {
+                if let Some(Ok(_)) = cluster.operate(Request::Change(create.clone()), Duration::from_secs(1)).await {
+                    break;
+                }
             }
         }
         if plan.workload.target == Target::Documents {
@@ -130,6 +138,11 @@ impl Cluster {
 
     pub(super) fn member(&self, node: NodeId) -> &Machine {
         &self.members[&node]
+    }
+
+    /// Every machine, also one that is not a member.
+    pub(super) fn machines(&self) -> &BTreeMap<NodeId, Machine> {
+        &self.members
     }
 
     /// The members of the cluster.
@@ -172,7 +185,7 @@ impl Cluster {
     /// Where a key of a keyspace lives.
     pub(super) fn explain(&self, keyspace: &str, key: &str) -> KeyPlacement {
         match keyspace {
-            CELLS => cells::explain(&self.placement(), key),
+            _ if self.wide.contains(keyspace) => cells::explain(&self.placement(), key),
             _ => self.placement().explain(key.as_bytes()),
         }
     }
@@ -191,9 +204,9 @@ impl Cluster {
         Ok(row.filter(|(row, _)| row.value.is_some() || !forgets))
     }
 
-    /// Whether deletions leave the disks within a run: the seed has the nodes keep them for seconds only.
+    /// Whether tombstones may be purged within a run.
     pub(super) fn forgets_deletions(&self) -> bool {
-        self.laboratory.buggified().contains_key("deletions are kept for a moment")
+        self.gc_grace < Duration::from_micros(GC_GRACE_MICROS)
     }
 
     /// Whoever leads the metadata group in the latest term.
@@ -283,7 +296,8 @@ impl Cluster {
     /// Does what an operator does when the faults are over: starts again every node that could not start, and every one
     /// whose engine has stopped writing, which is what its error asks for.
     pub(super) fn reopen_what_stopped(&self) {
-        for node in self.nodes() {
+        let away = self.away.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        for node in self.nodes().filter(|node| !away.contains(node)) {
             let member = self.member(node);
             let (serving, failed) = (member.serving(), member.lock().failure.is_some());
             if failed || serving.is_some_and(|node| node.poisoned().is_some()) {
@@ -306,42 +320,6 @@ impl Cluster {
             if starting.is_empty() || laboratory.now_micros() >= deadline_micros {
                 let refusal = |node| Some((node, self.member(node).lock().failure.clone()?));
                 return (starting, self.nodes().filter_map(refusal).collect());
-            }
-            laboratory.sleep_micros(LOOK_MICROS).await;
-        }
-    }
-
-    /// Waits until every new disk is filled and all is handed over; says what is not. One that goes on may take longer: over a slow link many partitions
-    /// take minutes. Where nobody has what a disk had, the operator does without.
-    pub(super) async fn wait_until_filled(&self, laboratory: &Laboratory, deadline_micros: u64) -> Option<String> {
-        let (mut before, mut went_on_micros) = (Vec::new(), 0);
-        loop {
-            let serving = || self.members.iter().filter_map(|(node, member)| Some((*node, member.serving()?)));
-            let is_hopeless = |serving: &Node<NodeWorld>| serving.filling().is_some_and(|filling| filling.is_hopeless);
-            for node in serving().filter(|(_, serving)| is_hopeless(serving)).map(|(node, _)| node).collect::<Vec<_>>()
-            {
-                let accept = Request::Change(metadata::Command::AcceptLoss { node });
-                self.operate(accept, Duration::from_secs(1)).await;
-            }
-            let filling = serving().filter_map(|(node, serving)| match (serving.filling(), serving.group()) {
-                (Some(progress), _) => Some(format!("the disk of {node} is not filled: {progress}")),
-                (None, Some(group)) if group.placement().epoch() == 0 => {
-                    Some(format!("{node} was not taken back with its new disk"))
-                }
-                _ => None,
-            });
-            let pending = self.newest().map(|newest| newest.pending_sources()).unwrap_or_default();
-            let pending = pending
-                .iter()
-                .map(|(node, partitions)| format!("{node} has not handed over {} partitions", partitions.len()));
-            let filling: Vec<String> = filling.chain(pending).collect();
-            let now_micros = laboratory.now_micros();
-            let stands_still = now_micros >= went_on_micros + STANDSTILL_MICROS || now_micros >= 10 * deadline_micros;
-            if filling.is_empty() || (now_micros >= deadline_micros && stands_still) {
-                return (!filling.is_empty()).then(|| filling.join("; "));
-            }
-            if filling != before {
-                (before, went_on_micros) = (filling, now_micros);
             }
             laboratory.sleep_micros(LOOK_MICROS).await;
         }
@@ -381,157 +359,5 @@ impl Cluster {
             }
         }
         sums.into_iter().collect()
-    }
-}
-
-/// A member of the plan as the network knows it.
-pub(super) fn peer(member: &Member) -> Peer {
-    match member {
-        Member::Node(node) => Peer::Node(*node),
-        Member::Client(number) => Peer::Client(super::sessions::client_id(*number)),
-    }
-}
-
-pub(super) fn latency(latency: scenario::Latency) -> Latency {
-    if latency.median_micros == latency.p99_micros {
-        Latency::fixed(latency.median_micros)
-    } else {
-        Latency::quantiles(latency.median_micros, latency.p99_micros)
-    }
-}
-
-fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
-    let network = laboratory.network();
-    let default = LinkSettings {
-        latency: latency(plan.network.latency),
-        loss_ppm: plan.network.loss_ppm,
-        duplicate_ppm: plan.network.duplicate_ppm,
-    };
-    network.set_default_link(default);
-    network.set_near_link(LinkSettings { latency: Latency::fixed(50), ..default });
-    for ((from, to), settings) in plan_links(plan, default) {
-        network.set_link(from, to, settings);
-    }
-}
-
-/// The links that the plan gives settings of their own.
-pub(super) fn plan_links(plan: &Plan, default: LinkSettings) -> BTreeMap<(Peer, Peer), LinkSettings> {
-    let mut links = BTreeMap::new();
-    for link in &plan.network.links {
-        let settings = LinkSettings {
-            latency: link.latency.map_or(default.latency, latency),
-            loss_ppm: link.loss_ppm.unwrap_or(default.loss_ppm),
-            duplicate_ppm: link.duplicate_ppm.unwrap_or(default.duplicate_ppm),
-        };
-        for from in &link.from {
-            links.extend(link.to.iter().map(|to| ((peer(from), peer(to)), settings)));
-        }
-    }
-    links
-}
-
-fn settings(plan: &Plan, node: NodeId) -> NodeSettings {
-    let sync = plan.disk.nodes.iter().find(|(named, _)| *named == node).map_or(plan.disk.latency, |(_, own)| *own);
-    let clock = plan.clocks.iter().find(|clock| clock.node == node);
-    NodeSettings {
-        skew_micros: clock.map_or(0, |clock| clock.skew_micros),
-        drift_ppm: clock.map_or(0, |clock| clock.drift_ppm),
-        disk: DiskSettings { sync: latency(sync), ..DiskSettings::default() },
-        buggify: plan.cluster.buggify,
-    }
-}
-
-/// Where a node keeps its data.
-pub(super) const DATA: &str = "/data";
-
-/// How a node compacts: unless the plan says, nodes differ. Levels are small, so that there are some; where the plan says,
-/// tables are as large as memtables, for what is looked at then is the bytes and not the price of a file.
-fn compaction(plan: &Plan, node: NodeId) -> Strategy {
-    let table_bytes = match plan.cluster.compaction {
-        Compaction::Mixed => 16 << 10,
-        _ => plan.cluster.memtable_bytes,
-    };
-    match (plan.cluster.compaction, node.0 % 3) {
-        (Compaction::Leveled, _) | (Compaction::Mixed, 1) => {
-            Strategy::Leveled(Leveled { base_bytes: 32 << 10, fanout: 4, table_bytes, ..Leveled::default() })
-        }
-        (Compaction::Tiered, _) | (Compaction::Mixed, 2) => {
-            Strategy::Tiered(Tiered { table_bytes, ..Tiered::default() })
-        }
-        (Compaction::LazyLeveled | Compaction::Mixed, _) => {
-            Strategy::LazyLeveled(LazyLeveled { table_bytes, ..LazyLeveled::default() })
-        }
-    }
-}
-
-/// A row, and its bytes on disk.
-pub(super) type HeldRow = (Row, Bytes);
-
-/// The name of the wide keyspace.
-const CELLS: &str = "cells";
-
-/// The name of the keyspace that clients use; empty for the one without a name.
-pub(crate) fn keyspace_of(plan: &Plan) -> &'static str {
-    match plan.workload.target {
-        Target::Keyspace => "users",
-        Target::Defaults => defaults::KEYSPACE,
-        Target::Carts => "carts",
-        Target::Cells => CELLS,
-        Target::Registers => "registers",
-        Target::Documents => documents::KEYSPACE,
-        Target::Rows | Target::Settings => "",
-    }
-}
-
-/// Creates the keyspace that clients use; `None` for the one that is always there.
-pub(crate) fn create_keyspace(plan: &Plan) -> Option<metadata::Command> {
-    let name = keyspace_of(plan).to_string();
-    let conflict = match plan.workload.target {
-        Target::Carts => metadata::Conflict::Siblings,
-        Target::Registers | Target::Documents => metadata::Conflict::Linearizable,
-        _ => metadata::Conflict::Lww,
-    };
-    let keyspace = match plan.workload.target {
-        Target::Defaults => defaults::keyspace(plan),
-        _ => metadata::Keyspace { replication: usize::from(plan.cluster.replication), conflict, ..Default::default() },
-    };
-    let kind = match plan.workload.target {
-        Target::Cells => metadata::Kind::Wide(cells::layout(plan.cluster.partition_count)),
-        Target::Documents => metadata::Kind::Document,
-        _ => return (!name.is_empty()).then_some(metadata::Command::CreateKeyspace { name, keyspace }),
-    };
-    Some(metadata::Command::CreateKeyspaceOfKind { name, keyspace, kind })
-}
-
-/// How many replicas keys have outside of the keyspace that clients use: in half of the clusters that do what is legal but rare it is
-/// another number, and data moves for both.
-fn replication_of_others(laboratory: &Laboratory, plan: &Plan) -> usize {
-    let mut rng = laboratory.rng("replication of others");
-    let may_differ = plan.cluster.buggify && plan.cluster.metadata && !keyspace_of(plan).is_empty();
-    match may_differ && rng.chance(1, 2) {
-        true => 1 + rng.below(u64::from(plan.cluster.node_count)) as usize,
-        false => usize::from(plan.cluster.replication),
-    }
-}
-
-pub(super) fn config(plan: &Plan, node: NodeId) -> NodeConfig {
-    NodeConfig {
-        node,
-        data: PathBuf::from(DATA),
-        is_in_group: plan.cluster.metadata,
-        nodes: plan.cluster.nodes().map(|node| (node, address(node, 0))).collect(),
-        replication: usize::from(plan.cluster.replication),
-        partitions: plan.cluster.partition_count,
-        durability: match plan.cluster.durability {
-            scenario::Durability::Always => engine::Durability::Always,
-            scenario::Durability::Interval { micros } => engine::Durability::Interval(Duration::from_micros(micros)),
-            scenario::Durability::None => engine::Durability::None,
-        },
-        max_clock_offset: Duration::from_micros(plan.cluster.max_clock_offset_micros),
-        request_timeout: Duration::from_micros(plan.cluster.coordinator_timeout_micros),
-        wal_segment_bytes: plan.cluster.wal_segment_bytes,
-        memory_bytes: plan.cluster.memory_bytes.max(plan.cluster.memtable_bytes * 4) as usize,
-        memtable_bytes: plan.cluster.memtable_bytes as usize,
-        compaction: compaction(plan, node),
     }
 }

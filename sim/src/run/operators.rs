@@ -15,10 +15,11 @@ use cluster::metadata::{Balance, Command};
 use cluster::world::NodeId;
 use engine::world::{Rng, TaskHandle as _};
 
-use super::arrived;
 use super::machine::address;
 use super::members::Operator;
-use super::nodes::{Cluster, LOOK_MICROS, keyspace_of};
+use super::nodes::{Cluster, LOOK_MICROS};
+use super::setup::keyspace_of;
+use super::{arrived, transfers};
 use crate::history::OperationKind;
 use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, Target, damage};
 use crate::world::{Laboratory, SimulatedTask};
@@ -59,8 +60,8 @@ fn chores(laboratory: &Laboratory, plan: &Plan) -> Vec<Chore> {
     if !has_operators(plan) {
         return Vec::new();
     }
-    // What a local quorum promises depends on where the nodes are.
-    let may_join = plan.workload.consistency.read != Level::LocalQuorum;
+    // What a local quorum promises depends on where the nodes are, and a restore needs the machines of its backup.
+    let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.extras().operator.backups != Some(true);
     let may_move = plan.workload.target != Target::Settings && plan.cluster.replication < plan.cluster.node_count;
     let mut rng = laboratory.rng("operators");
     let possible = [
@@ -109,8 +110,24 @@ impl Operators {
     }
 }
 
+/// Runs `accept-loss` soon after a rebuild asks for it.
+async fn accept_losses(laboratory: Laboratory, cluster: Cluster, end: u64) {
+    let mut rng = laboratory.rng("accepted losses");
+    while laboratory.now_micros() < end {
+        laboratory.sleep_micros(rng.within(100_000..1_000_000)).await;
+        transfers::accept_losses(&cluster).await;
+    }
+}
+
 /// Sets them to work until the workload ends.
 pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Operators {
+    if plan.extras().operator.accepts_loss {
+        drop(laboratory.spawn(accept_losses(
+            laboratory.clone(),
+            cluster.clone(),
+            zero + plan.workload.duration_micros,
+        )));
+    }
     let chores = chores(laboratory, plan);
     let moves =
         |fault: &FaultPlan| matches!(fault.action, Action::Metadata(MetadataFault::Drain | MetadataFault::Rebalance));
@@ -317,8 +334,10 @@ impl Shift<'_> {
             None => Command::AddNode { node, address },
         };
         member.lock().is_outside = false;
-        // When an answer is lost the next try is refused: it is a member already.
-        self.operator.ask(add, self.end + LATE_MICROS).await;
+        // It is refused after a lost answer, since the node is a member already, and by a leader whose disk is full.
+        while !self.operator.ask(add.clone(), self.end + LATE_MICROS).await && self.is_removed(node).await {
+            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+        }
         self.operator.ask(EVENLY, self.end + LATE_MICROS).await;
     }
 

@@ -32,8 +32,9 @@ use engine::world::{Rng, TaskHandle as _, World as _};
 use reports::facts::{ExpectationFact, Held};
 use serde_json::Value;
 
-use super::nodes::{Cluster, DATA, LOOK_MICROS, keyspace_of};
+use super::nodes::{Cluster, LOOK_MICROS};
 use super::sessions::key_name;
+use super::setup::{DATA, keyspace_of};
 use crate::check::soundness::NodeAtRest;
 use crate::scenario::{Injection, Member, Plan, ScheduledFault, Target};
 use crate::world::{ClientWorld, DiskSettings, Laboratory, SimulatedTask, SoloMachine, SoloWorld};

@@ -23,8 +23,10 @@ use cluster::client::Client;
 use cluster::coordinator::{FailureKind, Level};
 use cluster::world::{ClientId, NodeId};
 
-use super::nodes::{Cluster, keyspace_of};
+use super::nodes::Cluster;
 use super::sessions::{key_name, value_text};
+use super::setup::keyspace_of;
+use super::transfers::{self, Blocked};
 use super::{Refusal, carts, cells, defaults, documents, repair, settings};
 use crate::check::convergence::{FinalRead, KeyAtRest};
 use crate::scenario::{Plan, Target};
@@ -63,15 +65,19 @@ pub(super) struct Rest {
 
 /// Waits for rest, and looks at it.
 pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Rest {
-    let deadline = zero + plan.workload.duration_micros + REST_MICROS;
+    // Operators may have worked long past the end of the workload.
+    let deadline = (zero + plan.workload.duration_micros + REST_MICROS).max(laboratory.now_micros() + REST_MICROS / 2);
     let (failures, refused) = cluster.wait_until_started(laboratory, deadline).await;
     let does_not_start = |(node, reason)| Refusal { node, reason: format!("does not start: {reason}") };
     let mut refusals: Vec<Refusal> = refused.into_iter().map(does_not_start).collect();
     if !failures.is_empty() || refusals.len() == cluster.nodes().count() {
         return Rest { failures, refusals, ..Rest::default() };
     }
-    if let Some(failure) = cluster.wait_until_filled(laboratory, deadline).await {
-        return Rest { failures: vec![failure], refusals, ..Rest::default() };
+    match transfers::finish(laboratory, cluster, deadline).await {
+        Ok(rebuilt) => refusals.retain(|refusal| !rebuilt.contains(&refusal.node)),
+        // The ledger still checks what is on the disks.
+        Err(Blocked::GroupLost) => return Rest { refusals, ..Rest::default() },
+        Err(Blocked::Stuck(failure)) => return Rest { failures: vec![failure], refusals, ..Rest::default() },
     }
     // A disk that was filled over a slow network has taken its part of the time.
     let deadline = deadline.max(laboratory.now_micros() + REST_MICROS / 2);

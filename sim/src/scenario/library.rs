@@ -106,7 +106,7 @@ fn entry(path: &Path) -> Result<LibraryEntry, ScenarioError> {
 
 impl LibraryEntry {
     fn of(plan: Plan) -> Self {
-        Self { summary: first_sentence(&plan.about), file: plan.file, name: plan.name }
+        Self { summary: first_sentence(plan.description()), file: plan.file, name: plan.name }
     }
 }
 

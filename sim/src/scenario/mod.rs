@@ -17,6 +17,7 @@
 mod budget;
 mod errors;
 mod expectation;
+mod extras;
 mod library;
 mod plan;
 mod raw;
@@ -35,6 +36,7 @@ pub use budget::Budget;
 pub(crate) use budget::{damage, note};
 pub use errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 pub use expectation::{Comparison, Expectation, Operator, Selection, Unit};
+pub(crate) use extras::{ColdKeyspace, Extras, GC_GRACE_MICROS, KeyspaceKind, OperatorPlan, SHORT_GC_GRACE_MICROS};
 pub use library::{LibraryEntry, find, library, library_at_hand};
 pub use plan::{
     ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Plan, Recoveries, Survival,

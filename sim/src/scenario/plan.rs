@@ -18,7 +18,7 @@ use crate::yaml::{Latency, Member};
 pub struct Plan {
     /// The property or bug it shows, as a sentence.
     pub name: String,
-    /// What a reader learns from it.
+    /// What a reader learns from it. Scenario keys that have no field follow in a trailer, which [`Plan::description`] leaves out.
     pub about: String,
     /// Where it was read from, as named on the command line.
     pub file: String,

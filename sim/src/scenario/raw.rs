@@ -12,7 +12,11 @@
 //!                metadata: false,                     # true: a metadata group says who holds what, keeps settings, and fills
 //!                                                     # new disks; so by default where a fault takes a disk, with 3 nodes or more
 //!                zones: { n1: eu/a, n2: us/a },       # zone a of the data centre eu, ...; with a metadata group, as by default then
-//!                buggify: false }                                          # true: nodes do what is legal but unusual
+//!                buggify: false,                                           # true: nodes do what is legal but unusual
+//!                gc_grace: 1h }                                            # with buggify, 4s for one seed in four
+//! buggify_sites: [a replica answers late]                                  # by default the seed picks one site in four
+//! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # cold ones, beside the workload's
+//! operator:    { backups: true, foreign_node: false, accepts_loss: false }                     # backups: by default one seed in four
 //! network:     { latency: 1ms | { median: 1ms, p99: 5ms }, loss: 0.1%, duplicate: 0.1%,
 //!                between_data_centres: 40ms | { median: 40ms, p99: 90ms },            # of the links between nodes of different ones
 //!                links: [{ from: [n1, c0], to: [n2], latency, loss, duplicate }] }
@@ -56,6 +60,9 @@ pub(super) struct Scenario {
     pub(super) about: Option<Text>,
     pub(super) seed: Option<Text>,
     pub(super) cluster: Option<Cluster>,
+    pub(super) buggify_sites: Option<Vec<Text>>,
+    pub(super) keyspaces: Option<Vec<Keyspace>>,
+    pub(super) operator: Option<Operator>,
     pub(super) network: Option<Network>,
     pub(super) disk: Option<Disk>,
     pub(super) clocks: Option<Vec<Clock>>,
@@ -80,6 +87,20 @@ pub(super) struct Cluster {
     pub(super) metadata: Option<Text>,
     pub(super) zones: Option<BTreeMap<String, Text>>,
     pub(super) buggify: Option<Text>,
+    pub(super) gc_grace: Option<Text>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+pub(super) struct Keyspace {
+    pub(super) kind: Option<Text>,
+    pub(super) replication: Option<Text>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+pub(super) struct Operator {
+    pub(super) backups: Option<Text>,
+    pub(super) foreign_node: Option<Text>,
+    pub(super) accepts_loss: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

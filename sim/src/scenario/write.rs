@@ -19,6 +19,7 @@ use std::fmt::Write;
 use cluster::world::NodeId;
 
 use super::expectation::{Comparison, Expectation, Operator, Selection, Unit};
+use super::extras::{ColdKeyspace, Extras, OperatorPlan};
 use super::plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, NetworkPlan, Plan, Recoveries, Survival};
 use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, Target, WorkloadPlan};
 use crate::fault::fault_text;
@@ -39,7 +40,7 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
     // The file's name is where it is read from.
     let Plan {
         name,
-        about,
+        about: _,
         file: _,
         seed,
         cluster,
@@ -52,15 +53,26 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
         at_least: PerKind { read, write, delete },
         at_least_recoveries: Recoveries { torn_tails, interrupted },
     } = plan;
+    let Extras { gc_grace_micros, buggify_sites, keyspaces, operator } = plan.extras();
     let mut text = String::new();
     for line in comments.iter().flat_map(|comment| comment.lines()) {
         let line: String = line.chars().map(|letter| if is_plain(letter) { letter } else { '?' }).collect();
         let _ = writeln!(text, "# {line}");
     }
     let _ = writeln!(text, "name: {}", quoted(name));
-    let _ = writeln!(text, "about: {}", running_text(about));
+    let _ = writeln!(text, "about: {}", running_text(plan.description()));
     let _ = writeln!(text, "seed: {seed}");
-    let _ = writeln!(text, "cluster: {}", self::cluster(cluster, &workload.zones));
+    let _ = writeln!(text, "cluster: {}", self::cluster(cluster, &workload.zones, gc_grace_micros));
+    if let Some(sites) = buggify_sites {
+        text.push_str(if sites.is_empty() { "buggify_sites: []\n" } else { "buggify_sites:\n" });
+        sites.iter().for_each(|site| _ = writeln!(text, "  - {}", quoted(site)));
+    }
+    if !keyspaces.is_empty() {
+        let _ = writeln!(text, "keyspaces: {}", list(keyspaces.iter().map(cold_keyspace)));
+    }
+    if operator != OperatorPlan::default() {
+        let _ = writeln!(text, "operator: {}", self::operator(operator));
+    }
     let _ = writeln!(text, "network: {}", self::network(network));
     let _ = writeln!(text, "disk: {}", self::disk(disk));
     if !clocks.is_empty() {
@@ -134,7 +146,16 @@ fn running_text(text: &str) -> String {
     folded
 }
 
-fn cluster(cluster: &ClusterPlan, zones: &BTreeMap<NodeId, String>) -> String {
+fn cold_keyspace(ColdKeyspace { kind, replication }: &ColdKeyspace) -> String {
+    map([field("kind", kind.name()), field("replication", replication)])
+}
+
+fn operator(OperatorPlan { backups, foreign_node, accepts_loss }: OperatorPlan) -> String {
+    let backups = backups.map(|backups| field("backups", backups));
+    map(backups.into_iter().chain([field("foreign_node", foreign_node), field("accepts_loss", accepts_loss)]))
+}
+
+fn cluster(cluster: &ClusterPlan, zones: &BTreeMap<NodeId, String>, gc_grace_micros: Option<u64>) -> String {
     let ClusterPlan {
         node_count,
         replication,
@@ -174,6 +195,7 @@ fn cluster(cluster: &ClusterPlan, zones: &BTreeMap<NodeId, String>) -> String {
         field("metadata", metadata),
         field("buggify", buggify),
     ];
+    fields.extend(gc_grace_micros.map(|micros| field("gc_grace", time_text(micros))));
     if !zones.is_empty() {
         fields.push(field("zones", map(zones.iter().map(|(node, zone)| field(&node.to_string(), quoted(zone))))));
     }

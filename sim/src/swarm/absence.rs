@@ -5,8 +5,8 @@
 //!   0 s                  6 s          the deletion must not leave their disks              30 s
 //! ```
 //!
-//! In one of four such runs `buggify` has the nodes keep deletions for a moment only, so that they leave the disks as soon as all replicas have
-//! had them. Hints get lost, as they do where there is no room for them. Keys are so many that most are not written again. Mostly nothing
+//! Most such runs have a GC grace period of seconds, so that tombstones leave the disks as soon as all replicas have had
+//! them. Hints get lost, as they do where there is no room for them. Keys are so many that most are not written again. Mostly nothing
 //! else goes wrong, since deletions stay while replicas cannot be compared.
 
 use cluster::coordinator::Level;

@@ -14,7 +14,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use engine::world::Rng;
 
-use super::{complete, draw, faults, named, setting};
+use super::{complete, draw, extras, faults, setting};
 use crate::fault::dice::one_of;
 use crate::scenario::{FaultPlan, Plan, Times};
 
@@ -98,7 +98,7 @@ impl State {
 fn vary(parent: &Plan, other: &Plan, seed: u64, rng: &mut Rng) -> Plan {
     let mut plan = parent.clone();
     // No seed alone draws it: only its file replays it.
-    (plan.name, plan.about, plan.file) = (format!("what had grown at seed {seed}"), named(seed).1, GROWN.to_string());
+    (plan.name, plan.file) = (format!("what had grown at seed {seed}"), GROWN.to_string());
     plan.seed = seed;
     for _ in 0..rng.within(1..4) {
         change(&mut plan, other, seed, rng);
@@ -130,6 +130,7 @@ fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
                 plan.cluster.durability = drawn.cluster.durability;
             }
             plan.cluster.buggify = drawn.cluster.buggify;
+            extras::draw_sites(plan, &rng.fork("sites"));
             plan.workload.mix = drawn.workload.mix;
             plan.workload.key_count = drawn.workload.key_count;
         }

@@ -24,7 +24,7 @@ const COUNTS: [u64; 10] = [0, 1, 2, 3, 3, 4, 5, 6, 12, 25];
 const LOST_DISKS_ONE_IN: u64 = 3;
 
 /// Nothing begins later, so that everything meets some traffic.
-pub(super) const LAST_BEGIN_MICROS: u64 = DURATION_MICROS * 8 / 10;
+pub(super) const LAST_BEGIN_MICROS: u64 = DURATION_MICROS * 19 / 20;
 
 /// The faults of a plan that has none yet.
 pub(super) fn draw(plan: &Plan, rng: &mut Rng) -> Vec<FaultPlan> {

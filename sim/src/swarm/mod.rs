@@ -6,6 +6,7 @@
 //!        ─▶ agreement a metadata group for some, and what befalls it
 //!        ─▶ absence   a node that misses deletions for long, now and then
 //!        ─▶ themes    timed combinations of faults that threaten durability, for some
+//!        ─▶ extras    GC grace period, buggify sites, cold keyspaces, backups
 //!        ─▶ promises  what levels, damage and clocks leave to be demanded ─▶ a plan, as a file could have it
 //!   corpus   the same, grown out of scenarios that reached something new
 //! ```
@@ -19,6 +20,7 @@
 mod absence;
 mod agreement;
 mod corpus;
+mod extras;
 mod faults;
 mod promises;
 mod setting;
@@ -47,6 +49,7 @@ pub fn draw(seed: u64) -> Plan {
     absence::draw(&mut plan, &mut rng.fork("absence"));
     themes::draw(&mut plan, &mut rng.fork("theme"));
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
+    extras::draw(&mut plan, &rng.fork("extras"));
     complete(plan)
 }
 
@@ -142,6 +145,43 @@ mod tests {
     #[test]
     fn some_clocks_are_wrong_by_more_than_the_gc_grace_period() {
         assert_drawn(15, |plan| plan.cluster.buggify && plan.clocks.iter().any(|clock| clock.skew_micros < -4_000_000));
+    }
+
+    #[test]
+    fn most_runs_delete_keys_with_a_grace_period_that_ends_within_them() {
+        assert_drawn(1_000, |plan| {
+            plan.workload.mix.delete > 0 && plan.extras().gc_grace_micros == Some(scenario::SHORT_GC_GRACE_MICROS)
+        });
+    }
+
+    #[test]
+    fn no_choice_beside_the_workload_is_left_to_the_seed_of_the_run() {
+        assert_drawn(2_000, |plan| {
+            let extras = plan.extras();
+            let has_sites = extras.buggify_sites.is_some() == plan.cluster.buggify;
+            has_sites && extras.gc_grace_micros.is_some() && extras.operator.backups.is_some()
+        });
+    }
+
+    #[test]
+    fn many_clusters_have_keyspaces_with_different_replication_factors() {
+        assert_drawn(600, |plan| {
+            plan.extras().keyspaces.iter().any(|cold| cold.replication != plan.cluster.replication)
+        });
+    }
+
+    #[test]
+    fn every_kind_of_keyspace_is_backed_up_while_data_moves() {
+        for (_, kind) in scenario::KeyspaceKind::ALL {
+            assert_drawn(15, |plan| {
+                let moves = |fault: &scenario::FaultPlan| {
+                    fault.action == scenario::Action::Metadata(scenario::MetadataFault::Rebalance)
+                };
+                let extras = plan.extras();
+                let has_kind = extras.keyspaces.iter().any(|cold| cold.kind == kind);
+                has_kind && extras.operator.backups == Some(true) && plan.faults.iter().any(moves)
+            });
+        }
     }
 
     #[test]

@@ -116,7 +116,7 @@ fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadPlan {
         mix: PerKind {
             read: one_of(rng, &[20, 50, 50, 90]),
             write: one_of(rng, &[10, 50, 50, 80]),
-            delete: one_of(rng, &[0, 0, 5, 20]),
+            delete: one_of(rng, &[0, 5, 5, 20]),
         },
         consistency: consistency(usize::from(cluster.replication), rng),
         value_bytes_least,

@@ -9,7 +9,7 @@
 //!
 //! Its own tasks run on no machine, so nothing that happens to a machine happens to them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use super::executor::{self, Owner};
 use super::messages::MessageLog;
 use super::network::NetworkControl;
 use super::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
-use super::state::{SeatIndex, Shared};
+use super::state::{BUGGIFY, SeatIndex, Shared};
 use super::tasks::SimulatedTask;
 use super::trace::TraceHash;
 use super::watch::{Mark, Watch, WatchHandle};
@@ -177,6 +177,17 @@ impl Laboratory {
     /// Says that the laboratory did something that triggers may wait for.
     pub fn mark(&self, mark: Mark) {
         self.shared.lock().mark(mark);
+    }
+
+    /// Makes exactly these buggify sites active in processes that start from now on.
+    pub(crate) fn list_buggify_sites(&self, sites: BTreeSet<String>) {
+        self.shared.lock().buggify_sites = Some(sites);
+    }
+
+    /// Whether the seed picks `name` as it picks buggify sites: in one run of four.
+    pub(crate) fn draws_as_site(&self, name: &'static str) -> bool {
+        let run = self.shared.lock().rng.fork(BUGGIFY);
+        Buggify::drawn(run.clone(), run).fires_one_in(1, name)
     }
 
     /// The sites of `engine::world::buggify` that were active and visited, and how often each fired, over all processes.

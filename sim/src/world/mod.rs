@@ -32,6 +32,7 @@ mod node;
 mod predicate;
 mod rules;
 mod safety_net;
+mod sites;
 mod solo;
 mod state;
 mod tasks;
@@ -58,10 +59,10 @@ pub use self::network::{LinkSettings, NetworkControl, PartitionId, SimulatedNetw
 pub use self::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
 pub use self::predicate::{FileKind, FileOperation, Hit, MessageKind};
 pub use self::rules::{NetworkRule, NetworkVerdict, RuleId};
+pub use self::sites::BUGGIFY_SITES;
 #[cfg(feature = "tools")]
 pub(crate) use self::solo::turns;
 pub use self::solo::{OUTAGE, SoloMachine, SoloWorld};
-pub(crate) use self::state::is_buggify_site_active;
 use self::state::{Shared, State};
 pub use self::tasks::{SimulatedTask, SimulatedTasks};
 pub use self::trace::{Event, EventSink, Recording, TraceHash};

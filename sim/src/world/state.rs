@@ -9,7 +9,7 @@
 //! effect and never completes, however late madsim drops its tasks.
 
 use std::cell::RefMut;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::task::Waker;
 
@@ -30,13 +30,7 @@ use super::trace::{Recording, Trace, WHO_CLIENT, WHO_LABORATORY};
 use super::watch::Watches;
 
 /// The streams from which the unusual is drawn, one of the run and one of each process.
-const BUGGIFY: &str = "buggify";
-
-/// Whether a buggify site is active in the run of `seed`, on machines that buggify at all.
-pub(crate) fn is_buggify_site_active(seed: u64, site: &'static str) -> bool {
-    let run = Rng::from_seed(seed).fork(BUGGIFY);
-    Buggify::drawn(run.clone(), run).fires_one_in(1, site)
-}
+pub(super) const BUGGIFY: &str = "buggify";
 
 /// A seat's place in the state's table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,6 +81,8 @@ pub(super) struct State {
     pub(super) watches: Watches,
     /// What decides over the unusual in each process that does it.
     pub(super) buggified: Vec<Buggify>,
+    /// The active sites, unless the seed draws them.
+    pub(super) buggify_sites: Option<BTreeSet<String>>,
     /// The stream that every other stream of the run is forked from.
     pub(super) rng: Rng,
 }
@@ -106,6 +102,7 @@ impl State {
             processes: Vec::new(),
             watches: Watches::default(),
             buggified: Vec::new(),
+            buggify_sites: None,
             rng,
         }
     }
@@ -189,7 +186,10 @@ impl State {
         if !self.seat(seat).buggify {
             return Buggify::off().clone();
         }
-        let buggify = Buggify::drawn(self.rng.fork(BUGGIFY), process.fork(BUGGIFY));
+        let buggify = match &self.buggify_sites {
+            Some(sites) => Buggify::listed(sites.clone(), process.fork(BUGGIFY)),
+            None => Buggify::drawn(self.rng.fork(BUGGIFY), process.fork(BUGGIFY)),
+        };
         self.buggified.push(buggify.clone());
         buggify
     }

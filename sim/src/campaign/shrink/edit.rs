@@ -112,6 +112,12 @@ pub(super) fn with_nodes(plan: &Plan, left: &[NodeId]) -> Plan {
     let mut plan = plan.clone();
     plan.cluster.node_count = left.len() as u16;
     plan.cluster.replication = plan.cluster.replication.min(plan.cluster.node_count);
+    plan.change_extras(|extras| {
+        extras
+            .keyspaces
+            .iter_mut()
+            .for_each(|keyspace| keyspace.replication = keyspace.replication.min(left.len() as u16));
+    });
     with_members(&mut plan, &|member| match member {
         Member::Node(node) => renamed(node).map(Member::Node),
         Member::Client(_) => Some(member),

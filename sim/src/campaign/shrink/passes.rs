@@ -15,7 +15,8 @@ use super::listed::{with_dense_keys, with_fewer_clients};
 use super::search::Search;
 use super::triggers::triggers;
 use crate::scenario::{
-    ClusterPlan, KeyDistribution, Latency, PerKind, Plan, Survival, TimeRange, Times, with_operations,
+    ClusterPlan, Extras, GC_GRACE_MICROS, KeyDistribution, Latency, PerKind, Plan, Survival, TimeRange, Times,
+    with_operations,
 };
 use cluster::world::NodeId;
 
@@ -23,7 +24,7 @@ use cluster::world::NodeId;
 pub(super) type Pass = (&'static str, fn(&mut Search<'_>));
 
 /// Every pass, in order.
-pub(super) const PASSES: [Pass; 16] = [
+pub(super) const PASSES: [Pass; 17] = [
     ("what the violation does not name", violation),
     ("expectations", expectations),
     ("faults", faults),
@@ -32,6 +33,7 @@ pub(super) const PASSES: [Pass; 16] = [
     ("network", network),
     ("disk", disk),
     ("clocks", clocks),
+    ("keyspaces, operator and buggify sites", extras),
     ("knobs", knobs),
     ("nodes", nodes),
     ("clients", clients),
@@ -201,6 +203,21 @@ fn defaults() -> Plan {
     crate::scenario::parse("defaults", text).expect("what is required is there")
 }
 
+fn extras(search: &mut Search<'_>) {
+    let without = |search: &mut Search<'_>, remove: &dyn Fn(&mut Extras)| {
+        search.change(SEEDS_FEW, &|plan| plan.change_extras(remove));
+    };
+    without(search, &|extras| extras.keyspaces.clear());
+    without(search, &|extras| extras.operator.foreign_node = false);
+    without(search, &|extras| extras.operator.accepts_loss = false);
+    without(search, &|extras| extras.operator.backups = extras.operator.backups.map(|_| false));
+    without(search, &|extras| extras.gc_grace_micros = extras.gc_grace_micros.map(|_| GC_GRACE_MICROS));
+    without(search, &|extras| extras.buggify_sites.iter_mut().for_each(|sites| sites.clear()));
+    for site in search.plan().extras().buggify_sites.unwrap_or_default() {
+        without(search, &|extras| extras.buggify_sites.iter_mut().for_each(|sites| _ = sites.remove(&site)));
+    }
+}
+
 fn knobs(search: &mut Search<'_>) {
     let defaults = defaults();
     let all = |plan: &mut Plan| {
@@ -209,10 +226,14 @@ fn knobs(search: &mut Search<'_>) {
         plan.workload.client_timeout_micros = defaults.workload.client_timeout_micros;
         plan.workload.consistency = defaults.workload.consistency;
         plan.workload.zones.clear();
+        plan.change_extras(|extras| *extras = Extras::default());
     };
     search.change(SEEDS_FEW, &all);
     let (cluster, workload) = (&defaults.cluster, &defaults.workload);
-    search.change(SEEDS_MANY, &|plan| plan.cluster.buggify = cluster.buggify);
+    search.change(SEEDS_MANY, &|plan| {
+        plan.cluster.buggify = cluster.buggify;
+        plan.change_extras(|extras| extras.buggify_sites = None);
+    });
     search.change(SEEDS_FEW, &|plan| plan.cluster.durability = cluster.durability);
     search.change(SEEDS_FEW, &|plan| plan.cluster.partition_count = cluster.partition_count);
     search.change(SEEDS_FEW, &|plan| plan.cluster.memtable_bytes = cluster.memtable_bytes);

@@ -79,6 +79,20 @@ pub(crate) struct Balance {
     pub(crate) excused_by_clock: u64,
 }
 
+impl Balance {
+    /// That of two keyspaces together. Anomalies name operations of the workload only, so those of `other` lose theirs.
+    pub(crate) fn and(mut self, other: Self) -> Self {
+        self.lost.examined += other.lost.examined;
+        self.lost
+            .anomalies
+            .extend(other.lost.anomalies.into_iter().map(|loss| Anomaly { operations: Vec::new(), ..loss }));
+        self.excused_by_fault += other.excused_by_fault;
+        self.excused_by_operator += other.excused_by_operator;
+        self.excused_by_clock += other.excused_by_clock;
+        self
+    }
+}
+
 /// Every acknowledged write of a history, by key.
 pub(crate) struct Ledger<'h> {
     keys: BTreeMap<&'h str, (Writes<'h>, Vec<Entry<'h>>)>,

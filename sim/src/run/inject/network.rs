@@ -4,7 +4,7 @@
 use cluster::world::Peer;
 
 use super::super::links::{Change, Scope};
-use super::super::nodes::{latency, peer};
+use super::super::setup::{latency, peer};
 use super::Injector;
 use crate::scenario::{Injection, Member, MessageVerdict, TimeRange, WayVerdict};
 use crate::world::{Hit, Mark, NetworkRule, NetworkVerdict, PartitionId};

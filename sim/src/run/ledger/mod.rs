@@ -10,6 +10,7 @@ mod rows;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use cluster::ring::Placement;
 use cluster::world::NodeId;
@@ -21,31 +22,66 @@ use self::rows::{Reader, Rows};
 use super::{Observed, cells};
 use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Model};
 use crate::check::lost_writes::FinalValues;
-use crate::scenario::{Plan, Target};
+use crate::scenario::{KeyspaceKind, Plan, Target};
 
 /// The name of the row in the verdict.
 pub(super) const NAME: &str = "durability";
 
-/// Runs the ledger; `None` if the workload stores no rows.
+/// Runs the ledger over the workload's keyspace and the cold ones; `None` if the run stores no rows.
 pub(super) fn check(plan: &Plan, observed: &Observed, evidence: &Evidence, last: &FinalValues) -> Option<Balance> {
     let model = match plan.workload.target {
-        Target::Rows | Target::Keyspace | Target::Defaults => Model::LastWriteWins,
-        Target::Registers | Target::Documents => Model::Linearizable,
-        Target::Carts => Model::Siblings,
-        Target::Cells => Model::Cells,
-        Target::Settings => return None,
+        Target::Rows | Target::Keyspace | Target::Defaults => Some(Model::LastWriteWins),
+        Target::Registers | Target::Documents => Some(Model::Linearizable),
+        Target::Carts => Some(Model::Siblings),
+        Target::Cells => Some(Model::Cells),
+        Target::Settings => None,
     };
-    if evidence.snapshots.is_empty() {
+    let own = model.map(|model| (model, None, &observed.history, last));
+    let cold = observed.cold.iter().map(|cold| {
+        (model_of(cold.keyspace.kind), Some(usize::from(cold.keyspace.replication)), &cold.history, &cold.last)
+    });
+    let keyspaces: Vec<_> = own.into_iter().chain(cold).collect();
+    if evidence.snapshots.is_empty() || keyspaces.is_empty() {
         // Real processes, or a run that ended early.
-        return Some(Balance::default());
+        return (!keyspaces.is_empty()).then(Balance::default);
     }
-    let mut ledger = Ledger::new(model, &observed.history, &observed.rewrites, &evidence.clocks);
-    let mut reader = Reader::new(plan, model);
+    let mut ledgers: Vec<Ledger<'_>> = keyspaces
+        .iter()
+        .map(|(model, _, history, _)| Ledger::new(*model, history, &observed.rewrites, &evidence.clocks))
+        .collect();
+    let mut reader = Reader::new(plan, model, observed.cold.iter().map(|cold| model_of(cold.keyspace.kind)).collect());
     for snapshot in &evidence.snapshots {
         let opened = Opened::new(snapshot, &mut reader);
-        ledger.observe(snapshot.at_micros.saturating_sub(observed.zero_micros), |key| opened.key(model, key));
+        for (ledger, (model, replication, ..)) in ledgers.iter_mut().zip(&keyspaces) {
+            let placements = placements(snapshot, *replication);
+            let at_micros = snapshot.at_micros.saturating_sub(observed.zero_micros);
+            ledger.observe(at_micros, |key| opened.key(*model, &placements, key));
+        }
     }
-    Some(ledger.close(last, observed.settled_micros))
+    let close = |(ledger, (.., last)): (Ledger<'_>, (_, _, _, _))| ledger.close(last, observed.settled_micros);
+    let mut balances = ledgers.into_iter().zip(keyspaces).map(close);
+    let own = model.and_then(|_| balances.next()).unwrap_or_default();
+    Some(balances.fold(own, Balance::and))
+}
+
+fn model_of(kind: KeyspaceKind) -> Model {
+    match kind {
+        KeyspaceKind::Lww => Model::LastWriteWins,
+        KeyspaceKind::Siblings => Model::Siblings,
+        KeyspaceKind::Linearizable | KeyspaceKind::Document => Model::Linearizable,
+        KeyspaceKind::Wide => Model::Cells,
+    }
+}
+
+/// The placements of a snapshot for a cold keyspace with so many replicas, or for the workload's.
+fn placements(snapshot: &Snapshot, replication: Option<usize>) -> Vec<Arc<Placement>> {
+    let of_keyspace = |placement: &Arc<Placement>| match replication {
+        Some(replication) => {
+            Arc::new(placement.of_keyspace(0, replication).expect("drains leave enough nodes for each keyspace"))
+        }
+        None => placement.clone(),
+    };
+    snapshot.placements.iter().map(of_keyspace).collect()
 }
 
 /// The rows of a snapshot, after its loss.
@@ -67,8 +103,8 @@ impl<'s> Opened<'s> {
         Self { snapshot, disks, before }
     }
 
-    fn key(&self, model: Model, key: &str) -> KeyState {
-        let Snapshot { placements, corrupt, .. } = self.snapshot;
+    fn key(&self, model: Model, placements: &[Arc<Placement>], key: &str) -> KeyState {
+        let corrupt = &self.snapshot.corrupt;
         let current = placements.last().expect("a snapshot has the current placement");
         let partition = match model {
             Model::Cells => cells::explain(current, key).partition,

@@ -17,8 +17,9 @@ use engine::{Db, Direction, Options};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::check::ledger::{Model, Stored};
-use crate::run::nodes::{DATA, config};
+use crate::run::cold;
 use crate::run::sessions::value_text;
+use crate::run::setup::{DATA, config};
 use crate::scenario::{Durability, Plan};
 use crate::world::{DiskImage, DiskSettings, Fate, SoloMachine, SoloWorld};
 
@@ -36,13 +37,19 @@ const SIBLING_TAGS: [u64; 3] = [4, 2, 5];
 /// Opens images. It remembers the last one of each node, which often comes again.
 pub(super) struct Reader<'p> {
     plan: &'p Plan,
-    model: Model,
+    models: Models,
     last: BTreeMap<NodeId, (u128, Rc<Rows>)>,
 }
 
+/// How the rows of the workload, and of each cold keyspace, are stored.
+struct Models {
+    own: Option<Model>,
+    cold: Vec<Model>,
+}
+
 impl<'p> Reader<'p> {
-    pub(super) fn new(plan: &'p Plan, model: Model) -> Self {
-        Self { plan, model, last: BTreeMap::new() }
+    pub(super) fn new(plan: &'p Plan, own: Option<Model>, cold: Vec<Model>) -> Self {
+        Self { plan, models: Models { own, cold }, last: BTreeMap::new() }
     }
 
     /// At `durability: always` only synced bytes count.
@@ -59,20 +66,20 @@ impl<'p> Reader<'p> {
         }
         let (mut rows, options) = (Rows::new(), config(self.plan, node).engine_options());
         // A row that the engine cannot read is not a copy.
-        let _ = machine.run(0, |world| scan(world, options, self.model, &mut rows));
+        let _ = machine.run(0, |world| scan(world, options, &self.models, &mut rows));
         let rows = Rc::new(rows);
         self.last.insert(node, (hash, rows.clone()));
         rows
     }
 }
 
-async fn scan(world: SoloWorld, options: Options, model: Model, rows: &mut Rows) -> Result<(), engine::Error> {
+async fn scan(world: SoloWorld, options: Options, models: &Models, rows: &mut Rows) -> Result<(), engine::Error> {
     let (db, _) = Db::open_read_only(world, Path::new(DATA), options).await?;
     let range = (Bound::Included(USER_KEYS.0.into()), Bound::Excluded(USER_KEYS.1.into()));
     let snapshot = db.snapshot();
     let mut entries = db.iterate(range, Direction::Forward, &snapshot)?;
     while let Some((key, entry)) = entries.next().await? {
-        let Some((key, values)) = decode(model, &key, entry.value.clone()) else { continue };
+        let Some((key, values)) = decode(models, &key, entry.value.clone()) else { continue };
         let stored = rows.entry(key).or_default();
         stored.values.extend(values);
         stored.fingerprint = Some(xxh3_64_with_seed(&entry.value, stored.fingerprint.unwrap_or(0)));
@@ -80,9 +87,10 @@ async fn scan(world: SoloWorld, options: Options, model: Model, rows: &mut Rows)
     Ok(())
 }
 
-/// The key and the value names of an engine entry; `None` if it is not the workload's.
-fn decode(model: Model, engine_key: &Bytes, row: Bytes) -> Option<(String, Vec<String>)> {
-    let key = (engine_key.get(PREFIX_BYTES) == Some(&b'k')).then(|| engine_key.slice(PREFIX_BYTES..))?;
+/// The key and the value names of an engine entry; `None` if the ledger does not follow it.
+fn decode(models: &Models, engine_key: &Bytes, row: Bytes) -> Option<(String, Vec<String>)> {
+    let key = engine_key.slice(PREFIX_BYTES.min(engine_key.len())..);
+    let model = if key.starts_with(b"k") { models.own? } else { *models.cold.get(cold::index_of(&key)?)? };
     let key = if model == Model::Cells { Address::of_key(&key).ok()?.row } else { key };
     let values = if model == Model::Siblings {
         let siblings = fields(&row, &SIBLING_TAGS)?.join(&b' ');

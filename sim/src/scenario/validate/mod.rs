@@ -6,6 +6,7 @@
 
 mod cluster;
 mod expect;
+mod extras;
 mod operations;
 mod workload;
 
@@ -51,6 +52,7 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
         // Where the members are fixed nobody can tell a new disk from a new cluster.
         cluster.metadata |= faults.iter().any(|fault| fault.action.loses_a_disk());
     }
+    let extras = checker.extras(raw, &cluster);
     let at_least = raw.at_least.clone().unwrap_or_default();
     let at_least_recoveries = checker.at_least_recoveries(&at_least);
     let at_least = checker.at_least(&at_least, &workload);
@@ -66,7 +68,7 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
         return Err(checker.notes);
     }
     let file = file.to_string();
-    Ok(Plan {
+    let mut plan = Plan {
         name,
         about,
         file,
@@ -80,7 +82,9 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
         expect,
         at_least,
         at_least_recoveries,
-    })
+    };
+    plan.change_extras(|stored| *stored = extras);
+    Ok(plan)
 }
 
 impl Checker {

@@ -4,12 +4,14 @@
 //!   a drawn plan ─▶ at most one theme, which sets topology, workload and a few timed faults; other settings stay as drawn
 //! ```
 
+mod backups;
 mod bit_rot;
 mod data_centres;
 mod lost_disks;
 mod moves;
 mod old_copies;
 mod parts;
+mod single_replicas;
 mod wrong_clocks;
 
 use engine::world::Rng;
@@ -28,6 +30,8 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         9..12 => wrong_clocks::draw(plan, rng),
         12..14 => bit_rot::draw(plan, rng),
         14..16 => lost_disks::draw(plan, rng),
+        16..18 => backups::draw(plan, rng),
+        18 => single_replicas::draw(plan, rng),
         _ => {}
     }
 }

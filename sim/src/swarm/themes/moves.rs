@@ -7,10 +7,9 @@
 use cluster::coordinator::Level;
 use engine::world::Rng;
 
-use super::parts::{SECOND, at, crash, during, levels, reset, shuffled, split};
+use super::parts::{SECOND, at, crash, drop_hints, during, levels, reset, shuffled, split};
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, MessageVerdict, MetadataFault, Plan, Target};
-use crate::world::{Hit, MessageKind};
+use crate::scenario::{Action, MetadataFault, Plan, Target};
 
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let (nodes, replication, write) = one_of(rng, &[(3, 2, 1), (4, 3, 1), (4, 3, 1), (5, 3, 1), (6, 5, 2)]);
@@ -35,7 +34,6 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         ));
     }
     if rng.chance(1, 2) {
-        let (verdict, message) = (MessageVerdict::Drop, Some(MessageKind::ReplicaHints));
-        plan.faults.push(at(1, Action::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::All }));
+        plan.faults.push(drop_hints());
     }
 }

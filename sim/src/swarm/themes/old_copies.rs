@@ -7,12 +7,12 @@
 
 use engine::world::Rng;
 
-use super::parts::{SECOND, at, crash, during, has_short_gc_grace, reset, run_through_gc, shuffled, split};
+use super::parts::{SECOND, at, crash, during, reset, run_through_gc, shuffled, split};
 use crate::fault::dice::one_of;
 use crate::scenario::{Action, NodeChoice, Plan, Target, TimeRange};
 
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    let purges = has_short_gc_grace(plan);
+    let purges = rng.chance(1, 3);
     if purges {
         reset(plan, (3, 3), one_of(rng, &[Target::Carts, Target::Carts, Target::Keyspace]));
         run_through_gc(plan);

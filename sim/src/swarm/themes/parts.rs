@@ -8,10 +8,10 @@ use engine::world::Rng;
 
 use crate::fault::dice::one_of;
 use crate::scenario::{
-    Action, Coordinators, Durability, FaultPlan, KeyDistribution, Member, NodeChoice, PerKind, Plan, Power, ReadBy,
-    Target, TimeRange, Times, Victims,
+    Action, Coordinators, Durability, FaultPlan, KeyDistribution, Member, MessageVerdict, NodeChoice, PerKind, Plan,
+    Power, ReadBy, SHORT_GC_GRACE_MICROS, Target, TimeRange, Times, Victims,
 };
-use crate::world::is_buggify_site_active;
+use crate::world::{Hit, MessageKind};
 
 pub(super) const SECOND: u64 = 1_000_000;
 
@@ -20,6 +20,7 @@ pub(super) fn reset(plan: &mut Plan, (nodes, replication): (u16, u16), target: T
     let (cluster, workload) = (&mut plan.cluster, &mut plan.workload);
     (cluster.node_count, cluster.replication, cluster.partition_count) = (nodes, replication, 8);
     (cluster.metadata, cluster.durability) = (true, Durability::Always);
+    cluster.coordinator_timeout_micros = cluster.coordinator_timeout_micros.min(SECOND);
     (workload.target, workload.read_by, workload.read_all_one_in) = (target, ReadBy::Get, 0);
     (workload.client_count, workload.coordinators) = (u32::from(nodes), Coordinators::Any);
     (workload.key_count, workload.distribution) = (200, KeyDistribution::Uniform);
@@ -35,13 +36,9 @@ pub(super) fn reset(plan: &mut Plan, (nodes, replication): (u16, u16), target: T
     plan.faults.clear();
 }
 
-/// Whether the seed shortens the GC grace period to seconds, as one in four does.
-pub(super) fn has_short_gc_grace(plan: &Plan) -> bool {
-    is_buggify_site_active(plan.seed, "deletions are kept for a moment")
-}
-
 /// Makes a run long enough, and anti-entropy fast enough, for tombstones to be purged.
 pub(super) fn run_through_gc(plan: &mut Plan) {
+    plan.change_extras(|extras| extras.gc_grace_micros = Some(SHORT_GC_GRACE_MICROS));
     plan.cluster.buggify = true;
     plan.cluster.partition_count = u32::from(plan.cluster.node_count).next_power_of_two();
     (plan.network.latency.median_micros, plan.network.latency.p99_micros, plan.network.loss_ppm) = (200, 500, 0);
@@ -73,6 +70,12 @@ pub(super) fn during(micros: u64, lasts_micros: u64, action: Action) -> FaultPla
 pub(super) fn crash(node: NodeId, down_micros: u64, rng: &mut Rng) -> Action {
     let (victims, power) = (Victims::One(NodeChoice::Named(node)), one_of(rng, &[Power::Lost, Power::Kept]));
     Action::Crash { victims, power, down: TimeRange::fixed(down_micros), again: None }
+}
+
+/// No hint is delivered while the workload runs.
+pub(super) fn drop_hints() -> FaultPlan {
+    let (verdict, message) = (MessageVerdict::Drop, Some(MessageKind::ReplicaHints));
+    at(1, Action::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit: Hit::All })
 }
 
 /// Cuts `some` off from the other nodes.

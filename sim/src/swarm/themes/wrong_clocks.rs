@@ -7,12 +7,12 @@
 
 use engine::world::Rng;
 
-use super::parts::{SECOND, during, has_short_gc_grace, reset, run_through_gc, shuffled};
+use super::parts::{SECOND, during, reset, run_through_gc, shuffled};
 use crate::fault::dice::one_of;
 use crate::scenario::{Action, ClockPlan, MetadataFault, Plan, Target};
 
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    let seconds = if has_short_gc_grace(plan) {
+    let seconds = if rng.chance(1, 3) {
         reset(plan, (5, 3), one_of(rng, &[Target::Carts, Target::Carts, Target::Keyspace, Target::Registers]));
         run_through_gc(plan);
         one_of(rng, &[-30, -20, -10, 20])

@@ -1,0 +1,297 @@
+//! Restores a backup into stopped nodes at the end of a run, as `stormglass cluster restore` does, and reads it back.
+//!
+//! The nodes get data directories of their own on the same machines. One that the backup leaves out starts with an empty one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use bytes::Bytes;
+use cluster::backup::{self, Manifest};
+use cluster::config::NodeConfig;
+use cluster::coordinator::{Failure, Level};
+use cluster::metadata::{Command, Request};
+use cluster::world::NodeId;
+use engine::world::{TaskHandle as _, World as _};
+
+use super::{Keeper, Made, TIMEOUT};
+use crate::check::lost_writes::FinalValues;
+use crate::run::machine::{Beginning, Machine};
+use crate::run::nodes::LOOK_MICROS;
+use crate::run::sessions::{key_name, value_text};
+use crate::run::setup::{config, keyspace_of};
+use crate::run::{carts, cells, cold, settings};
+use crate::scenario::Target;
+use crate::world::{NodeWorld, SimulatedTask, Survival};
+
+/// Where nodes keep their backups, each in a folder of its name: beside their data.
+const BACKUPS: &str = "/backups";
+
+/// Within this much virtual time a restored cluster must serve every key, and be backed up again.
+const REST_MICROS: u64 = 60_000_000;
+
+/// So many keys of the workload are read of what was restored.
+const KEYS_MOST: u32 = 64;
+
+/// What became of the backups of a run.
+#[derive(Debug, Clone, Default)]
+pub(in crate::run) struct Restored {
+    /// Which one was restored of each node.
+    pub(super) numbers: BTreeMap<NodeId, u32>,
+    pub(super) made: Made,
+    /// What keys hold in the new cluster, those of each cold keyspace, and when they were read.
+    pub(super) values: FinalValues,
+    pub(super) cold: Vec<FinalValues>,
+    pub(super) read_micros: u64,
+    /// What did not go as it should.
+    pub(super) failures: Vec<String>,
+}
+
+/// Makes a new cluster of a backup, where there is one and nothing was damaged.
+pub(in crate::run) async fn restore(
+    keeping: Option<SimulatedTask<Keeper>>,
+    is_whole: bool,
+    cold: &[cold::Written],
+) -> Restored {
+    let mut restored = Restored::default();
+    let Some(keeping) = keeping else { return restored };
+    let mut keeper = keeping.join().await.expect("a keeper is not cancelled");
+    if is_whole && let Err(failure) = keeper.restore(&mut restored, cold).await {
+        restored.failures.push(failure);
+    }
+    restored
+}
+
+impl Keeper {
+    async fn restore(&mut self, restored: &mut Restored, cold: &[cold::Written]) -> Result<(), String> {
+        let nodes: Vec<NodeId> = self.cluster.nodes().collect();
+        let loses_power = self.rng.chance(1, 2);
+        for node in &nodes {
+            if loses_power {
+                self.cluster.power_loss(*node)
+            } else {
+                self.cluster.kill(*node)
+            };
+        }
+        let chosen = self.choose(&nodes).await?;
+        let made = chosen.values().map(|number| self.made.get(number).cloned().unwrap_or_default()).reduce(Made::and);
+        // The manual's limit: parts that are further apart than half the GC grace period can bring deleted keys back.
+        let limit = self.cluster.forgets_deletions().then(|| self.cluster.gc_grace.as_micros() as u64 / 2);
+        let is_close = |made: &Made| {
+            limit.is_none_or(|limit| made.ended_micros.is_some_and(|end| end - made.began_micros < limit))
+        };
+        let Some(made) = made.filter(is_close) else { return Ok(()) };
+        (restored.numbers, restored.made) = (chosen.clone(), made);
+        let mut machines = BTreeMap::new();
+        for node in nodes.iter().copied() {
+            let data = match chosen.get(&node) {
+                Some(number) => self.restore_one(node, *number).await?,
+                None => PathBuf::from("/empty"),
+            };
+            let config = NodeConfig { data, ..config(&self.plan, node) };
+            let beginning = match self.plan.cluster.metadata {
+                true => Beginning::Founds(self.plan.workload.zones.clone()),
+                false => Beginning::Fixed,
+            };
+            let machine = self.cluster.member(node).machine.clone();
+            machines.insert(node, Machine::new(machine, config, beginning, self.cluster.gc_grace));
+        }
+        machines.values().for_each(Machine::start);
+        if self.rng.chance(1, 3) {
+            self.laboratory.sleep_micros(self.rng.within(0..4_000_000)).await;
+            let node = *self.rng.pick(&nodes).expect("a cluster has nodes");
+            machines[&node].strike();
+            machines[&node].machine.power_loss(Survival::Random);
+            machines[&node].start();
+        }
+        if restored.made.excluded.len() > 1 {
+            self.accept_losses(&machines).await;
+        }
+        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        let keys = self.plan.workload.key_count;
+        let first = self.rng.below(u64::from(keys)) as u32;
+        for key in (0..keys.min(KEYS_MOST)).map(|key| (first + key) % keys) {
+            let value = self.read(key, deadline).await.map_err(|failure| {
+                let troubles: Vec<String> = machines.iter().map(|(node, machine)| machine.describe(*node)).collect();
+                format!("{} cannot be read: {failure} ({})", key_name(key), troubles.join("; "))
+            })?;
+            restored.values.insert(key_name(key), value);
+        }
+        restored.read_micros = self.laboratory.now_micros() - self.zero;
+        for written in cold {
+            let (node, client) = self.clients.pop_first().expect("a cluster has nodes");
+            let mut client = client.in_keyspace(&written.name);
+            let (values, failure) = written.read_back(&self.laboratory, &mut client).await;
+            self.clients.insert(node, client);
+            restored.cold.push(values);
+            failure.map_or(Ok(()), Err)?;
+        }
+        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        // A node whose clock is wrong for good takes none.
+        if self.plan.clocks_in_step() {
+            self.write_through_each(deadline).await?;
+        }
+        while let Err(failure) = self.back_up().await {
+            if self.laboratory.now_micros() >= deadline {
+                return Err(format!("what was restored cannot be backed up: {failure}"));
+            }
+            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+        }
+        Ok(())
+    }
+
+    /// Where a backup left out most replicas of a partition, their rebuilds wait for `accept-loss`.
+    async fn accept_losses(&mut self, machines: &BTreeMap<NodeId, Machine>) {
+        let deadline = self.laboratory.now_micros() + REST_MICROS;
+        let is_ready = |machine: &Machine| {
+            machine.serving().is_some_and(|node| {
+                node.group().is_some_and(|group| {
+                    let (placement, status) = (group.placement(), &group.view().status);
+                    placement.epoch() > 0 && !placement.is_filling(status.node, status.disk)
+                })
+            })
+        };
+        while !machines.values().all(is_ready) && self.laboratory.now_micros() < deadline {
+            for (node, _) in machines.iter().filter(|(_, machine)| machine.asks_to_accept_loss()) {
+                let client = self.clients.get_mut(node).expect("there is a client for each node");
+                drop(client.metadata(&Request::Change(Command::AcceptLoss { node: *node }), TIMEOUT).await);
+            }
+            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+        }
+    }
+
+    /// The backups that a node can restore, each with its partition owners. One that succeeded must be among them.
+    async fn restorable(&self, node: NodeId) -> Result<BTreeMap<u32, Option<Vec<NodeId>>>, String> {
+        let folder = || Path::new(BACKUPS).join(node.to_string());
+        let (path, mut found) = (folder(), BTreeMap::new());
+        let list = async move |world: NodeWorld| backup::list(&world, &path, false).await;
+        for listed in self.run_on(node, list).await.unwrap_or_default() {
+            let (path, number) = (folder(), listed.number);
+            let load = async move |world: NodeWorld| Manifest::load(world.disk(), &path, number).await;
+            let manifest = self.run_on(node, load).await.map_err(|error| format!("{node}: {error}"))?;
+            if listed.backup.is_err() && manifest.as_ref().is_some_and(|manifest| manifest.defect().is_some()) {
+                continue;
+            }
+            listed.backup.map_err(|error| format!("{node}, backup {number}: {error}"))?;
+            found.insert(number, manifest.map(|manifest| manifest.owners));
+        }
+        let mut due =
+            self.made.iter().filter(|(_, made)| made.ended_micros.is_some() && !made.excluded.contains(&node));
+        match due.find(|(number, _)| !found.contains_key(number)) {
+            Some((lost, _)) => Err(format!("backup {lost} succeeded, but {node} has only {:?}", found.keys())),
+            None => Ok(found),
+        }
+    }
+
+    /// One that left nodes out, or the latest that all nodes have, or of each node any one of its own. Only backups with the same
+    /// partition owners are mixed: one from before a partition arrived and one from after it left have no copy of it between them.
+    async fn choose(&mut self, nodes: &[NodeId]) -> Result<BTreeMap<NodeId, u32>, String> {
+        let mut found = BTreeMap::new();
+        for node in nodes {
+            found.insert(*node, self.restorable(*node).await?);
+        }
+        let is_partial = |made: &Made| !made.excluded.is_empty();
+        let partial = self.made.iter().rev().find(|(_, made)| made.ended_micros.is_some() && is_partial(made));
+        if let Some((number, made)) = partial {
+            return Ok(nodes
+                .iter()
+                .filter(|node| !made.excluded.contains(node))
+                .map(|node| (*node, *number))
+                .collect());
+        }
+        found
+            .values_mut()
+            .for_each(|backups| backups.retain(|number, _| !self.made.get(number).is_some_and(is_partial)));
+        let is_common = |(number, _): &(&u32, _)| found.values().all(|backups| backups.contains_key(number));
+        let Some((latest, owners)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common))
+        else {
+            return Ok(BTreeMap::new());
+        };
+        let are_apart = !self.cluster.forgets_deletions() && self.rng.chance(1, 2);
+        let choose = |(node, backups): (&NodeId, &BTreeMap<u32, _>)| {
+            let fits = backups.iter().filter(|(number, of)| *of == owners && (are_apart || *number == latest));
+            let numbers: BTreeSet<u32> = fits.map(|(number, _)| *number).collect();
+            (*node, self.rng.pick(&Vec::from_iter(numbers)).copied().unwrap_or(*latest))
+        };
+        Ok(found.iter().map(choose).collect())
+    }
+
+    /// Makes a data directory of a backup; now and then the power goes meanwhile, and another directory is made.
+    async fn restore_one(&mut self, node: NodeId, number: u32) -> Result<PathBuf, String> {
+        let interruptions = if self.rng.chance(1, 4) { 1 } else { 0 };
+        for attempt in 0.. {
+            let (folder, data) = (Path::new(BACKUPS).join(node.to_string()), format!("/restored-{attempt}"));
+            let (data, directory) = (PathBuf::from(&data), PathBuf::from(data));
+            let restore = async move |world: NodeWorld| backup::restore(world, &folder, Some(number), &directory).await;
+            if attempt < interruptions {
+                let machine = &self.cluster.member(node).machine;
+                drop(machine.start(restore));
+                self.laboratory.sleep_micros(self.rng.within(0..50_000)).await;
+                machine.power_loss(Survival::Random);
+                continue;
+            }
+            let restored = self.run_on(node, restore).await;
+            return restored.map(|_| data).map_err(|error| format!("{node} cannot be restored: {error}"));
+        }
+        unreachable!("attempts have no end")
+    }
+
+    /// Runs a command on a machine whose node has stopped.
+    async fn run_on<T, F>(&self, node: NodeId, command: impl FnOnce(NodeWorld) -> F + Send + 'static) -> T
+    where
+        F: Future<Output = T> + Send + 'static,
+        T: Send + 'static,
+    {
+        let machine = &self.cluster.member(node).machine;
+        let done = machine.start(command).join().await.expect("nobody ends a command");
+        machine.kill();
+        done
+    }
+
+    /// What a key holds, through any node.
+    async fn read(&mut self, key: u32, deadline: u64) -> Result<Option<String>, String> {
+        let (target, keyspace) = (self.plan.workload.target, keyspace_of(&self.plan));
+        let (laboratory, count) = (self.laboratory.clone(), self.clients.len());
+        loop {
+            let place = self.rng.below(count as u64) as usize;
+            let near = *self.clients.keys().nth(place).expect("there is a client for each node");
+            let client = self.clients.remove(&near).expect("it was just found");
+            let mut client = client.in_keyspace(keyspace);
+            let name = key_name(key);
+            let read = match target {
+                Target::Settings => settings::read(&mut client, &name, TIMEOUT).await,
+                Target::Cells => {
+                    let now = || laboratory.now_micros();
+                    cells::read(&mut client, (&name, key % 3), Level::All, TIMEOUT, &now).await
+                }
+                _ => {
+                    let read = client.get_all(Bytes::from(name), Level::All, TIMEOUT).await.result;
+                    read.map(|read| match target {
+                        Target::Carts => carts::contents(&read),
+                        _ => read.values.first().map(|value| value_text(value)),
+                    })
+                }
+            };
+            self.clients.insert(near, client);
+            match read {
+                Ok(value) => return Ok(value),
+                Err(Failure { reason, .. }) if laboratory.now_micros() >= deadline => return Err(reason),
+                Err(_) => laboratory.sleep_micros(10 * LOOK_MICROS).await,
+            }
+        }
+    }
+
+    async fn write_through_each(&mut self, deadline: u64) -> Result<(), String> {
+        for (node, client) in std::mem::take(&mut self.clients) {
+            let mut client = client.in_keyspace("");
+            let (key, value) = (Bytes::from(format!("restored through {node}")), Bytes::from_static(b"restored"));
+            while let Err(failure) = client.put(key.clone(), value.clone(), Level::Quorum, TIMEOUT).await.result {
+                if self.laboratory.now_micros() >= deadline {
+                    return Err(format!("{node} was restored and takes no writes: {failure}"));
+                }
+                self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+            }
+            self.clients.insert(node, client);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,138 @@
+//! Judges a restored backup: the history is checked as if it had ended with the backup, by the same checks as any other.
+//!
+//! A backup that left nodes out answers only for the write levels that it claims to cover.
+
+use cluster::coordinator::Level;
+use reports::facts::{ExpectationFact, Held};
+
+use super::{Made, Restored};
+use crate::check::{AnomalyKind, Index, carts as sets, cells as columns, lost_writes};
+use crate::history::{History, Operation, Outcome};
+use crate::run::setup::keyspace_of;
+use crate::run::{Observed, budget};
+use crate::scenario::{Budget, Plan, Target};
+
+/// Why an operation that ended after a backup began may be in it or not.
+const LATER: &str = "it ended after the backup had begun";
+
+impl Made {
+    /// Whether the backup claims to have the writes of a level.
+    fn covers(&self, keyspace: &str, level: Level) -> bool {
+        let mut coverage =
+            self.coverage.iter().filter(|coverage| coverage.keyspaces.iter().any(|name| name == keyspace));
+        coverage.all(|coverage| {
+            let replicas = if level == Level::LocalQuorum { Ok(1) } else { level.required(coverage.replication) };
+            replicas.is_ok_and(|replicas| replicas >= coverage.write_replicas_min)
+        })
+    }
+}
+
+/// The history as a backup may have it: what had ended when it began, and perhaps what came before it was done.
+fn as_backed_up(history: &History, made: &Made) -> History {
+    let is_early = |operation: &&Operation| made.ended_micros.is_none_or(|ended| operation.invoked_micros <= ended);
+    let as_known = |operation: &Operation| {
+        let mut operation = operation.clone();
+        let is_late = operation.completed_micros.is_none_or(|completed| completed >= made.began_micros);
+        if is_late && operation.outcome.is_ok() {
+            operation.completed_micros = None;
+            operation.outcome = Outcome::Unknown { reason: LATER.to_string() };
+        }
+        operation
+    };
+    History { operations: history.operations.iter().take_while(is_early).map(as_known).collect() }
+}
+
+/// The covered writes to cold keyspaces that a restored cluster lacks.
+fn lost_cold_writes(observed: &Observed) -> Vec<String> {
+    let Restored { made, cold, .. } = &observed.restored;
+    let mut lost = Vec::new();
+    for (written, values) in observed.cold.iter().zip(cold) {
+        let is_due = |write: &&Operation| {
+            write.completed_micros < Some(made.began_micros)
+                && write.consistency.parse().is_ok_and(|level| made.covers(&written.name, level))
+        };
+        let is_missing = |write: &&Operation| values.get(&write.key).is_some_and(|value| *value != write.written);
+        let missing = written.acknowledged().filter(is_due).filter(is_missing);
+        lost.extend(missing.map(|write| format!("{} was acknowledged before the backup, and is missing", write.key)));
+    }
+    lost
+}
+
+/// The verdict on what was restored; `None` where nothing was.
+pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact> {
+    let Restored { numbers, made, values, cold, read_micros, failures } = &observed.restored;
+    if numbers.is_empty() && failures.is_empty() {
+        return None;
+    }
+    let numbers = numbers.iter().map(|(node, number)| format!("{node}: {number}")).collect::<Vec<_>>().join(", ");
+    let history = as_backed_up(&observed.history, made);
+    let (lost, phantom) = match plan.workload.target {
+        Target::Carts => {
+            let found = sets::check(&history, &observed.rewrites, values, *read_micros);
+            (found.lost, found.phantom)
+        }
+        Target::Cells => {
+            let found = columns::check(&history, values, *read_micros);
+            (found.lost, found.phantom)
+        }
+        _ => (lost_writes::check(&Index::of(&history), values, *read_micros), Default::default()),
+    };
+    // Where clocks are out of step, the last write may not win.
+    let in_step = plan.clocks_in_step() || plan.needs_no_clocks();
+    let levels = plan.workload.consistency;
+    let is_covered = [levels.write, levels.delete].into_iter().all(|level| made.covers(keyspace_of(plan), level));
+    let keeps = Budget::of_damage(plan, &budget::damaged(observed)).keeps() && in_step && is_covered;
+    // A cell that outlives its deletion is reported as a stale read: that is a lost delete.
+    let is_wrong = |kind: AnomalyKind| keeps || !matches!(kind, AnomalyKind::LostWrite | AnomalyKind::StaleRead);
+    let anomalies = lost.anomalies.iter().chain(&phantom.anomalies).filter(|anomaly| is_wrong(anomaly.kind));
+    let told = anomalies.map(|anomaly| anomaly.explanation.clone()).chain(lost_cold_writes(observed));
+    let told = told.map(|explanation| format!("restored from {numbers}: {explanation}"));
+    let wrong: Vec<String> = failures.iter().cloned().chain(told).collect();
+    let keys = values.len() + cold.iter().map(|values| values.len()).sum::<usize>();
+    Some(ExpectationFact {
+        name: "backup".to_string(),
+        demanded: "all that was there before it".to_string(),
+        observed: if wrong.is_empty() { "restored".to_string() } else { format!("{} wrong", wrong.len()) },
+        examined: lost.examined + keys as u64 + failures.len() as u64,
+        held: if wrong.is_empty() { Held::Yes } else { Held::No },
+        note: wrong.first().cloned().unwrap_or_default(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::lost_writes::FinalValues;
+    use crate::history::OperationKind;
+
+    fn write(id: u32, (invoked_micros, completed): (u64, u64), value: &str) -> Operation {
+        Operation {
+            id,
+            session: id,
+            coordinator: "n1".to_string(),
+            key: "k1".to_string(),
+            kind: OperationKind::Write,
+            written: Some(value.to_string()),
+            consistency: "quorum".to_string(),
+            invoked_micros,
+            completed_micros: Some(completed),
+            outcome: Outcome::acknowledged(),
+        }
+    }
+
+    /// Anomalies where v1 was written before the backup, v2 while it was made, and v3 afterwards.
+    fn wrong_with(value: Option<&str>) -> usize {
+        let operations = vec![write(0, (10, 20), "v1"), write(1, (90, 150), "v2"), write(2, (300, 310), "v3")];
+        let history = as_backed_up(
+            &History { operations },
+            &Made { began_micros: 100, ended_micros: Some(200), ..Made::default() },
+        );
+        let last = FinalValues::from([("k1".to_string(), value.map(str::to_string))]);
+        lost_writes::check(&Index::of(&history), &last, 1_000).anomalies.len()
+    }
+
+    #[test]
+    fn a_backup_has_what_came_before_it_perhaps_what_came_meanwhile_and_nothing_else() {
+        assert_eq!([Some("v1"), Some("v2"), Some("v3"), None].map(wrong_with), [0, 0, 1, 1]);
+    }
+}

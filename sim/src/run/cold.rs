@@ -1,0 +1,208 @@
+//! Cold keyspaces: they stand beside the workload's, with kinds and replication factors of their own.
+//!
+//! ```text
+//!   cold0   c0.0k c0.1k c0.2k …    a few keys a second, each written once, at `quorum` or at `one`
+//!   cold1   c1.0k c1.1k …          read only at the end, so neither a later write nor read repair hides a loss
+//! ```
+//!
+//! The durability ledger follows them like the workload's keys, and a restored backup must have them.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use cluster::client::Client;
+use cluster::coordinator::{Failure, Level};
+use cluster::metadata::{Command, Conflict, Keyspace, Kind};
+use cluster::world::{ClientId, NodeId};
+use engine::world::TaskHandle as _;
+
+use super::nodes::{Cluster, LOOK_MICROS};
+use super::sessions::{outcome, stored_value, value_name, value_text};
+use super::{carts, cells, documents};
+use crate::check::lost_writes::FinalValues;
+use crate::history::{History, Operation, OperationKind, Outcome};
+use crate::scenario::{ColdKeyspace, KeyspaceKind, Plan};
+use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+
+/// Client identities, out of the way of all others.
+const FIRST_CLIENT: u64 = 1 << 46;
+
+/// About so many keys are written to each keyspace, however long the run.
+const KEYS: u64 = 30;
+const VALUE_BYTES: usize = 24;
+
+const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How long the final reads of one key may keep failing.
+const READ_MICROS: u64 = 30_000_000;
+
+/// One cold keyspace after the run.
+#[derive(Debug, Clone)]
+pub(super) struct Written {
+    pub(super) name: String,
+    pub(super) keyspace: ColdKeyspace,
+    pub(super) history: History,
+    /// The keys that could be read at the end.
+    pub(super) last: FinalValues,
+}
+
+fn name(index: usize) -> String {
+    format!("cold{index}")
+}
+
+/// The last letter keeps a cell out of the family that has an age limit.
+fn key_name(index: usize, number: u64) -> String {
+    format!("c{index}.{number}k")
+}
+
+/// The position of the keyspace that a stored key belongs to, if it is a cold one.
+pub(super) fn index_of(key: &[u8]) -> Option<usize> {
+    std::str::from_utf8(key.strip_prefix(b"c")?.split(|byte| *byte == b'.').next()?).ok()?.parse().ok()
+}
+
+pub(super) fn wide_names(plan: &Plan) -> impl Iterator<Item = String> + use<> {
+    let keyspaces = plan.extras().keyspaces.into_iter().enumerate();
+    keyspaces.filter(|(_, keyspace)| keyspace.kind == KeyspaceKind::Wide).map(|(index, _)| name(index))
+}
+
+pub(super) fn create_keyspaces(plan: &Plan) -> Vec<Command> {
+    let create = |(index, ColdKeyspace { kind, replication }): (usize, ColdKeyspace)| {
+        let conflict = match kind {
+            KeyspaceKind::Lww | KeyspaceKind::Wide => Conflict::Lww,
+            KeyspaceKind::Siblings => Conflict::Siblings,
+            KeyspaceKind::Linearizable | KeyspaceKind::Document => Conflict::Linearizable,
+        };
+        let (name, keyspace) =
+            (name(index), Keyspace { replication: replication.into(), conflict, ..Keyspace::default() });
+        let kind = match kind {
+            KeyspaceKind::Document => Kind::Document,
+            KeyspaceKind::Wide => Kind::Wide(cells::layout(plan.cluster.partition_count)),
+            _ => return Command::CreateKeyspace { name, keyspace },
+        };
+        Command::CreateKeyspaceOfKind { name, keyspace, kind }
+    };
+    plan.extras().keyspaces.into_iter().enumerate().map(create).collect()
+}
+
+/// One task for each cold keyspace.
+pub(super) struct Writers(Vec<SimulatedTask<Written>>);
+
+/// Writes until the workload ends.
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Writers {
+    let spawn = |(index, keyspace)| {
+        let times = (zero, plan.workload.duration_micros);
+        laboratory.spawn(write_keys(laboratory.clone(), cluster.clone(), (index, keyspace), times))
+    };
+    Writers(plan.extras().keyspaces.into_iter().enumerate().map(spawn).collect())
+}
+
+/// A new client at `node`. `serial` must not have been used in this keyspace.
+fn client(laboratory: &Laboratory, node: NodeId, (index, serial): (usize, u64)) -> Client<ClientWorld> {
+    let world = laboratory.client(ClientId(FIRST_CLIENT + ((index as u64) << 24) + serial), Some(node));
+    Client::new(world, node).in_keyspace(&name(index)).without_session()
+}
+
+async fn write_keys(
+    laboratory: Laboratory,
+    cluster: Cluster,
+    (index, keyspace): (usize, ColdKeyspace),
+    (zero, duration_micros): (u64, u64),
+) -> Written {
+    let (mut rng, mut history) = (laboratory.rng(&name(index)), History::default());
+    let is_agreed = matches!(keyspace.kind, KeyspaceKind::Linearizable | KeyspaceKind::Document);
+    for number in 0.. {
+        laboratory.sleep_micros(1 + rng.below(1 + 2 * duration_micros / KEYS)).await;
+        let invoked_micros = laboratory.now_micros() - zero;
+        if invoked_micros >= duration_micros {
+            break;
+        }
+        let node = *rng.pick(&cluster.nodes().collect::<Vec<_>>()).expect("a cluster has nodes");
+        let level = if is_agreed || rng.chance(2, 3) { Level::Quorum } else { Level::ONE };
+        let (mut client, key) = (client(&laboratory, node, (index, number)), key_name(index, number));
+        let (stored_key, value) = match keyspace.kind {
+            KeyspaceKind::Wide => (cells::address(key.clone().into()).key(), stored_value(number, VALUE_BYTES, true)),
+            KeyspaceKind::Document => (key.clone().into(), documents::document(0, number, VALUE_BYTES)),
+            KeyspaceKind::Siblings => (key.clone().into(), value_name(number).into()),
+            _ => (key.clone().into(), stored_value(number, VALUE_BYTES, true)),
+        };
+        let result = client.put(stored_key, value, level, TIMEOUT).await.result;
+        history.operations.push(Operation {
+            id: number as u32,
+            session: number as u32,
+            coordinator: node.to_string(),
+            key,
+            kind: OperationKind::Write,
+            written: Some(value_name(number)),
+            consistency: level.to_string(),
+            invoked_micros,
+            completed_micros: Some(laboratory.now_micros() - zero),
+            outcome: result.map_or_else(outcome, |_| Outcome::acknowledged()),
+        });
+    }
+    Written { name: name(index), keyspace, history, last: FinalValues::new() }
+}
+
+impl Writers {
+    /// Waits for the last writes, and reads every acknowledged key if the cluster is at rest. Also returns why one could not be read.
+    pub(super) async fn finish(
+        self,
+        laboratory: &Laboratory,
+        cluster: &Cluster,
+        is_at_rest: bool,
+    ) -> (Vec<Written>, Option<String>) {
+        let (mut all, mut unreadable) = (Vec::new(), None);
+        for (index, task) in self.0.into_iter().enumerate() {
+            let mut written = task.join().await.expect("writers are not cancelled");
+            if let Some(node) = cluster.nodes().find(|node| is_at_rest && cluster.member(*node).serving().is_some()) {
+                let mut client = client(laboratory, node, (index, written.history.operations.len() as u64));
+                let (last, failure) = written.read_back(laboratory, &mut client).await;
+                (written.last, unreadable) = (last, unreadable.or(failure));
+            }
+            all.push(written);
+        }
+        (all, unreadable)
+    }
+}
+
+impl Written {
+    pub(super) fn acknowledged(&self) -> impl Iterator<Item = &Operation> {
+        self.history.operations.iter().filter(|write| write.outcome.is_ok())
+    }
+
+    /// Reads the acknowledged keys at `all` through a client of this keyspace, up to the first that keeps failing.
+    pub(super) async fn read_back(
+        &self,
+        laboratory: &Laboratory,
+        client: &mut Client<ClientWorld>,
+    ) -> (FinalValues, Option<String>) {
+        let mut values = FinalValues::new();
+        for Operation { key, .. } in self.acknowledged() {
+            let deadline = laboratory.now_micros() + READ_MICROS;
+            let value = loop {
+                match self.read(laboratory, client, key).await {
+                    Ok(value) => break value,
+                    Err(_) if laboratory.now_micros() < deadline => laboratory.sleep_micros(50 * LOOK_MICROS).await,
+                    Err(failure) => return (values, Some(format!("{key} cannot be read: {}", failure.reason))),
+                }
+            };
+            values.insert(key.clone(), value);
+        }
+        (values, None)
+    }
+
+    async fn read(
+        &self,
+        laboratory: &Laboratory,
+        client: &mut Client<ClientWorld>,
+        key: &str,
+    ) -> Result<Option<String>, Failure> {
+        if self.keyspace.kind == KeyspaceKind::Wide {
+            return cells::read(client, (key, 0), Level::All, TIMEOUT, &|| laboratory.now_micros()).await;
+        }
+        let read = client.get_all(Bytes::from(key.to_string()), Level::All, TIMEOUT).await.result?;
+        Ok(match self.keyspace.kind {
+            KeyspaceKind::Siblings => carts::contents(&read),
+            _ => read.values.first().map(|value| value_text(value)),
+        })
+    }
+}

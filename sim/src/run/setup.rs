@@ -1,0 +1,173 @@
+//! What a plan means for the simulated world: links, disks, clocks, node configurations and the workload's keyspace.
+//!
+//! `nodes.rs` starts and controls the machines that are set up like this.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use cluster::config::NodeConfig;
+use cluster::metadata;
+use cluster::world::{NodeId, Peer};
+use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
+
+use super::machine::address;
+use super::{cells, defaults, documents};
+use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Member, Plan, SHORT_GC_GRACE_MICROS, Target};
+use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings};
+
+/// A member of the plan as the network knows it.
+pub(super) fn peer(member: &Member) -> Peer {
+    match member {
+        Member::Node(node) => Peer::Node(*node),
+        Member::Client(number) => Peer::Client(super::sessions::client_id(*number)),
+    }
+}
+
+pub(super) fn latency(latency: scenario::Latency) -> Latency {
+    if latency.median_micros == latency.p99_micros {
+        Latency::fixed(latency.median_micros)
+    } else {
+        Latency::quantiles(latency.median_micros, latency.p99_micros)
+    }
+}
+
+pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
+    let network = laboratory.network();
+    let default = LinkSettings {
+        latency: latency(plan.network.latency),
+        loss_ppm: plan.network.loss_ppm,
+        duplicate_ppm: plan.network.duplicate_ppm,
+    };
+    network.set_default_link(default);
+    network.set_near_link(LinkSettings { latency: Latency::fixed(50), ..default });
+    for ((from, to), settings) in plan_links(plan, default) {
+        network.set_link(from, to, settings);
+    }
+}
+
+/// The links that the plan gives settings of their own.
+pub(super) fn plan_links(plan: &Plan, default: LinkSettings) -> BTreeMap<(Peer, Peer), LinkSettings> {
+    let mut links = BTreeMap::new();
+    for link in &plan.network.links {
+        let settings = LinkSettings {
+            latency: link.latency.map_or(default.latency, latency),
+            loss_ppm: link.loss_ppm.unwrap_or(default.loss_ppm),
+            duplicate_ppm: link.duplicate_ppm.unwrap_or(default.duplicate_ppm),
+        };
+        for from in &link.from {
+            links.extend(link.to.iter().map(|to| ((peer(from), peer(to)), settings)));
+        }
+    }
+    links
+}
+
+pub(super) fn settings(plan: &Plan, node: NodeId) -> NodeSettings {
+    let sync = plan.disk.nodes.iter().find(|(named, _)| *named == node).map_or(plan.disk.latency, |(_, own)| *own);
+    let clock = plan.clocks.iter().find(|clock| clock.node == node);
+    NodeSettings {
+        skew_micros: clock.map_or(0, |clock| clock.skew_micros),
+        drift_ppm: clock.map_or(0, |clock| clock.drift_ppm),
+        disk: DiskSettings { sync: latency(sync), ..DiskSettings::default() },
+        buggify: plan.cluster.buggify,
+    }
+}
+
+/// Where a node keeps its data.
+pub(super) const DATA: &str = "/data";
+
+/// How a node compacts: unless the plan says, nodes differ. Levels are small, so that there are some; where the plan says,
+/// tables are as large as memtables, for what is looked at then is the bytes and not the price of a file.
+fn compaction(plan: &Plan, node: NodeId) -> Strategy {
+    let table_bytes = match plan.cluster.compaction {
+        Compaction::Mixed => 16 << 10,
+        _ => plan.cluster.memtable_bytes,
+    };
+    match (plan.cluster.compaction, node.0 % 3) {
+        (Compaction::Leveled, _) | (Compaction::Mixed, 1) => {
+            Strategy::Leveled(Leveled { base_bytes: 32 << 10, fanout: 4, table_bytes, ..Leveled::default() })
+        }
+        (Compaction::Tiered, _) | (Compaction::Mixed, 2) => {
+            Strategy::Tiered(Tiered { table_bytes, ..Tiered::default() })
+        }
+        (Compaction::LazyLeveled | Compaction::Mixed, _) => {
+            Strategy::LazyLeveled(LazyLeveled { table_bytes, ..LazyLeveled::default() })
+        }
+    }
+}
+
+/// The name of the wide keyspace.
+pub(super) const CELLS: &str = "cells";
+
+/// The name of the keyspace that clients use; empty for the one without a name.
+pub(crate) fn keyspace_of(plan: &Plan) -> &'static str {
+    match plan.workload.target {
+        Target::Keyspace => "users",
+        Target::Defaults => defaults::KEYSPACE,
+        Target::Carts => "carts",
+        Target::Cells => CELLS,
+        Target::Registers => "registers",
+        Target::Documents => documents::KEYSPACE,
+        Target::Rows | Target::Settings => "",
+    }
+}
+
+/// Creates the keyspace that clients use; `None` for the one that is always there.
+pub(crate) fn create_keyspace(plan: &Plan) -> Option<metadata::Command> {
+    let name = keyspace_of(plan).to_string();
+    let conflict = match plan.workload.target {
+        Target::Carts => metadata::Conflict::Siblings,
+        Target::Registers | Target::Documents => metadata::Conflict::Linearizable,
+        _ => metadata::Conflict::Lww,
+    };
+    let keyspace = match plan.workload.target {
+        Target::Defaults => defaults::keyspace(plan),
+        _ => metadata::Keyspace { replication: usize::from(plan.cluster.replication), conflict, ..Default::default() },
+    };
+    let kind = match plan.workload.target {
+        Target::Cells => metadata::Kind::Wide(cells::layout(plan.cluster.partition_count)),
+        Target::Documents => metadata::Kind::Document,
+        _ => return (!name.is_empty()).then_some(metadata::Command::CreateKeyspace { name, keyspace }),
+    };
+    Some(metadata::Command::CreateKeyspaceOfKind { name, keyspace, kind })
+}
+
+/// How many replicas keys have outside of the keyspace that clients use: in half of the clusters that do what is legal but rare it is
+/// another number, and data moves for both.
+pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Plan) -> usize {
+    let mut rng = laboratory.rng("replication of others");
+    let may_differ = plan.cluster.buggify && plan.cluster.metadata && !keyspace_of(plan).is_empty();
+    match may_differ && rng.chance(1, 2) {
+        true => 1 + rng.below(u64::from(plan.cluster.node_count)) as usize,
+        false => usize::from(plan.cluster.replication),
+    }
+}
+
+pub(super) fn config(plan: &Plan, node: NodeId) -> NodeConfig {
+    NodeConfig {
+        node,
+        data: PathBuf::from(DATA),
+        is_in_group: plan.cluster.metadata,
+        nodes: plan.cluster.nodes().map(|node| (node, address(node, 0))).collect(),
+        replication: usize::from(plan.cluster.replication),
+        partitions: plan.cluster.partition_count,
+        durability: match plan.cluster.durability {
+            scenario::Durability::Always => engine::Durability::Always,
+            scenario::Durability::Interval { micros } => engine::Durability::Interval(Duration::from_micros(micros)),
+            scenario::Durability::None => engine::Durability::None,
+        },
+        max_clock_offset: Duration::from_micros(plan.cluster.max_clock_offset_micros),
+        request_timeout: Duration::from_micros(plan.cluster.coordinator_timeout_micros),
+        wal_segment_bytes: plan.cluster.wal_segment_bytes,
+        memory_bytes: plan.cluster.memory_bytes.max(plan.cluster.memtable_bytes * 4) as usize,
+        memtable_bytes: plan.cluster.memtable_bytes as usize,
+        compaction: compaction(plan, node),
+    }
+}
+
+/// How long nodes keep tombstones. A scenario with `buggify` that does not say so leaves it to the seed.
+pub(super) fn gc_grace(laboratory: &Laboratory, plan: &Plan) -> Duration {
+    let is_short = plan.cluster.buggify && laboratory.draws_as_site("deletions are kept for a moment");
+    let drawn = if is_short { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS };
+    Duration::from_micros(plan.extras().gc_grace_micros.unwrap_or(drawn))
+}

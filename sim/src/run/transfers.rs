@@ -1,0 +1,115 @@
+//! Waits for rebuilds and hand-overs after the faults, and does what the manual tells an operator to do when they are blocked.
+//!
+//! ```text
+//!   a rebuild asks for it                       `accept-loss`, but only in a run that has lost or damaged a disk
+//!   a corrupt node that does not start blocks   its data directory is moved away, and it is rebuilt
+//! ```
+
+use std::time::Duration;
+
+use cluster::metadata::{Command, GroupStatus, Request};
+use cluster::world::NodeId;
+
+use super::nodes::{Cluster, LOOK_MICROS};
+use crate::check::ledger::Cause;
+use crate::world::Laboratory;
+
+/// A transfer that has made no progress for this long is blocked.
+const STANDSTILL_MICROS: u64 = 10_000_000;
+
+/// How long the rebuild of a corrupt node may take.
+const REBUILD_MICROS: u64 = 60_000_000;
+
+/// Why transfers did not end.
+pub(super) enum Blocked {
+    /// Faults took the metadata of most voters, so only `cluster recover` could bring the group back.
+    GroupLost,
+    /// They should have.
+    Stuck(String),
+}
+
+/// Runs `accept-loss` for every node whose transfer asks for it. In a run that damages no disk, asking is a bug.
+pub(super) async fn accept_losses(cluster: &Cluster) {
+    for (node, machine) in cluster.machines() {
+        if cluster.may_lose_disks && machine.asks_to_accept_loss() {
+            cluster.operate(Request::Change(Command::AcceptLoss { node: *node }), Duration::from_secs(1)).await;
+        }
+    }
+}
+
+/// Waits until every new disk is filled and everything is handed over. Returns the corrupt nodes that had to be rebuilt for that.
+pub(super) async fn finish(
+    laboratory: &Laboratory,
+    cluster: &Cluster,
+    deadline_micros: u64,
+) -> Result<Vec<NodeId>, Blocked> {
+    let Err(reason) = wait(laboratory, cluster, deadline_micros).await else { return Ok(Vec::new()) };
+    let corrupt: Vec<NodeId> = cluster.nodes().filter(|node| is_corrupt(cluster, *node)).collect();
+    if corrupt.is_empty() {
+        return Err(Blocked::Stuck(reason));
+    }
+    let newest =
+        cluster.nodes().filter_map(|node| status(cluster, node)).max_by_key(|status| (status.term, status.last));
+    let voters = newest.map(|status| status.voters).unwrap_or_default();
+    let is_lost = |node: &&NodeId| corrupt.contains(node) || status(cluster, **node).is_some_and(|it| it.cluster == 0);
+    if voters.iter().filter(is_lost).count() * 2 >= voters.len() {
+        return Err(Blocked::GroupLost);
+    }
+    for node in corrupt.iter().copied() {
+        cluster.ledger.destroy(cluster, node, Cause::Operator, || {
+            cluster.power_loss(node);
+            cluster.member(node).machine.disk().replace(None);
+        });
+        cluster.member(node).start();
+    }
+    let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
+    cluster.wait_until_started(laboratory, deadline_micros).await;
+    wait(laboratory, cluster, deadline_micros).await.map(|()| corrupt).map_err(Blocked::Stuck)
+}
+
+fn status(cluster: &Cluster, node: NodeId) -> Option<GroupStatus> {
+    Some(cluster.member(node).serving()?.group()?.view().status.clone())
+}
+
+/// Whether a node refuses to start, or has left the metadata group, because of a corrupt file.
+fn is_corrupt(cluster: &Cluster, node: NodeId) -> bool {
+    let failure = cluster.member(node).lock().failure.clone();
+    cluster.may_lose_disks
+        && failure.or_else(|| status(cluster, node)?.stopped).is_some_and(|why| why.contains("corrupt"))
+}
+
+/// A transfer that makes progress may pass the deadline: over a slow link many partitions take minutes.
+async fn wait(laboratory: &Laboratory, cluster: &Cluster, deadline_micros: u64) -> Result<(), String> {
+    let (mut before, mut went_on_micros) = (Vec::new(), 0);
+    loop {
+        accept_losses(cluster).await;
+        let (unfinished, now_micros) = (unfinished(cluster), laboratory.now_micros());
+        if unfinished.is_empty() {
+            return Ok(());
+        }
+        let stands_still = now_micros >= went_on_micros + STANDSTILL_MICROS || now_micros >= 10 * deadline_micros;
+        if now_micros >= deadline_micros && stands_still {
+            let nodes: Vec<String> = cluster.nodes().map(|node| cluster.member(node).describe(node)).collect();
+            return Err(format!("{} ({})", unfinished.join("; "), nodes.join(", ")));
+        }
+        if unfinished != before {
+            (before, went_on_micros) = (unfinished, now_micros);
+        }
+        laboratory.sleep_micros(LOOK_MICROS).await;
+    }
+}
+
+fn unfinished(cluster: &Cluster) -> Vec<String> {
+    let serving = cluster.machines().iter().filter_map(|(node, machine)| Some((node, machine.serving()?)));
+    let filling = serving.filter_map(|(node, serving)| match (serving.filling(), serving.group()) {
+        (Some(progress), _) => Some(format!("the disk of {node} is not filled: {progress}")),
+        (None, Some(group)) if group.placement().epoch() == 0 => {
+            Some(format!("{node} was not taken back with its new disk"))
+        }
+        _ => None,
+    });
+    let pending = cluster.newest().map(|newest| newest.pending_sources()).unwrap_or_default();
+    let pending =
+        pending.iter().map(|(node, partitions)| format!("{node} has not handed over {} partitions", partitions.len()));
+    filling.chain(pending).collect()
+}

@@ -1,0 +1,134 @@
+//! The scenario keys that came after [`Plan`] was released: GC grace period, buggify sites, cold keyspaces, and the operator.
+//!
+//! `Plan` and all its parts are exhaustive public types, so they cannot gain a field, and campaigns and the shrinker pass plans by value.
+//! These keys therefore travel as a trailer of `Plan::about`. Only this file knows that. A scenario without them has no trailer.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::plan::Plan;
+
+/// Separates the description from the trailer. Validation refuses a description that contains it.
+pub(super) const SEPARATOR: &str = "\n\u{1e}extras: ";
+
+/// A grace period with which tombstones are purged within a run, and which still outlasts its requests.
+pub(crate) const SHORT_GC_GRACE_MICROS: u64 = 4_000_000;
+
+/// That of production nodes.
+pub(crate) const GC_GRACE_MICROS: u64 = 3_600_000_000;
+
+/// See the module. `None` leaves a choice to the seed.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Extras {
+    pub(crate) gc_grace_micros: Option<u64>,
+    pub(crate) buggify_sites: Option<BTreeSet<String>>,
+    pub(crate) keyspaces: Vec<ColdKeyspace>,
+    pub(crate) operator: OperatorPlan,
+}
+
+/// A keyspace beside that of the workload, in which each key is written once.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ColdKeyspace {
+    pub(crate) kind: KeyspaceKind,
+    pub(crate) replication: u16,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum KeyspaceKind {
+    Lww,
+    Siblings,
+    Linearizable,
+    Document,
+    Wide,
+}
+
+impl KeyspaceKind {
+    /// With their names in scenario files.
+    pub(crate) const ALL: [(&'static str, Self); 5] = [
+        ("lww", Self::Lww),
+        ("siblings", Self::Siblings),
+        ("linearizable", Self::Linearizable),
+        ("document", Self::Document),
+        ("wide", Self::Wide),
+    ];
+
+    pub(crate) fn name(self) -> &'static str {
+        Self::ALL.iter().find(|(_, kind)| *kind == self).expect("every kind has a name").0
+    }
+}
+
+/// What an operator does while the workload runs.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct OperatorPlan {
+    /// Whether the cluster is backed up every few seconds, and restored at the end.
+    pub(crate) backups: Option<bool>,
+    /// Whether some backups find a node of another cluster at the address of a member.
+    pub(crate) foreign_node: bool,
+    /// Whether `accept-loss` is run when a rebuild asks for it.
+    pub(crate) accepts_loss: bool,
+}
+
+impl Plan {
+    /// The text of the scenario's `about` key.
+    pub fn description(&self) -> &str {
+        self.about.split_once(SEPARATOR).map_or(&self.about, |(description, _)| description)
+    }
+
+    pub(crate) fn extras(&self) -> Extras {
+        self.about.split_once(SEPARATOR).and_then(|(_, json)| serde_json::from_str(json).ok()).unwrap_or_default()
+    }
+
+    pub(crate) fn change_extras(&mut self, change: impl FnOnce(&mut Extras)) {
+        let mut extras = self.extras();
+        change(&mut extras);
+        self.about.truncate(self.description().len());
+        if extras != Extras::default() {
+            self.about.extend([SEPARATOR, &serde_json::to_string(&extras).expect("extras are plain values")]);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{is_valid, parse};
+    use super::*;
+
+    fn plan(lines: &str) -> Result<Plan, String> {
+        let text = format!("name: a\nabout: b\nexpect: {{ lost_writes: 0 }}\n{lines}");
+        parse("x.yaml", &text).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn the_keys_are_read_and_written_and_leave_other_plans_alone() {
+        let mut full = plan(
+            "cluster: { metadata: true, buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
+             keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }",
+        )
+        .unwrap();
+        let Extras { gc_grace_micros, buggify_sites, keyspaces, operator } = full.extras();
+        assert_eq!((gc_grace_micros, buggify_sites.unwrap().len()), (Some(5_000_000), 1));
+        assert_eq!(keyspaces.iter().map(|keyspace| keyspace.replication).collect::<Vec<_>>(), [3, 1]);
+        assert_eq!(operator, OperatorPlan { backups: Some(true), foreign_node: false, accepts_loss: true });
+        assert!(is_valid(&full) && full.description() == "b");
+        full.change_extras(|extras| *extras = Extras::default());
+        assert_eq!((full.about.as_str(), plan("").unwrap().about.as_str()), ("b", "b"));
+    }
+
+    #[test]
+    fn keys_that_cannot_have_an_effect_are_refused() {
+        for (lines, reason) in [
+            ("cluster: { gc_grace: 1s }", "four times"),
+            ("buggify_sites: []", "buggify: true"),
+            ("cluster: { buggify: true }\nbuggify_sites: [a replica answers lat]", "a replica answers late"),
+            ("keyspaces: [{ kind: lww }]", "metadata group"),
+            ("cluster: { metadata: true }\nkeyspaces: [{ kind: lww, replication: 4 }]", "need as many nodes"),
+            ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
+            ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
+            ("operator: { accepts_loss: true }", "metadata group"),
+        ] {
+            let error = plan(lines).unwrap_err();
+            assert!(error.contains(reason), "{lines}: {error}");
+        }
+    }
+}

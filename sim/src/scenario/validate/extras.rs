@@ -1,0 +1,96 @@
+//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces` and `operator`.
+//!
+//! A key that could have no effect in its scenario is refused.
+
+use std::collections::BTreeSet;
+
+use super::super::extras::{ColdKeyspace, Extras, KeyspaceKind, OperatorPlan, SEPARATOR};
+use super::super::plan::ClusterPlan;
+use super::super::raw;
+use super::truth;
+use crate::world::BUGGIFY_SITES;
+use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Text, units, word};
+
+/// Each has a client of its own, and rows in every disk image of the ledger.
+const KEYSPACES_MAX: usize = 16;
+
+impl Checker {
+    pub(super) fn extras(&mut self, raw: &raw::Scenario, cluster: &ClusterPlan) -> Extras {
+        if let Some(about) = raw.about.as_ref().filter(|about| about.text.contains(SEPARATOR)) {
+            let expected = "text without control characters";
+            self.refuse(
+                about.path.clone(),
+                Flaw::NotUnderstood { text: about.text.escape_debug().to_string(), expected },
+            );
+        }
+        Extras {
+            gc_grace_micros: raw.cluster.as_ref().and_then(|raw| self.gc_grace(&raw.gc_grace, cluster)),
+            buggify_sites: raw.buggify_sites.as_ref().map(|sites| self.buggify_sites(sites, cluster)),
+            keyspaces: self.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), cluster),
+            operator: self.operator(&raw.operator.clone().unwrap_or_default(), cluster),
+        }
+    }
+
+    fn gc_grace(&mut self, text: &Option<Text>, cluster: &ClusterPlan) -> Option<u64> {
+        self.optional(text, |text| match units::time(text)? {
+            micros if micros / 4 >= cluster.coordinator_timeout_micros => Ok(micros),
+            _ => Err(Flaw::NotUnderstood {
+                text: text.to_string(),
+                expected: "at least four times the cluster's timeout",
+            }),
+        })
+    }
+
+    fn buggify_sites(&mut self, sites: &[Text], cluster: &ClusterPlan) -> BTreeSet<String> {
+        if !cluster.buggify {
+            let (key, reason) = ("buggify_sites", "no site is active without `cluster: { buggify: true }`");
+            self.refuse(FieldPath::root().key(key), Contradiction::MeansNothing { key, reason });
+        }
+        let known: Vec<_> = BUGGIFY_SITES.iter().map(|site| (*site, *site)).collect();
+        let sites = sites.iter().filter_map(|site| self.optional(&Some(site.clone()), |text| word(text, &known)));
+        sites.map(String::from).collect()
+    }
+
+    fn cold_keyspaces(&mut self, raw: &[raw::Keyspace], cluster: &ClusterPlan) -> Vec<ColdKeyspace> {
+        let path = FieldPath::root().key("keyspaces");
+        if !raw.is_empty() && !cluster.metadata {
+            self.refuse(path.clone(), Contradiction::NoMetadataGroup);
+        }
+        if raw.len() > KEYSPACES_MAX {
+            let text = format!("{} keyspaces", raw.len());
+            self.refuse(path.clone(), Flaw::NotUnderstood { text, expected: "a list of at most 16" });
+        }
+        let keyspace = |(position, raw): (usize, &raw::Keyspace)| {
+            let (path, nodes) = (path.index(position), u64::from(cluster.node_count));
+            if raw.kind.is_none() {
+                let purpose = "lww, siblings, linearizable, document or wide";
+                self.refuse(path.clone(), Flaw::Missing { key: "kind", purpose });
+            }
+            let number = |text: &str| units::whole_number(text, 1, u64::from(u16::MAX));
+            let replication = self.value(&raw.replication, u64::from(cluster.replication), number);
+            if replication > nodes {
+                self.refuse(path.key("replication"), Contradiction::ReplicationExceedsNodes { replication, nodes });
+            }
+            let kind = self.value(&raw.kind, KeyspaceKind::Lww, |text| word(text, &KeyspaceKind::ALL));
+            ColdKeyspace { kind, replication: replication as u16 }
+        };
+        raw.iter().enumerate().map(keyspace).collect()
+    }
+
+    fn operator(&mut self, raw: &raw::Operator, cluster: &ClusterPlan) -> OperatorPlan {
+        let operator = OperatorPlan {
+            backups: self.optional(&raw.backups, truth),
+            foreign_node: self.value(&raw.foreign_node, false, truth),
+            accepts_loss: self.value(&raw.accepts_loss, false, truth),
+        };
+        let path = FieldPath::root().key("operator");
+        if (operator.foreign_node || operator.accepts_loss) && !cluster.metadata {
+            self.refuse(path.clone(), Contradiction::NoMetadataGroup);
+        }
+        if operator.foreign_node && operator.backups != Some(true) {
+            let (key, reason) = ("foreign_node", "only backups meet it: say `backups: true`");
+            self.refuse(path.key(key), Contradiction::MeansNothing { key, reason });
+        }
+        operator
+    }
+}

@@ -1,0 +1,49 @@
+//! Draws what goes on beside the workload: tombstone GC, buggify sites, cold keyspaces, backups and accepted losses.
+//!
+//! Each choice is written into the plan, so a saved scenario means the same with every seed. What a theme has chosen stays.
+
+use engine::world::Rng;
+
+use crate::fault::dice::one_of;
+use crate::scenario::{Action, ColdKeyspace, GC_GRACE_MICROS, KeyspaceKind, Plan, SHORT_GC_GRACE_MICROS};
+use crate::world::BUGGIFY_SITES;
+
+pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
+    let purges = plan.cluster.coordinator_timeout_micros * 4 <= SHORT_GC_GRACE_MICROS && rng.fork("gc").chance(3, 4);
+    let keyspaces = cold_keyspaces(plan, &mut rng.fork("keyspaces"));
+    let mut backups = rng.fork("backups");
+    let has_group = plan.cluster.metadata;
+    plan.change_extras(|extras| {
+        extras.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
+        extras.keyspaces.extend(keyspaces);
+        let backs_up = *extras.operator.backups.get_or_insert(backups.chance(1, 3));
+        extras.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
+    });
+    draw_sites(plan, &rng.fork("sites"));
+    let loses_disks = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
+    plan.change_extras(|extras| {
+        extras.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4)
+    });
+}
+
+/// One site in four is active, so that sites do not drown each other.
+pub(super) fn draw_sites(plan: &mut Plan, rng: &Rng) {
+    let sites = BUGGIFY_SITES.iter().filter(|site| rng.fork(site).chance(1, 4)).map(ToString::to_string);
+    let sites = plan.cluster.buggify.then(|| sites.collect());
+    plan.change_extras(|extras| extras.buggify_sites = sites);
+}
+
+fn cold_keyspaces(plan: &Plan, rng: &mut Rng) -> Vec<ColdKeyspace> {
+    if !plan.cluster.metadata {
+        return Vec::new();
+    }
+    // The only replica of a corrupt block waits for `scrub --accept-loss`, which no simulated operator runs.
+    let rots = plan.faults.iter().any(|fault| matches!(fault.action, Action::BitRot { .. }));
+    let factors: &[u16] = if rots { &[2, 3, 3, 5] } else { &[1, 1, 2, 3, 3, 5] };
+    let count = one_of(rng, &[0, 0, 1, 1, 2, 3]);
+    let keyspace = |_| ColdKeyspace {
+        kind: one_of(rng, &KeyspaceKind::ALL).1,
+        replication: one_of(rng, factors).min(plan.cluster.node_count),
+    };
+    (0..count).map(keyspace).collect()
+}

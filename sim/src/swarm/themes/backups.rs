@@ -1,0 +1,27 @@
+//! Backups are taken while partitions keep moving, one disk is slow, and perhaps a node is down.
+//!
+//! With one replica, a backup whose parts are of different placements has no copy of a partition that moved in between.
+
+use engine::world::Rng;
+
+use super::parts::{SECOND, at, crash, reset, shuffled};
+use crate::fault::dice::one_of;
+use crate::scenario::{Action, FaultPlan, Latency, MetadataFault, Plan, Target, TimeRange, Times};
+
+pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
+    let target = one_of(rng, &[Target::Rows, Target::Carts, Target::Cells, Target::Registers]);
+    reset(plan, one_of(rng, &[(4, 1), (5, 1), (4, 2), (5, 3)]), target);
+    (plan.workload.key_count, plan.workload.operations_per_second) = (64, 30);
+    plan.change_extras(|extras| extras.operator.backups = Some(true));
+    let nodes = shuffled(plan, rng);
+    plan.disk.nodes.push((nodes[0], Latency { median_micros: 10_000, p99_micros: 40_000 }));
+    let every = TimeRange { least_micros: rng.within(SECOND..2 * SECOND), most_micros: 2 * SECOND };
+    plan.faults.push(FaultPlan {
+        times: Times::Every { every, from_micros: 0, until_micros: plan.workload.duration_micros },
+        lasts: Some(TimeRange::fixed(every.least_micros - SECOND / 10)),
+        action: Action::Metadata(MetadataFault::Rebalance),
+    });
+    if rng.chance(1, 2) {
+        plan.faults.push(at(rng.within(3 * SECOND..6 * SECOND), crash(nodes[1], 4 * SECOND, rng)));
+    }
+}
