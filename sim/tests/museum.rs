@@ -1,4 +1,4 @@
-//! Every bug of the museum can still be planted, and the museum says so of one that cannot.
+//! Every mutant still applies, and `storm museum` names one that does not.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 use std::path::{Path, PathBuf};
@@ -18,7 +18,7 @@ fn git(folder: &Path, arguments: &[&str]) {
 }
 
 #[test]
-fn every_patch_applies_and_the_canary_is_among_them() {
+fn every_mutant_applies_and_the_canary_is_among_them() {
     let output = museum(&root(), &["--check"]);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let said = String::from_utf8(output.stdout).unwrap();
@@ -29,20 +29,25 @@ fn every_patch_applies_and_the_canary_is_among_them() {
 }
 
 #[test]
-fn a_patch_that_no_longer_applies_is_refused_with_its_name_and_what_to_do() {
+fn a_mutant_survives_a_move_and_is_refused_by_name_once_its_code_has_changed() {
     let folder = tempfile::tempdir().unwrap();
     git(folder.path(), &["init", "--quiet"]);
-    std::fs::create_dir_all(folder.path().join("sim/museum")).unwrap();
-    let patch = "# title: a\n# origin: b\n# mechanism: c\n# check: d\n# campaign: e\n\ndiff --git a/x.rs b/x.rs\n\
-                 --- a/x.rs\n+++ b/x.rs\n@@ -1 +1 @@\n-was\n+is\n";
-    std::fs::write(folder.path().join("sim/museum/001-a.patch"), patch).unwrap();
-    std::fs::write(folder.path().join("x.rs"), "was\n").unwrap();
+    let write = |file: &str, text: &str| {
+        std::fs::create_dir_all(folder.path().join(file).parent().unwrap()).unwrap();
+        std::fs::write(folder.path().join(file), text).unwrap();
+    };
+    let notes = "title: a\norigin: b\nmechanism: c\ncheck: d\ncampaign: e\n";
+    write("sim/museum/001-a.yaml", &format!("{notes}edits: [{{ item: close, replace: sync();, with: '' }}]"));
+    write("engine/src/a.rs", "fn close() { sync(); }");
     assert!(museum(folder.path(), &["--check"]).status.success());
-    std::fs::write(folder.path().join("x.rs"), "has changed\n").unwrap();
+    write("engine/src/a.rs", "");
+    write("cluster/src/b.rs", "fn close() {\n    // Durable.\n    sync();\n}");
+    assert!(museum(folder.path(), &["--check"]).status.success());
+    write("cluster/src/b.rs", "fn close() { flush(); }");
     let output = museum(folder.path(), &[]);
     let errors = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{errors}");
-    assert!(errors.contains("001-a.patch no longer applies") && errors.contains("git apply --3way"), "{errors}");
+    assert!(errors.contains("001-a.yaml no longer applies") && errors.contains("sync();"), "{errors}");
 }
 
 #[test]

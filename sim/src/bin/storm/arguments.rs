@@ -58,7 +58,7 @@ pub(crate) enum Command {
     List(List),
     /// Write a page that opens from a file: of one run, of a campaign, or of what every quorum gives and costs.
     Report(crate::report::Report),
-    /// Plant known bugs in a copy of the source tree, and see which of them the laboratory finds, and how fast.
+    /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
     Museum(crate::museum::Museum),
     /// Say which code of the engine and the cluster no simulated run reaches, the largest function first.
     Coverage(crate::coverage::Coverage),

@@ -17,7 +17,7 @@ use rustix::process::Pid;
 /// Between two looks.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
-/// How nice a program is to others, of 19, at least: compilers go first, since whoever looks for a bug waits for the next one's.
+/// The lowest nice value of a child process.
 pub(super) const NICENESS: i32 = 10;
 
 /// Linux tells processor time in hundredths of a second, on every platform.

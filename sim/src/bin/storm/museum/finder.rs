@@ -28,6 +28,7 @@ use sim::swarm::NAME as SWARM;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::child::{self, Ended};
+use super::switch::VARIABLE;
 use crate::{Failed, named};
 
 /// Seeds of a slice of drawn scenarios.
@@ -154,6 +155,8 @@ pub(super) struct Search {
 /// The program that is looked into, and what it offers.
 pub(super) struct Finders {
     storm: PathBuf,
+    /// The number of the mutant that is switched on.
+    mutant: u32,
     /// Where it is run: the scenarios are there.
     folder: PathBuf,
     scenarios: Vec<String>,
@@ -202,9 +205,10 @@ struct Slice {
 
 impl Finders {
     /// The finders of a program, with the library of the tree that it was built from.
-    pub(super) fn of(storm: PathBuf, folder: &Path) -> Result<Self, Failed> {
+    pub(super) fn of(storm: PathBuf, mutant: u32, folder: &Path) -> Result<Self, Failed> {
         let scenarios = named::files_of_library(folder)?;
-        let mut finders = Self { storm, folder: folder.to_path_buf(), scenarios, there: Vec::new(), shrinks: false };
+        let mut finders =
+            Self { storm, mutant, folder: folder.to_path_buf(), scenarios, there: Vec::new(), shrinks: false };
         let help = Command::new(&finders.storm).arg("--help").output();
         let help = help.map_err(|error| Failed::environment(format!("{}: {error}", finders.storm.display())))?;
         let help = String::from_utf8_lossy(&help.stdout).into_owned();
@@ -217,8 +221,18 @@ impl Finders {
     /// The program, to be run in the tree that it was built from.
     pub(super) fn storm(&self) -> Command {
         let mut command = Command::new(&self.storm);
-        command.current_dir(&self.folder);
+        command.current_dir(&self.folder).env(VARIABLE, self.mutant.to_string());
         command
+    }
+
+    /// Whether the command of an earlier finding still fails.
+    pub(super) fn fails_again(&self, earlier: &Finding) -> Result<bool, Failed> {
+        let arguments: Vec<String> = earlier.replay.split_whitespace().skip(1).map(str::to_string).collect();
+        let ended =
+            child::run(self.storm().args(&arguments), child::NICENESS, |time| time < earlier.finder.slice_most());
+        let ended = ended.map_err(|error| Failed::environment(format!("{}: {error}", self.storm.display())))?;
+        // A usage error means that the case is gone, such as a renamed scenario.
+        Ok(ended.code != Some(2) && finding(earlier.finder, &arguments, &ended)?.is_some())
     }
 
     /// Looks until something is found, or patience ends.
@@ -500,7 +514,7 @@ mod tests {
         }
         let search = |there: &[Finder], most| {
             let (storm, folder, there) = (PathBuf::from("sh"), folder.path().to_path_buf(), there.to_vec());
-            let finders = Finders { storm, folder, scenarios: Vec::new(), there, shrinks: false };
+            let finders = Finders { storm, mutant: 0, folder, scenarios: Vec::new(), there, shrinks: false };
             finders.search(1, &Patience::of(Duration::from_millis(most))).expect("sh runs")
         };
         let found = search(&[Finder::Crashes, Finder::Consensus], 60_000);
@@ -512,8 +526,14 @@ mod tests {
     #[test]
     fn no_two_slices_of_a_search_are_the_same_and_every_scenario_has_its_turn() {
         let scenarios = ["a", "b", "c"].map(|name| format!("scenarios/{name}.yaml")).to_vec();
-        let finders =
-            Finders { storm: PathBuf::new(), folder: PathBuf::new(), scenarios, there: Vec::new(), shrinks: false };
+        let finders = Finders {
+            storm: PathBuf::new(),
+            mutant: 0,
+            folder: PathBuf::new(),
+            scenarios,
+            there: Vec::new(),
+            shrinks: false,
+        };
         for finder in Finder::ALL {
             let slices: Vec<String> =
                 (0..6).map(|number| finders.slice(finder, 1_001, number).arguments.join(" ")).collect();

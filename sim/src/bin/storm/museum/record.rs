@@ -1,12 +1,7 @@
-//! What became of each bug, one line of JSON each, so that a museum tour that was interrupted goes on where it was.
+//! The result of the searches for each mutant, one JSON line each. The last line with a name counts.
 //!
-//! ```text
-//!   results.jsonl   { name, title, patch, source, build_seconds, searches: [...] }      the last line of a name holds
-//!
-//!   sim/museum/results.jsonl, what the page shows ─▶ OUT/results.jsonl, what tours here found since ─▶ `--readme`: both
-//! ```
-//!
-//! A line is believed while the patch and everything that decides what the program does have the hashes that it says.
+//! `sim/museum/results.jsonl` is what the README shows; `OUT/results.jsonl` adds what runs on this machine have found since. A record is
+//! current while its hashes match the mutant's edits and the source tree.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
@@ -16,8 +11,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::exhibit::{CONTROL, Exhibit};
 use super::finder::Search;
+use super::mutant::{CONTROL, Mutant};
 use super::shrink::Shrunk;
 use crate::Failed;
 
@@ -26,7 +21,7 @@ use crate::Failed;
 pub(super) struct Record {
     pub(super) name: String,
     pub(super) title: String,
-    /// The hash of the patch.
+    /// The hash of the mutant's edits.
     pub(super) patch: String,
     /// The hash of the source tree without it.
     pub(super) source: String,
@@ -107,7 +102,7 @@ impl Results {
                 }
                 Err(_) if index + 1 == lines && !text.ends_with('\n') => {}
                 Err(error) => {
-                    let why = "remove the line, or begin anew with another --out";
+                    let why = "remove the line, or use another --out";
                     return Err(Failed::usage(format!("{}:{}: {error}: {why}", path.display(), index + 1)));
                 }
             }
@@ -133,9 +128,9 @@ impl Results {
         self.records.get(name)
     }
 
-    /// The record of an exhibit that still holds.
-    pub(super) fn holding(&self, exhibit: &Exhibit, source: &str) -> Option<&Record> {
-        self.of(&exhibit.name).filter(|record| record.source == source && record.patch == exhibit.hash())
+    /// A mutant's record, unless its edits or the source tree have changed since.
+    pub(super) fn current(&self, mutant: &Mutant, source: &str) -> Option<&Record> {
+        self.of(&mutant.name).filter(|record| record.source == source && record.patch == mutant.hash())
     }
 
     /// Writes a record down.
@@ -160,6 +155,7 @@ fn for_appending(path: &Path) -> io::Result<File> {
 #[cfg(test)]
 mod tests {
     use super::super::finder::{Finder, Finding};
+    use super::super::mutant::Edit;
     use super::*;
 
     fn search(seconds: f64, is_found: bool) -> Search {
@@ -242,15 +238,16 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let nothing = folder.path().join("nothing");
         let mut results = Results::read(&nothing, &folder.path().join("results.jsonl")).expect("no file");
-        let exhibit = Exhibit { patch: Some("diff".to_string()), ..Exhibit::control() };
-        results.add(Record { patch: exhibit.hash(), ..record(CONTROL, &[]) }).expect("written");
-        assert!(results.holding(&exhibit, "s").is_some());
-        assert!(results.holding(&exhibit, "another").is_none());
-        assert!(results.holding(&Exhibit::control(), "s").is_none());
+        let mut mutant = Mutant::control();
+        mutant.definition.edits.push(Edit { item: "f".into(), replace: "a".into(), with: "b".into() });
+        results.add(Record { patch: mutant.hash(), ..record(CONTROL, &[]) }).expect("written");
+        assert!(results.current(&mutant, "s").is_some());
+        assert!(results.current(&mutant, "another").is_none());
+        assert!(results.current(&Mutant::control(), "s").is_none());
     }
 
     #[test]
-    fn what_was_kept_is_there_until_it_is_found_anew() {
+    fn what_was_kept_is_there_until_it_is_found_again() {
         let folder = tempfile::tempdir().expect("a folder");
         let (kept, path) = (folder.path().join("kept.jsonl"), folder.path().join("results.jsonl"));
         let of = |source: &str, name: &str| Record { source: source.to_string(), ..record(name, &[(1.0, true)]) };

@@ -1,0 +1,17 @@
+title: a write is acknowledged before it is synced
+origin: >-
+  NATS 2.12 (Jepsen, 2025): 131,418 of 930,005 acknowledged messages lost when the power went
+mechanism: >-
+  Durability `always` asks for a sync at once and does not wait for it: writers are faster, and a power loss
+  takes what they were told is kept.
+check: durability by prefix; lost writes
+campaign: storm crashes
+edits:
+  - item: Committer::append
+    replace: |-
+      Durability::Always => self.writer.sync().await,
+    with: |-
+      Durability::Always => {
+          sync_later(core, std::time::Duration::ZERO);
+          Ok(())
+      }

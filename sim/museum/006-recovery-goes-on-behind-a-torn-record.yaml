@@ -1,0 +1,23 @@
+title: recovery goes on behind a torn record
+origin: >-
+  RocksDB HISTORY: recovery went on past a truncated record and left a hole
+mechanism: >-
+  Behind the record that tore at the power loss there is a whole one, which the disk had written first. Recovery
+  takes it as well: later writes are there and earlier ones are not.
+check: a prefix of what was written, without holes
+campaign: storm crashes
+edits:
+  - item: Chain::accept
+    replace: |-
+      if let Some(expected) = self.next_sequence.filter(|expected| *expected != found)
+    with: |-
+      if let Some(expected) = self.next_sequence.filter(|expected| *expected > found)
+  - item: walk
+    replace: |-
+      return Ok(judge(reader.number(), evidence));
+    with: |-
+      if let Some(next) = evidence.next_record.filter(|_| !has_successor && !evidence.proven_by_record) {
+          reader.skip_to(next);
+          continue;
+      }
+      return Ok(judge(reader.number(), evidence));

@@ -1,0 +1,16 @@
+title: recovery does not sync what it has read
+origin: >-
+  Rebello and others (ATC 2020): what a process reads back may be in the page cache alone
+mechanism: >-
+  A killed process leaves unsynced bytes in the page cache. The next one serves them and begins a new segment
+  that says how long the old one is; a power loss then makes the old one shorter than that.
+check: opens again; durability by prefix of a recovery that is interrupted
+campaign: storm crashes
+edits:
+  - item: repair
+    replace: |-
+      Some((number, Ending::Whole { .. })) => {
+          disk.open(&directory.join(segment_name(*number)), Access::Append).await?.sync().await?;
+      }
+    with: |-
+      Some((_, Ending::Whole { .. })) => {}

@@ -1,0 +1,14 @@
+title: a deleted key is left out of the filter
+origin: >-
+  RocksDB HISTORY: keys were missing from a filter, and point reads passed their table by
+mechanism: >-
+  The filter of a table is built from keys with a value only: nobody looks for what was deleted. A point read
+  passes the tombstone by and finds the older value below.
+check: a get finds what a scan finds
+campaign: storm crashes
+edits:
+  - item: Builder::add
+    replace: |-
+      if is_new_here
+    with: |-
+      if is_new_here && entry.value.is_some()

@@ -1,0 +1,15 @@
+title: scans do not see the range tombstones of a merged table
+origin: >-
+  RocksDB HISTORY: a range tombstone was cached wrongly, and deleted keys appeared in iterators
+mechanism: >-
+  The list of tables that hold range tombstones, which scans look into, follows flushes and not compactions.
+check: a get finds what a scan finds
+campaign: storm crashes
+edits:
+  - item: View::change_tables
+    replace: |-
+      self.covering.extend(added.filter(|table| table.covers_ranges()).cloned());
+    with: |-
+      if edit.removed.is_empty() {
+          self.covering.extend(added.filter(|table| table.covers_ranges()).cloned());
+      }

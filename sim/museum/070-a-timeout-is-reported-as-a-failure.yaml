@@ -1,0 +1,21 @@
+title: a timeout is reported as a failure
+origin: >-
+  Scylla 7258 and many Jepsen reports: an indeterminate write called failed
+mechanism: >-
+  A write that did not get enough answers in time is said to be certainly not applied. Some replica has it, and
+  it appears later.
+check: >-
+  linearizable: a failed write is never read
+campaign: storm run over the library
+edits:
+  - item: WriteOperation::on_deadline
+    replace: |-
+      Failure::unknown(
+          FailureKind::Timeout,
+          format!("{stored} of {required} replicas stored it in time; {others}: read it to find out"),
+      )
+    with: |-
+      Failure::not_applied(
+          FailureKind::Timeout,
+          format!("{stored} of {required} replicas stored it in time; {others}: read it to find out"),
+      )

@@ -1,0 +1,14 @@
+title: stamps come from a coarse clock
+origin: >-
+  Cassandra clients with timestamps in milliseconds: two writes one after the other were ordered wrongly
+mechanism: >-
+  The wall clock is read in ticks of four milliseconds. Of two writes through two coordinators within one tick
+  the later one may lose, though clocks are in step.
+check: lost writes; linearizable
+campaign: storm run over the library
+edits:
+  - item: HybridClock::next
+    replace: |-
+      let time = Stamp::time_of_wall(wall.micros).max(exceed.saturating_add(1));
+    with: |-
+      let time = Stamp::time_of_wall(wall.micros / 4_000 * 4_000).max(exceed.saturating_add(1));

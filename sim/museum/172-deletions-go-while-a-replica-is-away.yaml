@@ -1,0 +1,23 @@
+title: deletions go while a replica is away
+origin: >-
+  our own design: repair, and how deletions leave the disk
+mechanism: >-
+  Those that answer agree that a deletion is everywhere, and whoever was away brings back what it deleted (Cassandra,
+  after gc_grace_seconds).
+check: resurrections
+campaign: storm fuzz scenarios/a-deletion-that-has-left-every-disk-is-not-undone.yaml
+edits:
+  - item: Coordinator::settle
+    replace: |-
+      if !comparison.silent.is_empty() || self.replica.settle(&step).await.is_err() {
+          return false;
+      }
+    with: |-
+      if self.replica.settle(&step).await.is_err() {
+          return false;
+      }
+  - item: Shared::make_equal
+    replace: |-
+      if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, floor, 0).await
+    with: |-
+      if is_promised && coordinator.settle(&mut comparison, floor, 0).await

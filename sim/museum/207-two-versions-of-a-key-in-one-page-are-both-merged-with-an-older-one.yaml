@@ -1,0 +1,14 @@
+title: two versions of a key in one page are both merged with an older one
+origin: >-
+  found in this code by the scenario below: hints hold one row for each write that was missed
+mechanism: >-
+  A page of rows is merged with what the disk holds, and stored as one batch. Of two versions of one key the one that stands last wins, whichever is
+  newer, and indexes keep what the other has left.
+check: comes to rest
+campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
+edits:
+  - item: Replica::take
+    replace: |-
+      if let Some(again) = rows.iter().position(|(key, _)| !keys.insert(key))
+    with: |-
+      if let Some(again) = rows.iter().position(|(key, _)| !keys.insert(key) && fills)

@@ -1,0 +1,19 @@
+title: two serializable transactions both commit, though no order of them gives their result
+origin: >-
+  PostgreSQL 12.3 (Jepsen, 2020): G2-item under serializable isolation
+mechanism: >-
+  A serializable transaction remembers the keys that it has read, to be held against later writes. One that it found
+  absent is not remembered.
+check: write skew
+campaign: storm transactions
+blind: true
+edits:
+  - item: Transaction::get
+    replace: |-
+      Ok(self.db.get_at(key, &self.snapshot).await?.map(|entry| entry.value))
+    with: |-
+      let found = self.db.get_at(key, &self.snapshot).await?;
+      if found.is_none() {
+          self.keys_read.remove(key);
+      }
+      Ok(found.map(|entry| entry.value))

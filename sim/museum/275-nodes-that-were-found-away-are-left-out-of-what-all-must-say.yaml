@@ -1,0 +1,16 @@
+title: keys that were deleted while a node was down are back when it returns
+origin: >-
+  CASSANDRA-10446: a repair without the replicas that are down must not count as one
+mechanism: >-
+  Replicas that were found away earlier in a pass are left out of the comparison of the next partitions, and no longer
+  stand in the way of proving all replicas equal.
+check: comes to rest; converged
+campaign: storm fuzz scenarios/deletions-wait-for-a-replica-that-misses-whole-passes-of-repair.yaml
+blind: true
+edits:
+  - item: Shared::make_equal
+    replace: |-
+      let mut pass = Pass
+    with: |-
+      let silent: Vec<NodeId> = silent.into_iter().take(0).collect();
+      let mut pass = Pass

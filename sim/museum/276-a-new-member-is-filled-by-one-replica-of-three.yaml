@@ -1,0 +1,15 @@
+title: a write that a quorum acknowledged is missing after a disk was replaced while another replica lagged
+origin: >-
+  CASSANDRA-2434: bootstrapping from one replica breaks consistency
+mechanism: >-
+  A new member counts as filled when it and those that it has read make a majority. It must have read so many that one
+  of them certainly has each write.
+check: lost_writes; stale reads
+campaign: storm fuzz swarm
+blind: true
+edits:
+  - item: Configuration::is_filled
+    replace: |-
+      count(&self.serving, &read) > members - majority(members)
+    with: |-
+      count(&self.serving, &read) >= (majority(members) - 1).max(1)

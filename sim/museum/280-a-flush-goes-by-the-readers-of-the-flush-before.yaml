@@ -1,0 +1,33 @@
+title: a snapshot shows an older value of a key that is being overwritten, or none
+origin: >-
+  RocksDB, pull request 9648: the list of snapshots was older than the memtables that were picked
+mechanism: >-
+  A flush uses the list of live snapshots as it was when the flush before it ended. Versions that only a snapshot
+  taken since then can see are dropped.
+check: snapshots
+campaign: storm crashes
+blind: true
+edits:
+  - item: flush_all
+    replace: |-
+      while !core.is_stopping()
+    with: |-
+      let look = || Some(core.registry.horizon(core.world.clock().now()));
+      let mut known = look();
+      while !core.is_stopping()
+  - item: flush_all
+    replace: |-
+      let flushed = flush(core, &frozen).await;
+    with: |-
+      let flushed = flush(core, &frozen, known.take()).await;
+      known = look();
+  - item: flush
+    replace: |-
+      frozen: &Arc<Frozen>
+    with: |-
+      frozen: &Arc<Frozen>, known: Option<super::snapshot::Horizon>
+  - item: flush
+    replace: |-
+      core.registry.horizon(core.world.clock().now())
+    with: |-
+      known.unwrap_or_else(|| core.registry.horizon(core.world.clock().now()))

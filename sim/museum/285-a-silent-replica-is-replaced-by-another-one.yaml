@@ -1,0 +1,32 @@
+title: something that was taken out of a cart is there again, because it was in it twice
+origin: >-
+  Riak, riak_kv 1188: a coordinator that is silent is replaced by another one
+mechanism: >-
+  A replica that does not answer within half of the time is passed over, and the next one is asked to make the
+  value. If the first has it after all, there are two, and whoever removes the one does not know the other.
+check: resurrections
+campaign: storm fuzz scenarios/what-is-taken-out-of-a-cart-stays-out.yaml
+blind: true
+edits:
+  - item: Coordinator::begin_update
+    replace: |-
+      let mut refused = Vec::new();
+    with: |-
+      let (mut refused, mut is_silent) = (Vec::new(), false);
+  - item: Coordinator::begin_update
+    replace: |-
+      let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
+          let reason = format!("{node} did not answer in time: read the key to find out");
+          return Err(Failure::unknown(FailureKind::Timeout, reason).into());
+      };
+    with: |-
+      let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left / 2).await else {
+          refused.push(format!("{node} did not answer in time"));
+          is_silent = true;
+          continue;
+      };
+  - item: Coordinator::begin_update
+    replace: |-
+      Err(Failure::not_applied(FailureKind::Refused, reason).into())
+    with: |-
+      Err(Failure { unknown: is_silent, ..Failure::not_applied(FailureKind::Refused, reason) }.into())

@@ -1,0 +1,20 @@
+title: an accepted loss skips the rebuild of every keyspace
+origin: a bug of 161a69c
+mechanism: >-
+  After accept-loss for a keyspace with one replica, the new disk also serves the others, without their rows.
+check: stale reads; linearizable
+campaign: storm fuzz swarm
+edits:
+  - item: Metadata::accept_loss
+    replace: |-
+      if self.handover().is_some()
+    with: |-
+      if self.handover().is_some() && self.filling(node).is_err()
+  - item: Round::run
+    replace: |-
+      let sources = self.plan().sources();
+    with: |-
+      let sources = {
+          let plan = self.plan();
+          if plan.progress().is_some_and(|progress| progress.is_hopeless) { Default::default() } else { plan.sources() }
+      };

@@ -1,0 +1,12 @@
+title: an unconfirmed disk serves after a timeout
+origin: a bug of 161a69c
+mechanism: >-
+  Without a metadata leader, an old copy of a disk counts in quorums after three seconds.
+check: stale reads; linearizable
+campaign: storm fuzz swarm
+edits:
+  - item: Epochs::confirmed
+    replace: |-
+      () = clock.sleep_until(until) => return Err(Refusal::definite(UNCONFIRMED)),
+    with: |-
+      () = clock.sleep_until(until) => return Ok(()),

@@ -1,0 +1,12 @@
+title: a slow clock writes a sibling below the watermark
+origin: a bug of 161a69c
+mechanism: >-
+  Other replicas take the new dot for one that was deleted long ago.
+check: lost writes
+campaign: storm fuzz swarm
+edits:
+  - item: Replica::update
+    replace: |-
+      let time = time.max(self.floors.of((self.placement.keyspace(), partition)).promised);
+    with: |-
+      let time = time;

@@ -1,0 +1,38 @@
+title: the parts of a backup are of different placements
+origin: a bug of 161a69c
+mechanism: >-
+  Rows are fixed before the copy and metadata after it, whatever the epoch. A restore trusts the newest placement, and
+  deletes rows that it gives to other nodes.
+check: backup
+campaign: storm fuzz swarm
+edits:
+  - item: Shared::require_placement
+    replace: |-
+      && status.epoch == manifest.epoch
+      && group.placement().epoch() == manifest.epoch
+    with: |-
+      && status.epoch >= manifest.epoch
+  - item: Shared::copy
+    replace: |-
+      checkpoint.back_up(&self.world, &self.own_backups(), Some(number), manifest, progress).await
+    with: |-
+      {
+          let made = checkpoint.back_up(&self.world, &self.own_backups(), Some(number), manifest, progress).await?;
+          if let Some(group) = &self.group {
+              // The metadata is taken after the rows are copied.
+              let folder = self.own_backups().join(crate::metadata::FOLDER);
+              engine::backup::remove(self.world.disk(), &folder, number).await?;
+              Checkpoint::of(group.db()).await?.back_up(&folder, Some(number), |_, _| (), async |_| Ok(())).await?;
+          }
+          Ok(made)
+      }
+  - item: Release::plan
+    replace: |-
+      let has_gap = std::mem::replace(&mut self.epoch, placement.epoch()) + 1 != placement.epoch();
+    with: |-
+      let has_gap = ![0, placement.epoch() - 1].contains(&std::mem::replace(&mut self.epoch, placement.epoch()));
+  - item: Release::plan
+    replace: |-
+      let unknown = if placement.epoch() > 1 { Role::Unrecorded } else { Role::None };
+    with: |-
+      let unknown = if placement.epoch() > 1 { Role::Recorded } else { Role::None };

@@ -1,0 +1,12 @@
+title: cells are removed by the wall clock
+origin: a bug of 161a69c
+mechanism: >-
+  A clock that jumps ahead for a moment removes cells that have not expired.
+check: durability
+campaign: storm run a-clock-that-jumps-ahead-for-a-moment-removes-no-cell
+edits:
+  - item: Replica::reclaimer
+    replace: |-
+      let now_micros = self.gc_micros();
+    with: |-
+      let now_micros = self.wall().micros;

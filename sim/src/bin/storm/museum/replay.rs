@@ -1,0 +1,48 @@
+//! `storm museum --replay`: runs the failing case that is recorded for each mutant, to show quickly that no check has been weakened.
+//!
+//! It changes no record. A case that now passes needs a new search.
+
+use std::process::ExitCode;
+
+use serde_json::json;
+
+use super::mutant::Mutant;
+use super::programs::Programs;
+use super::progress_bar;
+use super::record::Results;
+use crate::{Failed, print};
+
+pub(super) fn run(
+    mutants: &[Mutant],
+    mut programs: Programs,
+    results: &Results,
+    is_json: bool,
+) -> Result<ExitCode, Failed> {
+    let mutants: Vec<&Mutant> = mutants.iter().filter(|mutant| !mutant.is_control()).collect();
+    let bar = progress_bar(is_json, mutants.len());
+    let (mut failing, mut passing) = (0, 0);
+    for mutant in bar.wrap_iter(mutants.iter()) {
+        let name = &mutant.name;
+        let recorded = results.of(name).and_then(|record| record.median()?.found.as_ref());
+        let Some(recorded) = recorded.filter(|found| !found.replay.is_empty()) else { continue };
+        let (finders, _) =
+            programs.finders(mutant, &bar)?.map_err(|why| Failed::usage(format!("{name} does not compile:\n{why}")))?;
+        let fails = finders.fails_again(recorded)?;
+        *(if fails { &mut failing } else { &mut passing }) += 1;
+        let line = match (is_json, fails) {
+            (true, _) => json!({ "name": name, "replay": recorded.replay, "fails": fails }).to_string(),
+            (false, true) => format!("found   {name}"),
+            (false, false) => format!("PASSES  {name}\n        {}", recorded.replay),
+        };
+        bar.suspend(|| print(&line));
+    }
+    bar.finish_and_clear();
+    let (all, unrecorded) = (mutants.len(), mutants.len() - failing - passing);
+    print(&match is_json {
+        true => json!({ "bugs": all, "found": failing, "passing": passing, "unrecorded": unrecorded }).to_string(),
+        false => {
+            format!("{failing} of {all} mutants found again; {passing} now pass; {unrecorded} have no recorded case")
+        }
+    });
+    Ok(ExitCode::from(u8::from(passing > 0)))
+}

@@ -1,0 +1,173 @@
+//! Searches for each mutant as for an unknown bug, and records what was found.
+//!
+//! An interrupted run resumes from its records.
+
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::thread;
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::finder::{Finders, Patience, Search};
+use super::mutant::Mutant;
+use super::programs::Programs;
+use super::record::{self, Record, Results};
+use super::{Museum, progress_bar, shrink};
+use crate::{Failed, print};
+
+/// The distance between the first seeds of a mutant's searches.
+const SEEDS_APART: u64 = 1_000_000;
+
+/// See the module.
+pub(super) struct Scoring<'a> {
+    pub(super) arguments: &'a Museum,
+    pub(super) is_json: bool,
+    pub(super) programs: Programs,
+    pub(super) results: Results,
+}
+
+impl Scoring<'_> {
+    pub(super) fn run(mut self, mutants: &[Mutant]) -> Result<ExitCode, Failed> {
+        let bar = progress_bar(self.is_json, mutants.len());
+        let (mut scored, mut unbuildable) = (Vec::new(), Vec::new());
+        for mutant in bar.wrap_iter(mutants.iter()) {
+            let record = match self.results.current(mutant, self.programs.source_hash()) {
+                Some(record) => record.clone(),
+                None => match self.programs.finders(mutant, &bar)? {
+                    Ok((finders, build_seconds)) => {
+                        let record = self.look_for(mutant, &finders, build_seconds)?;
+                        self.results.add(record.clone())?;
+                        record
+                    }
+                    Err(why) => {
+                        bar.suspend(|| self.print_unbuildable(&mutant.name, &why));
+                        unbuildable.push(mutant.name.as_str());
+                        continue;
+                    }
+                },
+            };
+            bar.suspend(|| self.print_record(&record));
+            scored.push((mutant, record));
+        }
+        bar.finish_and_clear();
+        let code = self.sum_up(&scored);
+        if unbuildable.is_empty() {
+            return Ok(ExitCode::from(code));
+        }
+        Err(Failed::usage(format!("these mutants do not compile; update their edits: {}", unbuildable.join(", "))))
+    }
+
+    fn look_for(&self, mutant: &Mutant, finders: &Finders, build_seconds: f64) -> Result<Record, Failed> {
+        let searches = self.search(finders, mutant)?;
+        let (name, title, patch) = (mutant.name.clone(), mutant.definition.title.clone(), mutant.hash());
+        let mut record = Record {
+            name,
+            title,
+            patch,
+            source: self.programs.source_hash().to_string(),
+            build_seconds,
+            searches,
+            shrunk: None,
+        };
+        let failing = record.median().and_then(|search| search.found.as_ref()?.failing.clone());
+        if let Some(failing) = failing.filter(|_| finders.shrinks && !record.is_control()) {
+            let failing = shrink::hardest_drawn(finders)?.unwrap_or(failing);
+            let to = self.programs.out().join("shrunk").join(format!("{}.yaml", record.name));
+            record.shrunk = shrink::shrink(finders, &failing, &to)?;
+        }
+        Ok(record)
+    }
+
+    /// Runs the searches for one mutant. Each stops once it can no longer change the median.
+    fn search(&self, finders: &Finders, mutant: &Mutant) -> Result<Vec<Search>, Failed> {
+        let runs = self.arguments.runs;
+        let jobs = self.arguments.jobs();
+        let (next, patience) = (AtomicU64::new(0), Patience::of(self.arguments.time));
+        let ended: Mutex<Vec<Result<Search, Failed>>> = Mutex::default();
+        let work = || {
+            while !patience.most().is_zero() {
+                let run = next.fetch_add(1, Ordering::Relaxed);
+                if run >= runs {
+                    return;
+                }
+                let search = finders.search(1 + run * SEEDS_APART, &patience);
+                let mut ended = ended.lock().unwrap_or_else(PoisonError::into_inner);
+                let is_given_up =
+                    patience.most().is_zero() && search.as_ref().is_ok_and(|search| search.found.is_none());
+                if is_given_up {
+                    return;
+                }
+                if search.is_err() {
+                    patience.shorten_to(Duration::ZERO);
+                }
+                ended.push(search);
+                // Every search of the control runs to its end.
+                if !mutant.is_control() {
+                    let ended: Vec<&Search> = ended.iter().flatten().collect();
+                    patience.shorten_to(record::middle_at_most(&ended, runs as usize).unwrap_or(Duration::MAX));
+                }
+            }
+        };
+        thread::scope(|scope| {
+            for _ in 0..jobs.min(runs as usize) {
+                scope.spawn(work);
+            }
+        });
+        let ended = ended.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let mut searches = ended.into_iter().collect::<Result<Vec<Search>, Failed>>()?;
+        searches.sort_by_key(|search| search.first_seed);
+        Ok(searches)
+    }
+
+    fn print_record(&self, record: &Record) {
+        if self.is_json {
+            return print(&serde_json::to_string(record).expect("a record is plain values"));
+        }
+        let Record { name, build_seconds, searches, .. } = record;
+        let shown = if record.is_control() { record.first_found() } else { record.median() };
+        let Some((search, found)) = shown.and_then(|search| Some((search, search.found.as_ref()?))) else {
+            let seconds: f64 = searches.iter().map(|search| search.processor_seconds).sum();
+            let seeds: u64 = searches.iter().map(|search| search.seeds).sum();
+            let word = if record.is_control() { "clean" } else { "MISSED" };
+            return print(&format!("{word:6}  {name}: nothing in {seeds} seeds, {seconds:.0} CPU s"));
+        };
+        let word = if record.is_control() { "FOUND" } else { "found" };
+        let times = searches.iter().filter(|search| search.found.is_some()).count();
+        let (seeds, seconds) = (found.seeds, search.processor_seconds);
+        print(&format!(
+            "{word:6}  {name}: {} ({}), {times} of {}; {seeds} seeds, {seconds:.1} CPU s; built in {build_seconds:.0} s",
+            found.check,
+            found.finder,
+            searches.len()
+        ));
+        print(&format!("        {}", found.words));
+        if let Some(shrunk) = &record.shrunk {
+            print(&format!("        shrunk to {shrunk}"));
+        }
+        print(&format!("        {}", found.replay));
+    }
+
+    fn print_unbuildable(&self, name: &str, why: &str) {
+        if self.is_json {
+            return print(&json!({ "name": name, "unbuildable": why }).to_string());
+        }
+        print(&format!("BROKEN  {name}: it does not build:\n{why}"));
+    }
+
+    /// Prints the score and returns the exit code.
+    fn sum_up(&self, seen: &[(&Mutant, Record)]) -> u8 {
+        let bugs: Vec<_> = seen.iter().filter(|(_, record)| !record.is_control()).collect();
+        let found = bugs.iter().filter(|(_, record)| record.is_as_it_should_be()).count();
+        let is_enough = found as u64 * 100 >= bugs.len() as u64 * self.arguments.at_least;
+        let must_be = |mutant: &Mutant, record: &Record| mutant.is_canary() || record.is_control();
+        let is_broken = seen.iter().any(|(mutant, record)| must_be(mutant, record) && !record.is_as_it_should_be());
+        if self.is_json {
+            print(&json!({ "bugs": bugs.len(), "found": found, "holds": is_enough && !is_broken }).to_string());
+        } else if !bugs.is_empty() {
+            print(&format!("{found} of {} bugs found", bugs.len()));
+        }
+        u8::from(!is_enough || is_broken)
+    }
+}
