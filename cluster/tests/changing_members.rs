@@ -173,11 +173,14 @@ fn a_keyspace_keeps_its_keys_apart_and_takes_them_along_when_it_goes() {
 
     done(&nodes.ask("keyspace drop users"));
     refused(&nodes.ask("get ada --keyspace users"), 3, "the keyspace `users` was removed");
-    refused(&nodes.ask("keyspace create users"), 3, "take another name");
     assert_eq!(nodes.ask("get ada").out.trim(), "outside");
     let data = folder.path().join("data-n2");
     let log = || stormglass(&["inspect", "wal", data.to_str().unwrap()]);
     wait_until("n2 has deleted the keys", || log().out.contains("keyspace 3"));
+
+    done(&nodes.ask("keyspace create users"));
+    let reused = nodes.ask("scan --keyspace users");
+    assert_eq!((reused.code, reused.out.trim()), (0, ""), "{reused:?}");
 }
 
 #[test]
