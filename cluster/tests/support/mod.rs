@@ -5,10 +5,11 @@
 #![allow(clippy::unwrap_used, reason = "a failed step is a failed test")]
 
 use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
+use std::net::TcpStream;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -40,10 +41,13 @@ pub(crate) fn printed(output: Output) -> Printed {
     }
 }
 
-/// Ports that nobody listens on now.
+/// Unused ports that no other test of this process gets. They lie below the ephemeral range, so that no outgoing connection takes one
+/// before its node listens.
 pub(crate) fn free_ports(count: usize) -> Vec<u16> {
-    let listeners: Vec<TcpListener> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect()
+    static TAKEN: AtomicU32 = AtomicU32::new(0);
+    let first = std::process::id() % 100 * 200;
+    let next = || 10_000 + ((first + TAKEN.fetch_add(1, Ordering::Relaxed)) % 20_000) as u16;
+    std::iter::repeat_with(next).filter(|port| TcpStream::connect(("127.0.0.1", *port)).is_err()).take(count).collect()
 }
 
 /// Configuration files of a cluster, one a node, in a folder.
