@@ -270,7 +270,9 @@ impl ReadOperation {
             );
             return Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)));
         }
-        let reasons: Vec<String> = self.refused.iter().map(|(node, reason)| format!("{node}: {reason}")).collect();
+        let refusals = self.refused.iter().map(|(node, reason)| format!("{node}: {reason}"));
+        let filling = self.held.keys().filter(|node| !self.counted.serves(**node));
+        let reasons: Vec<String> = refusals.chain(filling.map(|node| format!("{node}: it is being rebuilt"))).collect();
         let required = self.report.required;
         let reason = format!("only {can_still_answer} of {required} replicas can answer; {}", reasons.join("; "));
         Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)))
