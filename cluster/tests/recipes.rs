@@ -44,10 +44,10 @@ fn the_manual_shows_what_wide_columns_do() {
 
 #[test]
 fn a_time_series_has_buckets_roll_ups_and_expiry() {
-    shows_what_happens(include_str!("../recipes/time-series.md"), 8);
+    shows_what_happens(include_str!("../docs/recipes/time-series.md"), 8);
 }
 
 #[test]
 fn a_graph_tells_neighbours_and_their_neighbours() {
-    shows_what_happens(include_str!("../recipes/graph.md"), 6);
+    shows_what_happens(include_str!("../docs/recipes/graph.md"), 6);
 }
