@@ -13,7 +13,7 @@ use std::thread;
 use serde_json::{Value, json};
 use support::{ClusterFiles, STORMGLASS, Server, free_ports, stormglass};
 
-const MANUAL: &str = include_str!("../README.md");
+const MANUAL: &str = concat!(include_str!("../docs/http.md"), include_str!("../docs/documents.md"));
 
 /// A node of its own, with its door.
 struct Served {
@@ -77,8 +77,7 @@ fn without_versions(text: &str) -> String {
 #[test]
 fn the_manual_shows_what_happens() {
     let served = Served::new();
-    let section = MANUAL.split("\n## HTTP\n").nth(1).unwrap().split("\n## ").next().unwrap();
-    let examples = section.split("```").skip(1).step_by(2).filter_map(|block| block.strip_prefix("text\n$ "));
+    let examples = MANUAL.split("```").skip(1).step_by(2).filter_map(|block| block.strip_prefix("text\n$ "));
     let mut count = 0;
     for example in examples.flat_map(|block| block.split("\n$ ").map(str::to_string).collect::<Vec<_>>()) {
         let (mut command, mut wanted) = (String::new(), Vec::new());

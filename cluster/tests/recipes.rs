@@ -37,9 +37,7 @@ fn shows_what_happens(page: &str, least: usize) {
 
 #[test]
 fn the_manual_shows_what_wide_columns_do() {
-    let manual = include_str!("../README.md");
-    let section = manual.split("\n## Wide columns\n").nth(1).unwrap().split("\n## ").next().unwrap();
-    shows_what_happens(section, 7);
+    shows_what_happens(include_str!("../docs/wide-columns.md"), 7);
 }
 
 #[test]

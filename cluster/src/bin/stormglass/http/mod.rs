@@ -155,7 +155,7 @@ fn router(served: Served) -> Router {
         .route("/health", get(console::health))
         .route("/ready", get(console::ready))
         .fallback(async |uri: Uri| {
-            let why = format!("there is nothing at {}: the paths are in cluster/README.md, HTTP", uri.path());
+            let why = format!("there is nothing at {}: the paths are in cluster/docs/http.md", uri.path());
             Problem::new(StatusCode::NOT_FOUND, why)
         })
         .method_not_allowed_fallback(async || {
