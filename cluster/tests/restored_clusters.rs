@@ -367,9 +367,8 @@ fn a_restore_does_not_silently_pass_over_a_newer_backup_that_left_a_node_out() {
     cluster.does(1, "cluster backup");
     cluster.does(1, "cluster backup --without n3");
     cluster.stop(&[1, 2, 3]);
-    let refused = cluster.restore_together(&[1, 2, 3], &[]);
-    assert!(refused.code == 2 && refused.err.contains("was taken without n3"), "{refused:?}");
-    assert!(cluster.restore_together(&[1, 2, 3], &["--backup", "1"]).out.contains("is backup 1"));
+    let older = cluster.restore_together(&[1, 2, 3], &[]);
+    assert!(older.out.contains("is backup 1") && older.err.contains("backup 2 was taken without n3"), "{older:?}");
     assert!(cluster.restore_together(&[1, 2], &[]).out.contains("is backup 2"));
 }
 

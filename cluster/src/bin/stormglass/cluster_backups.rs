@@ -121,7 +121,7 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
     }
     let number = choose(&nodes, restore.backup)?;
     if restore.backup.is_none() {
-        refuse_older(&nodes, number).await?;
+        warn_of_newer(&nodes, number).await;
     }
     require_one_backup(&nodes, number).await?;
     for Restored { config, backups, .. } in &nodes {
@@ -166,8 +166,8 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
     Ok(Restored { config, backups, numbers })
 }
 
-/// Refuses to fall back on `number` silently when a later backup is complete, but left one of the named nodes out.
-async fn refuse_older(nodes: &[Restored], number: u32) -> Result<(), Failed> {
+/// Warns if a backup after `number` is complete, but left one of the named nodes out.
+async fn warn_of_newer(nodes: &[Restored], number: u32) {
     for Restored { backups, numbers, .. } in nodes {
         for newer in numbers.iter().rev().take_while(|newer| **newer > number) {
             let Ok(Some(manifest)) = Manifest::load(RealWorld::new().disk(), backups, *newer).await else { continue };
@@ -175,15 +175,14 @@ async fn refuse_older(nodes: &[Restored], number: u32) -> Result<(), Failed> {
             let absent =
                 Vec::from_iter(named.filter(|node| !manifest.nodes.contains_key(node)).map(|node| node.to_string()));
             if manifest.defect().is_none() && !absent.is_empty() {
-                return Err(Failed::usage(format!(
-                    "the latest backup, {newer}, was taken without {0}. To restore it, leave {0} out and start that with an empty \
-                     directory; for the older one, pass `--backup {number}`. Nothing was restored",
+                return say(&format!(
+                    "warning: restoring backup {number}, because the newer backup {newer} was taken without {0}. To restore the newer \
+                     one instead, empty the data directories again and leave {0} out of this command.",
                     absent.join(" and ")
-                )));
+                ));
             }
         }
     }
-    Ok(())
 }
 
 /// Refuses parts that share a number but come from different runs of `cluster backup`.
