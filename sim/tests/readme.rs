@@ -8,21 +8,19 @@ use std::path::{Path, PathBuf};
 use reports::facts::Verdict;
 use sim::{run, scenario};
 
-const PAGES: [&str; 10] = [
-    "README.md",
-    ".github/CONTRIBUTING.md",
-    "cluster/README.md",
-    "cluster/BACKUPS.md",
-    "cluster/UPGRADING.md",
-    "engine/README.md",
-    "scenarios/README.md",
-    "scenarios/campaigns/README.md",
-    "sim/README.md",
-    "sim/museum/README.md",
-];
-
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+}
+
+/// Every Markdown file of the manuals, by its path from the root.
+fn pages() -> Vec<String> {
+    let folders = "./ .github/ cluster/ cluster/docs/ cluster/docs/recipes/ engine/ engine/docs/ scenarios/ scenarios/campaigns/ \
+                   sim/ sim/docs/ sim/museum/";
+    let files_of = |folder: &'static str| {
+        let entries = fs::read_dir(root().join(folder)).unwrap();
+        entries.map(move |entry| format!("{folder}{}", entry.unwrap().file_name().to_string_lossy()))
+    };
+    folders.split(' ').flat_map(files_of).filter(|name| name.ends_with(".md")).collect()
 }
 
 fn page(name: &str) -> String {
@@ -57,7 +55,7 @@ fn the_first_command_gives_the_trace_that_is_shown() {
 #[test]
 fn no_link_leads_nowhere() {
     let mut dead = Vec::new();
-    for name in PAGES {
+    for name in &pages() {
         let text = page(name);
         for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
             if link.contains("://") {
