@@ -39,7 +39,7 @@ impl Counted {
         node: NodeId,
     ) -> Result<Self, Failure> {
         let all = placement.configuration(partition).with_next_quorum(|size| level.required(size).unwrap_or(size));
-        if level != Level::LocalQuorum || all.members().all(|disk| placement.is_near(disk.node, node)) {
+        if level != Level::LocalQuorum || all.is_all_local(|other| placement.is_near(other, node)) {
             return Ok(all.into());
         }
         let near = all.among(|other| placement.is_near(other, node)).ok_or_else(|| no_replica(placement, node))?;

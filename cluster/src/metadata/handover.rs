@@ -100,6 +100,12 @@ impl Metadata {
                     };
                     // A resized keyspace joins the sets of those that have its new factor already.
                     let merged = backlogs.entry((members.len(), partition, *member)).or_default();
+                    if of_next {
+                        merged
+                            .outgrown
+                            .extend(set.outgrown_by_change(&backlog, |one, other| placement.is_near(one, other)));
+                    }
+                    merged.outgrown.extend(backlog.outgrown);
                     merged.sources.extend(backlog.sources.into_iter().filter(|source| known.contains_key(source)));
                     merged.missed.extend(backlog.missed);
                 }

@@ -23,12 +23,16 @@ pub struct Backlog {
     pub sources: BTreeSet<NodeId>,
     /// Every node that it missed, including lost disks. It holds each write that more replicas than these acknowledged.
     pub missed: BTreeSet<NodeId>,
+    /// Sources whose data centre has since come to need a larger quorum. Counting `missed` says nothing about them: each may have been
+    /// part of a smaller local quorum.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub outgrown: BTreeSet<NodeId>,
 }
 
 impl Backlog {
     pub(super) fn among(&self, nodes: impl Fn(NodeId) -> bool) -> Self {
         let part = |all: &BTreeSet<NodeId>| all.iter().copied().filter(|node| nodes(*node)).collect();
-        Self { sources: part(&self.sources), missed: part(&self.missed) }
+        Self { sources: part(&self.sources), missed: part(&self.missed), outgrown: part(&self.outgrown) }
     }
 }
 
@@ -64,7 +68,26 @@ impl Configuration {
         let sources = inherited.chain(unread.iter().copied()).filter(|source| *source != receiver.node).collect();
         let replaced = (self.is_served_by(receiver.node) && !self.serves(receiver)).then_some(receiver.node);
         let missed = self.backlogs.values().flat_map(|backlog| &backlog.missed).chain(unread).copied();
-        Backlog { sources, missed: missed.chain(replaced).collect() }
+        Backlog { sources, missed: missed.chain(replaced).collect(), outgrown: self.outgrown_sources().collect() }
+    }
+
+    /// The sources of a backlog whose data centre needs a larger quorum after this change than before it. Sets within one data centre
+    /// have none, because their receivers read a member of every majority.
+    pub fn outgrown_by_change(&self, backlog: &Backlog, is_near: impl Fn(NodeId, NodeId) -> bool) -> BTreeSet<NodeId> {
+        let is_outgrown = |source: &NodeId| {
+            let near = |disk: Disk| is_near(disk.node, *source);
+            majority(count(self.next(), &near)) > majority(count(&self.serving, &near)) && !self.members().all(near)
+        };
+        backlog.sources.iter().copied().filter(is_outgrown).collect()
+    }
+
+    /// Whether `local_quorum` is simply `quorum` for a coordinator that is near these nodes.
+    pub fn is_all_local(&self, is_near: impl Fn(NodeId) -> bool) -> bool {
+        self.members().all(|disk| is_near(disk.node)) && self.outgrown_sources().next().is_none()
+    }
+
+    fn outgrown_sources(&self) -> impl Iterator<Item = NodeId> {
+        self.backlogs.values().flat_map(|backlog| backlog.outgrown.intersection(&backlog.sources)).copied()
     }
 
     /// Whether `wanted` answers come from members that lack no write whose level intersects the read's.
@@ -104,6 +127,7 @@ impl Configuration {
         let majority = majority(self.size());
         match () {
             () if self.backlogs.is_empty() => None,
+            () if self.is_local && self.outgrown_sources().next().is_some() => Some(1),
             () if self.is_local => Some(majority),
             () => Some((self.size() + 1).saturating_sub(wanted)).filter(|quorum| *quorum < majority),
         }
@@ -144,6 +168,20 @@ mod tests {
         assert!(set.is_covered(among(&[4]), 1) && set.is_covered(among(&[3, 4]), 2));
         assert!(set.is_fenced(among(&[4]), 1) && set.is_fenced(among(&[3, 4]), 2));
         assert!(!set.is_covered(|_| true, 3) && !set.is_fenced(|_| true, 3));
+    }
+
+    #[test]
+    fn a_source_that_was_a_local_quorum_alone_must_answer_once_its_data_centre_has_grown() {
+        let is_near = |one: NodeId, other: NodeId| (one.0 <= 3) == (other.0 <= 3);
+        let changing = Configuration::between(2, [3, 4, 5].map(disk).into(), [1, 2, 3].map(disk).into()).unwrap();
+        let mut backlog = changing.backlog_after(disk(1), &BTreeSet::from([NodeId(3)]));
+        backlog.outgrown = changing.outgrown_by_change(&backlog, is_near);
+        let backlogs = BTreeMap::from([(NodeId(1), backlog.clone()), (NodeId(2), backlog)]);
+        let set = changing.completed(|_| true).unwrap().with_backlogs(backlogs);
+        assert!(set.is_covered(among(&[1, 2]), 2) && !set.is_all_local(|_| true));
+        let local = set.among(|_| true).unwrap();
+        assert!(!local.is_covered(among(&[1, 2]), 2) && !local.is_fenced(among(&[1, 2]), 2));
+        assert!(local.is_covered(among(&[1, 3]), 2) && local.is_fenced(among(&[1, 3]), 2));
     }
 
     #[test]

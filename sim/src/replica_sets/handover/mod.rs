@@ -45,6 +45,8 @@ pub const SCOPES: &[Scope] = &[
     scope(&["ABCDEF", "BCDEFG"], Level::LocalQuorum, Level::LocalQuorum, "A"),
     scope(&["ABC", "BCD", "CDE"], Level::LocalQuorum, Level::LocalQuorum, ""),
     scope(&["CDE", "BCD", "ABC"], Level::LocalQuorum, Level::LocalQuorum, ""),
+    scope(&["CDE", "BDE", "ABG"], Level::LocalQuorum, Level::LocalQuorum, ""),
+    scope(&["CDE", "ABD", "ABE"], Level::LocalQuorum, Level::LocalQuorum, ""),
     scope(&["ABC", "BCD", "B"], Level::ONE, Level::All, ""),
     scope(&["ABCD", "AB"], Level::Quorum, Level::Quorum, ""),
 ];
@@ -71,6 +73,7 @@ pub enum Rule {
     LevelsApplyToEachSet,
     ShrinkingReadsAll,
     LocalMembersRead,
+    OutgrownSourcesAnswer,
 }
 
 /// All rules.
@@ -86,6 +89,7 @@ pub const RULES: &[Rule] = &[
     Rule::LevelsApplyToEachSet,
     Rule::ShrinkingReadsAll,
     Rule::LocalMembersRead,
+    Rule::OutgrownSourcesAnswer,
 ];
 
 impl fmt::Display for Rule {
@@ -101,6 +105,9 @@ impl fmt::Display for Rule {
             Self::StayingMembersRead => "when a set shrinks, the members that stay read the others",
             Self::ShrinkingReadsAll => "a set shrinks only with nothing left to hand over",
             Self::LocalMembersRead => "when a data centre loses replicas, the members that stay in it read the others",
+            Self::OutgrownSourcesAnswer => {
+                "after a data centre has gained replicas, local_quorum needs its pending sources"
+            }
             Self::LevelsApplyToEachSet => "a level is evaluated for each set",
         })
     }

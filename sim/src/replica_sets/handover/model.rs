@@ -80,6 +80,10 @@ fn bit(node: NodeId) -> Nodes {
     1 << node.0
 }
 
+fn is_local(node: NodeId) -> bool {
+    LOCAL & bit(node) != 0
+}
+
 fn among(nodes: Nodes) -> impl Fn(Disk) -> bool {
     move |disk| nodes & bit(disk.node) != 0
 }
@@ -120,7 +124,9 @@ impl<'s> Model<'s> {
         numbers.map(move |number| {
             let (set, quorum) = (&self.decisions[number as usize].set, |size| level.required(size).unwrap_or(size));
             let set = match level {
-                Level::LocalQuorum => set.among(|node| LOCAL & bit(node) != 0).expect("some members are local"),
+                Level::LocalQuorum if !set.is_all_local(is_local) => {
+                    set.among(is_local).expect("some members are local")
+                }
                 _ if self.keeps(Rule::LevelsApplyToEachSet) => set.clone().with_next_quorum(quorum),
                 _ => set.clone(),
             };
@@ -269,6 +275,10 @@ impl<'s> Model<'s> {
             let unread =
                 set.serving().iter().map(|disk| disk.node).filter(|source| !state.has_read(receiver.node, *source));
             backlogs.insert(receiver.node, before.backlog_after(receiver, &unread.collect()));
+        }
+        for backlog in backlogs.values_mut().filter(|_| self.keeps(Rule::OutgrownSourcesAnswer)) {
+            let outgrown = set.outgrown_by_change(backlog, |one, other| is_local(one) == is_local(other));
+            backlog.outgrown.extend(outgrown);
         }
         Some(next.with_backlogs(backlogs))
     }
