@@ -1,6 +1,7 @@
 name: a backup taken while partitions move restores every write
-about: >-
-  All nodes take their checkpoints in one epoch. The node that leads the restored cluster may be one that was draining.
+about: >
+  A cluster backup overlaps a move of partitions. All nodes must take their checkpoints in one placement epoch, or the restore
+  would look for rows on the wrong nodes. The node that leads the restored cluster may be one that was draining.
 seed: 4
 cluster: { nodes: 5, replication: 1, partitions: 8, metadata: true }
 operator: { backups: true }

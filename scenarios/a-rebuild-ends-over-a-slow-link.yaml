@@ -1,6 +1,7 @@
 name: a rebuild ends over a slow link
-about: >-
-  A page takes longer than the first timeout, which then grows.
+about: >
+  A lost disk is rebuilt over a link so slow that one page takes longer than the first timeout. With a fixed timeout the same page
+  would be requested forever, so the timeout must grow until the transfer makes progress.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,7 +1,7 @@
 name: a rebuilt disk stands only for the disks it has read
-about: >-
-  A write at local_quorum is on two nodes. One loses its disk and is rebuilt while the other is down. Local reads fail until
-  that one is back.
+about: >
+  A write at local_quorum is on two nodes, and one of them is rebuilt from a lost disk while the other is down. The rebuilt disk
+  has not read the only surviving copy, so local reads must fail until the other node is back.
 seed: 1
 cluster:
   nodes: 6

@@ -1,6 +1,7 @@
 name: a source with a fast clock streams all live cells
-about: >-
-  Transfers ignore the wall clock, and reads apply retention by the time of most nodes.
+about: >
+  A node whose clock is far ahead considers live cells expired. It must stream them all the same, because transfers ignore the
+  wall clock, and reads apply retention by the time of most nodes.
 seed: 1
 cluster: { nodes: 5, replication: 1, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

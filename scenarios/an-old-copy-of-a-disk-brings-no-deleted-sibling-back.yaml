@@ -1,6 +1,7 @@
 name: an old copy of a disk brings no deleted sibling back
-about: >-
-  A rebuild drops the siblings below the GC watermark that its sources lack.
+about: >
+  A node returns with an old copy of its disk, which holds siblings that were deleted and purged since. The rebuild must drop
+  local siblings below the GC watermark that its sources lack, or repair would spread them again.
 seed: 3
 cluster: { nodes: 3, replication: 3, partitions: 4, buggify: true, gc_grace: 4s, metadata: true }
 network: { latency: { median: 200us, p99: 500us } }

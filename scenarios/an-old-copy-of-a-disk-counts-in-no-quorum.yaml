@@ -1,6 +1,7 @@
 name: an old copy of a disk counts in no quorum
-about: >-
-  It starts where no metadata leader can be reached, and so is not confirmed.
+about: >
+  An old copy of a disk starts where no metadata leader can be reached, so nothing confirms that it is current. It lacks
+  acknowledged writes, and must not answer in any quorum however long it waits.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,5 +1,7 @@
 name: restarts do not disguise an old copy of a disk
-about: It is started more often than the original before it reaches the metadata group, and is recognised all the same.
+about: >
+  An old copy of a disk is started more often than the original before it reaches the metadata group. Its count of starts must not
+  overtake the recorded one: it is recognised as old all the same, and rebuilt.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,6 +1,7 @@
 name: scans stay available while data moves between data centres
-about: >-
-  Each row of a moving partition is read again; one after the other, that would exceed the timeout.
+about: >
+  A scan reads each row of a moving partition again to confirm it. Between data centres, doing that for one row after another
+  would exceed the timeout, so the rows must be confirmed concurrently.
 seed: 1
 cluster:
   nodes: 6

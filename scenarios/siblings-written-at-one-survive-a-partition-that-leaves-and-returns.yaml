@@ -1,6 +1,7 @@
 name: siblings written at ONE survive a partition that leaves and returns
-about: >-
-  The old owner keeps its rows until they are handed over, and is another actor when the partition returns.
+about: >
+  A partition moves away from the node that alone holds some siblings, and later moves back. The old owner keeps its rows until
+  they are handed over, and writes as a new actor when the partition returns, so that no dot is used twice.
 seed: 6
 cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

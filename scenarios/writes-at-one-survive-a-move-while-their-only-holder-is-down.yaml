@@ -1,6 +1,7 @@
 name: writes at ONE survive a move while their only holder is down
-about: >-
-  The holder stays a pending source, and hands its rows over when it returns.
+about: >
+  A partition moves while the only node that holds some writes at one is down. That node stays a pending source and keeps its
+  rows, and it hands them over to the new replicas when it returns.
 seed: 6
 cluster: { nodes: 4, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

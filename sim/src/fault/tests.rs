@@ -11,16 +11,14 @@ use super::*;
 use crate::scenario::{Plan, library, parse, schedule};
 
 /// Declared before the library showed every fault. No name may be added: write a scenario instead.
-const SHOWN_BY_NO_SCENARIO: [&str; 14] = [
+const SHOWN_BY_NO_SCENARIO: [&str; 12] = [
     "bridge",
     "slow_link",
     "duplicate",
     "corrupt",
     "clog",
     "half_open",
-    "capacity",
     "drip",
-    "short_read",
     "misdirected_read",
     "misdirected_write",
     "lost_write",
