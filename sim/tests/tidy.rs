@@ -188,7 +188,7 @@ fn a_library_without_its_map_is_found() {
     assert!(found("engine/src/lib.rs", "//! The engine.\n\n// the path of one write\n"));
     assert!(!found("engine/src/lib.rs", "//! The engine.\n//! ## Path of\n//! one write\n"));
     assert!(found("reports/src/lib.rs", "//! Reports.\n"));
-    assert!(!found("reports/src/lib.rs", "//! Reports, and its rooms.\n"));
+    assert!(!found("reports/src/lib.rs", "//! Reports, and its modules.\n"));
     assert!(!found("engine/src/wal/mod.rs", "//! No map is needed.\n"));
 }
 

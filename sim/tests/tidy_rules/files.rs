@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   *.rs               opens with `//!`: two lines at least, one in tests and benches; 600 lines at most
-//!   src/lib.rs         opens with the crate's map: its rooms, and the path of one write through them
+//!   src/lib.rs         opens with the crate's map: its modules, and the path of one write through them
 //!   scenarios/*.yaml   says in `about` what it teaches
 //! ```
 //!
@@ -43,12 +43,13 @@ pub(crate) fn map(source: &Source) -> Option<Violation> {
     if !source.path.ends_with("/src/lib.rs") {
         return None;
     }
-    let sign = if source.house_crate() == "reports" { "rooms" } else { "path of one write" };
+    let sign = if source.house_crate() == "reports" { "modules" } else { "path of one write" };
     let header: Vec<&str> = header_lines(&source.text).map(|line| line.trim_start_matches("//!").trim()).collect();
     let found = header.join(" ").to_lowercase().contains(sign);
     (!found).then(|| {
-        let remedy =
-            format!("the header has no map of the crate: list its rooms in order, and tell the {sign} (those words)");
+        let remedy = format!(
+            "the header has no map of the crate: list its modules in order, and describe the {sign} (those words)"
+        );
         Violation::new(&source.path, 1, remedy)
     })
 }
