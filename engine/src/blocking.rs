@@ -1,12 +1,12 @@
-//! The engine for programs without an asynchronous runtime: the same calls, and each returns when it is done.
+//! Blocking API for programs without an async runtime.
 //!
 //! ```text
-//!   let world = RealWorld::standalone();                       its I/O threads and background tasks are its own
+//!   let world = RealWorld::standalone();                       owns its I/O threads and background tasks
 //!   let (db, _) = BlockingDb::open(world, real::wait, path, Options::default())?;
-//!   db.put("storm", "glass")?;                                 on this thread, without a switch to another
+//!   db.put("storm", "glass")?;                                 runs on the calling thread, with no context switch
 //! ```
 //!
-//! How to wait is the world's business, so it is handed in. Everything else is [`Db`]'s.
+//! How to block on a future depends on the `World`, so the caller passes that function in. Everything else delegates to [`Db`].
 
 use std::future::Future;
 use std::ops::Bound;
@@ -24,10 +24,10 @@ use crate::format::Sequence;
 use crate::wal::Recovery;
 use crate::world::World;
 
-/// Waits for a future to end.
+/// Blocks until a future completes.
 pub type Wait = fn(Pin<&mut (dyn Future<Output = ()> + '_)>);
 
-/// Waits with `wait` and hands on the result.
+/// Runs `future` with `wait` and returns its output.
 fn block<T>(wait: Wait, future: impl Future<Output = T>) -> T {
     let mut result = None;
     {
@@ -37,7 +37,7 @@ fn block<T>(wait: Wait, future: impl Future<Output = T>) -> T {
     result.expect("waiting ends when the future has")
 }
 
-/// A [`Db`] whose calls return when they are done.
+/// A blocking wrapper around [`Db`].
 pub struct BlockingDb<W: World> {
     db: Db<W>,
     wait: Wait,
@@ -70,7 +70,7 @@ impl<W: World> BlockingDb<W> {
         Ok((Self { db, wait }, recovery))
     }
 
-    /// The engine below, for what has no blocking form.
+    /// The underlying [`Db`], for methods that have no blocking form.
     pub fn db(&self) -> &Db<W> {
         &self.db
     }
@@ -148,7 +148,7 @@ impl<W: World> BlockingDb<W> {
     ///
     /// # Errors
     ///
-    /// Those of [`Db::iterate`]; each step its own.
+    /// Those of [`Db::iterate`]. Each step of the iterator can also fail.
     pub fn iterate(
         &self,
         range: (Bound<Bytes>, Bound<Bytes>),
@@ -162,7 +162,7 @@ impl<W: World> BlockingDb<W> {
     ///
     /// # Errors
     ///
-    /// Those of [`Db::iterate`]; each step its own.
+    /// Those of [`Db::iterate`]. Each step of the iterator can also fail.
     pub fn iterate_with(
         &self,
         range: (Bound<Bytes>, Bound<Bytes>),
@@ -261,7 +261,7 @@ impl<W: World> BlockingDb<W> {
     }
 }
 
-/// An ordered read whose steps return when they are done.
+/// A blocking wrapper around [`Iter`].
 pub struct BlockingIter<W: World> {
     iter: Iter<W>,
     wait: Wait,
@@ -275,7 +275,7 @@ impl<W: World> Iterator for BlockingIter<W> {
     }
 }
 
-/// A transaction whose calls return when they are done.
+/// A blocking wrapper around [`Transaction`].
 pub struct BlockingTransaction<W: World> {
     transaction: Transaction<W>,
     wait: Wait,
@@ -311,7 +311,7 @@ impl<W: World> BlockingTransaction<W> {
     }
 }
 
-/// A change stream whose pages return when they are read.
+/// A blocking wrapper around [`Changes`].
 pub struct BlockingChanges<W: World> {
     changes: Changes<W>,
     wait: Wait,

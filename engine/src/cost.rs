@@ -1,27 +1,27 @@
-//! What one read touched: counted as it happens, summed up in the statistics, shown by `explain`.
+//! Read cost counters: collected per read, summed in the statistics and shown by `explain`.
 //!
 //! ```text
-//!   memtables ─▶ tables considered ─▶ filters asked ─▶ blocks: from the cache, or from the disk
+//!   memtables ─▶ candidate tables ─▶ filter probes ─▶ blocks, from the cache or the disk
 //! ```
 
 use serde::Serialize;
 
-/// What a read, or all reads so far, touched.
+/// The work done by one read, or by all reads so far.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct ReadCost {
-    /// Memtables that were asked.
+    /// Memtables searched.
     pub memtables: u64,
     /// Tables whose key range holds the key, or overlaps the scan.
     pub tables: u64,
-    /// Filters that were asked.
+    /// Filter probes.
     pub filters_asked: u64,
-    /// Filters that said "not here", which saved a block.
+    /// Negative filter probes, each of which saved a block read.
     pub filters_negative: u64,
-    /// Filters that said "perhaps" of a table that turned out not to hold the key.
+    /// Positive filter probes for tables that did not contain the key.
     pub filters_false_positive: u64,
-    /// Blocks that were looked into: data blocks and partitions (filter and index).
+    /// Blocks accessed: data blocks and partitions (filter and index).
     pub blocks: u64,
-    /// Of them, those that came from the cache.
+    /// Block accesses served from the cache.
     pub blocks_cached: u64,
     /// Bytes of blocks that came from the cache, uncompressed.
     pub bytes_cached: u64,
@@ -32,7 +32,7 @@ pub struct ReadCost {
 }
 
 impl ReadCost {
-    /// Adds another read's.
+    /// Adds `other` to these counters.
     pub fn add(&mut self, other: &ReadCost) {
         self.memtables += other.memtables;
         self.tables += other.tables;

@@ -1,15 +1,15 @@
-//! Everything that can go wrong in the engine, each with what the caller can do about it.
+//! The engine's errors, grouped by cause and remedy.
 //!
 //! ```text
-//!   the caller's request    EmptyKey, KeyTooLong, ValueTooLong, BatchTooLarge, PreconditionFailed, BadOptions, ...   change the request
-//!   the directory           Missing, NotOurs, InUse, NewerFormat, MarkerDamaged                     choose another, or wait
-//!   the moment              Conflict, SnapshotTooOld, ChangesGone, OutOfSpace, Overloaded           begin again, or wait
-//!   the data                Corrupt, NotConserved                                                   repair or restore; nothing was touched
-//!   the machine             Disk, Poisoned, CommitFailed, CommitLost                                reopen: recovery decides what holds
-//!   the engine's life       Closed                                                                  open again
+//!   request      EmptyKey, KeyTooLong, ValueTooLong, BatchTooLarge, PreconditionFailed, BadOptions, ...   change the request
+//!   directory    Missing, NotOurs, InUse, NewerFormat, MarkerDamaged              choose another directory, or wait
+//!   transient    Conflict, SnapshotTooOld, ChangesGone, OutOfSpace, Overloaded    retry, or wait
+//!   data         Corrupt, NotConserved                                            repair or restore; nothing was modified
+//!   hardware     Disk, Poisoned, CommitFailed, CommitLost                         reopen: recovery decides what was committed
+//!   lifecycle    Closed                                                           reopen
 //! ```
 //!
-//! [`Error::outcome`] answers the one question that a failed write leaves: may it still have happened?
+//! [`Error::outcome`] reports whether a failed write may still have been applied.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -24,13 +24,13 @@ use crate::world::DiskError;
 /// Whether a failed operation may have taken effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// It has not, and never will.
+    /// The operation was not applied and never will be.
     NotApplied,
-    /// Nobody knows before the engine was reopened; it may be found there or not.
+    /// The operation may or may not be present after the engine is reopened.
     Unknown,
 }
 
-/// A failed operation of the engine.
+/// An engine error.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum Error {
     /// A key must have at least one byte.
@@ -55,166 +55,166 @@ pub enum Error {
         /// Its encoded length.
         length_bytes: usize,
     },
-    /// A precondition of the batch did not hold; nothing of it was applied. Read the key again and decide anew.
+    /// A precondition of the batch failed and nothing was applied. Re-read the key before retrying.
     #[error("the precondition on key {} does not hold; nothing was applied", key.escape_ascii())]
     PreconditionFailed {
         /// The first key whose precondition failed.
         key: Bytes,
     },
-    /// A transaction read or wrote a key that another one has written since; nothing was applied. Begin it again.
+    /// A concurrent write changed a key that the transaction read or wrote. Nothing was applied; retry the transaction.
     #[error("the transaction conflicts with a newer write to {}; nothing was applied: begin it again", key.escape_ascii())]
     Conflict {
         /// The first key in conflict.
         key: Bytes,
     },
-    /// The snapshot was held for longer than the engine keeps old versions. Take another.
+    /// The snapshot exceeded the maximum snapshot age. Take a new one.
     #[error(
         "the snapshot at sequence {sequence} is {age:?} old, older than this engine keeps old versions: take another"
     )]
     SnapshotTooOld {
-        /// What it read at.
+        /// The snapshot's sequence number.
         sequence: Sequence,
-        /// How long it was held.
+        /// The snapshot's age.
         age: Duration,
     },
-    /// The change stream asks for changes whose log is gone. Read everything once, and follow from there.
+    /// The requested changes are no longer in the WAL. Scan a snapshot, then resume the stream from its sequence.
     #[error("the changes from sequence {from} on are gone; the oldest that is kept is {oldest}: read everything once")]
     ChangesGone {
-        /// Where the stream was to go on.
+        /// The requested sequence.
         from: Sequence,
-        /// The oldest change there is.
+        /// The oldest retained sequence.
         oldest: Sequence,
     },
-    /// The engine was opened for reading only.
+    /// The engine was opened read-only.
     #[error("the engine was opened for reading only")]
     ReadOnly,
-    /// There is no room for the log, or for tables so that memory can be emptied. Make room: writes then go on by themselves.
-    /// Reads go on meanwhile, and so do batches that only delete, as long as the room that is kept for them lasts.
+    /// The disk has no space for the WAL or for flushes. Writes resume automatically once space is freed.
+    /// Reads continue, and so do delete-only batches while the reserved space lasts.
     #[error("no space left on the disk; writes are refused until there is, reads go on: {cause}")]
     OutOfSpace {
-        /// What failed for want of space.
+        /// The operation that ran out of space.
         cause: Arc<DiskError>,
     },
-    /// Memtables take twice the engine's memory and are not drained: writing faster would exhaust the machine's.
+    /// Unflushed memtables exceed twice the memory budget (or eight memtables, if more). Further writes could exhaust memory.
     #[error(
         "{frozen_bytes} bytes of memtables wait to be written to tables, too many to take more: wait, then try again"
     )]
     Overloaded {
-        /// Bytes that wait.
+        /// Bytes of memtables waiting to be flushed.
         frozen_bytes: u64,
     },
-    /// A background job that was waited for failed; it is tried again.
+    /// A background job that the caller was waiting for failed. The engine retries it.
     #[error("a flush or compaction failed and is tried again: {why}")]
     JobFailed {
-        /// Why.
+        /// The job's error.
         why: String,
     },
-    /// All numbers of keyspaces are taken, or its name is longer than 255 bytes.
+    /// The keyspace cannot be created: all numbers are in use, or the name is empty or longer than 255 bytes.
     #[error("there can be no keyspace {name}: {why}")]
     NoKeyspace {
         /// The name.
         name: String,
-        /// What stands in the way.
+        /// The reason.
         why: &'static str,
     },
-    /// Options that contradict each other or the limits.
+    /// The options are inconsistent or out of range.
     #[error("these options cannot be: {what}")]
     BadOptions {
-        /// Which, and why.
+        /// The invalid option and the reason.
         what: String,
     },
-    /// A compaction did not give back what it was given; its output was thrown away. This is our bug, or bad memory.
+    /// A compaction's output did not account for its input and was discarded. This indicates an engine bug or faulty RAM.
     #[error("a compaction lost or made up entries, and was undone: {what}")]
     NotConserved {
-        /// The sums that differ.
+        /// The totals that differ.
         what: String,
     },
     /// There is no data directory, and `create_if_missing` is off.
     #[error("{}: there is no data directory here", directory.display())]
     Missing {
-        /// Where it was looked for.
+        /// The requested directory.
         directory: PathBuf,
     },
-    /// The folder holds files and no marker of ours: nothing in it was touched. Choose an empty or a new one.
+    /// The directory contains files but no Stormglass marker, and was left untouched. Choose an empty or new directory.
     #[error(
         "{}: not a Stormglass data directory: it holds `{file}` and no STORMGLASS marker; choose an empty or a new folder",
         directory.display()
     )]
     NotOurs {
-        /// The folder.
+        /// The directory.
         directory: PathBuf,
-        /// The first name in it that is not ours.
+        /// The first foreign file in it.
         file: String,
     },
     /// Another engine has the directory open.
     #[error("{}: in use by another process", directory.display())]
     InUse {
-        /// The folder.
+        /// The directory.
         directory: PathBuf,
     },
-    /// Written by a newer program, which must be used to read it.
+    /// The data was written in a newer format and requires a newer version of the program.
     #[error(
         "{}: written in format {found}, this program knows formats up to {supported}: use a newer one",
         path.display()
     )]
     NewerFormat {
-        /// The file that says so.
+        /// The file that declares the format.
         path: PathBuf,
-        /// The format it says.
+        /// The declared format version.
         found: u32,
-        /// The newest format this program knows.
+        /// The newest supported format version.
         supported: u32,
     },
-    /// A file that is not a segment of a log, by its name and by its first bytes.
+    /// Neither the name nor the first bytes of the file identify it as a WAL segment.
     #[error("{}: not a write-ahead log of Stormglass", path.display())]
     NotALog {
         /// The file.
         path: PathBuf,
     },
-    /// A path at which something else lies than what was asked for.
+    /// The path is not the expected kind of file or directory.
     #[error("{}: not {what} of Stormglass", path.display())]
     NotThis {
-        /// The file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// What was looked for, with its article.
+        /// The expected kind, including its article.
         what: &'static str,
     },
-    /// The marker cannot be read. The data may be sound: compare the marker with that of another directory.
+    /// The marker file is unreadable. The data may be intact: compare the marker with that of another directory.
     #[error("{}: the marker of the data directory is damaged; restore this file from a backup", path.display())]
     MarkerDamaged {
         /// The marker.
         path: PathBuf,
     },
-    /// Bytes that were proven to have reached the disk are damaged. Nothing on the disk was changed.
+    /// Data known to have been synced is corrupt. Nothing on disk was modified.
     #[error("{}: corrupt at offset {offset}, {length} bytes: {fault}; {advice}", file.display())]
     Corrupt {
         /// The damaged file.
         file: PathBuf,
         /// Where the damage begins.
         offset: u64,
-        /// Bytes up to the next place that is known to be whole, or to the end of the file.
+        /// Bytes up to the next position known to be intact, or to the end of the file.
         length: u64,
-        /// What is wrong there.
+        /// The kind of corruption.
         fault: Fault,
-        /// What to do.
+        /// The suggested remedy.
         advice: &'static str,
     },
     /// The disk failed while reading, opening or recovering.
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// An earlier write or sync failed. The engine goes on reading and accepts no write until it is reopened.
+    /// An earlier write or sync failed. The engine serves reads but rejects writes until it is reopened.
     #[error("the engine stopped writing after a failure, reopen it: {cause}")]
     Poisoned {
-        /// That failure.
+        /// The original failure.
         cause: Arc<DiskError>,
     },
-    /// Writing or syncing failed under this very operation.
+    /// The write or sync of this operation failed, so its outcome is unknown.
     #[error("the write may or may not be found after reopening: {cause}")]
     CommitFailed {
         /// The failure.
         cause: Arc<DiskError>,
     },
-    /// The task that writes ended without an answer, because the process is going down.
+    /// The commit task ended without replying because the process is shutting down.
     #[error("the engine ended before it answered; the write may or may not be found after reopening")]
     CommitLost,
     /// The engine was closed.

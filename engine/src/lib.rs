@@ -1,43 +1,43 @@
-//! One node's storage: a log-structured merge tree behind a seam to the outside world. It knows no cluster, no protocol
-//! and no simulator, and everything it does is the same in production and in the laboratory. It serves by itself too, as
-//! a library: [`open()`] in one line, [`Db`] for asynchronous callers, [`blocking::BlockingDb`] for others.
+//! A single node's storage engine: a log-structured merge tree (LSM) on top of an I/O abstraction. It does not depend on the
+//! cluster, the network protocols or the simulator, and runs the same code in production and in simulation. It also works as an
+//! embedded library: [`open()`] with defaults, [`Db`] for async callers, [`blocking::BlockingDb`] for synchronous ones.
 //!
 //! ```text
-//!   world       the seam: clock, disk, tasks, randomness, as traits; `world::real` is the only door to the operating system
-//!   format      bytes: records, batches, segments, blocks, filters, tables, the marker. Pure, no I/O
-//!   cursor      ordered iteration without an await a row
-//!   cache       blocks of tables that were read before
-//!   memtable    the newest writes, in memory; the only `unsafe`
-//!   wal         the log: writer, reader, recovery; torn tail or corruption
-//!   table       immutable sorted files: builder, reader, cursor, survey of damage
-//!   shape       which tables lie in which run of which level, as a value
-//!   merge       many cursors as one; which versions somebody can still read
-//!   compaction  what to merge and why: a pure choice; and the merging, with its books balanced
-//!   version     the manifest: what the database consists of; tables held open
-//!   db          what callers hold: `Db`, batches, snapshots, transactions, scans, changes
-//!   blocking    the same for callers without an asynchronous runtime;  open: the same in one line
-//!   backup      copies of a running database into a folder, each table once; restored only when every byte is right
-//!   verify      everything of a data directory read and held against itself
-//!   inspect     dumps that a person can read: log, table, manifest, tree
-//!   fuzzing     every decoder, handed bytes from anywhere; only with the feature of that name
-//!   quantity    sizes and counts as people write them
-//!   error       what can go wrong and what to do about it;  limits: what a key and a value may measure;  cost: of a read
+//!   world       I/O abstraction: clock, disk, tasks and randomness as traits; only `world::real` calls the operating system
+//!   format      on-disk encodings: records, batches, segments, blocks, filters, tables, the marker. Pure, no I/O
+//!   cursor      ordered iteration without an await per row
+//!   cache       block cache
+//!   memtable    in-memory write buffer; the only `unsafe` code
+//!   wal         write-ahead log: writer, reader, recovery, torn tail versus corruption
+//!   table       immutable sorted files (SSTables): builder, reader, cursor, damage survey
+//!   shape       the assignment of tables to sorted runs and levels, as a value
+//!   merge       merging cursor; which versions are still visible to a reader
+//!   compaction  compaction picking (pure) and execution, with entry accounting
+//!   version     the manifest, and the set of open tables
+//!   db          public API: `Db`, batches, snapshots, transactions, scans, change streams
+//!   blocking    the same API without an async runtime;  open: opens it with defaults
+//!   backup      incremental online backups to a directory; restore verifies every byte
+//!   verify      full consistency check of a data directory
+//!   inspect     human-readable dumps of the WAL, tables, manifest and tree
+//!   fuzzing     fuzz entry points for every decoder; requires the feature of that name
+//!   quantity    parsing of sizes and counts with units
+//!   error       errors and their remedies;  limits: key, value and batch sizes;  cost: read cost counters
 //! ```
 //!
-//! The path of one write: `db::Db::write` checks its limits, waits for `db::pressure` and queues it; whoever finds the
-//! committer idle drives it (`db::commit`); `db::group` holds preconditions against the state and gives out sequences;
-//! `wal::writer` encodes the group (`format::record`), appends it once and syncs it once; it enters the `memtable` and is
-//! published; only then is the caller answered. A full memtable is frozen, `db::flush` writes it to a table, `db::compact`
-//! merges tables as `compaction::pick` says, and `version` makes each change hold.
+//! The path of one write: `db::Db::write` checks the limits, waits for back-pressure (`db::pressure`) and queues the batch. The
+//! writer that finds the committer idle drives it (`db::commit`). `db::group` checks preconditions and assigns sequence numbers.
+//! `wal::writer` encodes the group (`format::record`) and writes it with one append and one sync. The committer inserts it into the
+//! `memtable`, publishes it, and only then replies. A full memtable is frozen and `db::flush` writes it to a table. `db::compact`
+//! merges the tables that `compaction::pick` selects, and `version` commits each change to the manifest.
 //!
-//! The path of one read: `db::Db::get` takes the view, a value that never changes, and asks the memtables and then, from
-//! the newest to the oldest, the one table of each run that may hold the key (`db::read`): its filter first, then one
-//! block, which the `cache` nearly always has. No lock that a writer holds, no queue, no await unless the disk is needed.
+//! The path of one read: `db::Db::get` loads the current immutable view and searches the memtables, then the one candidate table of
+//! each sorted run, newest first (`db::read`). In a table it checks the filter and reads one block, usually from the `cache`. Reads
+//! share no lock or queue with writers, and await only for disk I/O.
 //!
-//! The path of one crash: `db::directory` claims the folder, `version` reads the manifest that `CURRENT` names, every table
-//! is opened and held against it, `wal::recovery` reads the log from where the tables end into a memtable, `wal::judge`
-//! decides whether the end is torn or corrupt; nothing was changed so far. The torn tail is set aside, a new segment and a
-//! new manifest begin, what nothing names is removed (`db::open`).
+//! The path of one crash: `db::directory` locks the directory, `version` reads the manifest named by `CURRENT`, and every table is
+//! opened and validated against it. `wal::recovery` replays the unflushed part of the WAL into a memtable, and `wal::judge` decides
+//! whether its tail is torn or corrupt. Up to here nothing is modified. `db::open` then sets the torn tail aside, starts a new segment
+//! and a new manifest, and removes unreferenced files.
 
 #![warn(missing_docs, unreachable_pub)]
 

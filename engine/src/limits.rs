@@ -1,12 +1,11 @@
-//! What a key, a value and a batch may measure.
+//! Size limits for keys, values and batches.
 //!
-//! The limits are checked where a write enters the engine, before anything is queued, so that no length on the disk can
-//! be larger; the decoder refuses what is.
+//! The engine checks the limits before it queues a write, so no length on disk can exceed them. Decoders reject larger lengths.
 
-/// The longest key, in bytes. An empty key is refused as well.
+/// Maximum key length in bytes. Empty keys are also rejected.
 pub const MAX_KEY_BYTES: usize = 65_535;
 
-/// The longest bound of a deleted range, in bytes: one more than the longest key, so that it can lie right behind it.
+/// Maximum length of a range deletion bound in bytes: one more than the longest key, to allow for that key's successor.
 pub const MAX_BOUND_BYTES: usize = MAX_KEY_BYTES + 1;
 
 /// The longest value, in bytes: 8 MiB.
@@ -15,8 +14,8 @@ pub const MAX_VALUE_BYTES: usize = 8 * 1024 * 1024;
 /// The largest atomic batch, in encoded bytes: 16 MiB.
 pub const MAX_BATCH_BYTES: usize = 16 * 1024 * 1024;
 
-/// Bytes of the keyspace's number in front of every key inside the engine.
+/// Length of the keyspace number that prefixes every internal key.
 pub(crate) const KEYSPACE_BYTES: usize = 2;
 
-/// The longest key or bound inside the engine.
+/// Maximum length of an internal key or bound.
 pub(crate) const MAX_INTERNAL_KEY_BYTES: usize = KEYSPACE_BYTES + MAX_BOUND_BYTES;

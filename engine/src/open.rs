@@ -1,12 +1,12 @@
-//! A database in one line, for a program that wants to store and read without choosing a world, a runtime or options.
+//! Opens a database with defaults, so that the caller need not choose a `World`, a runtime or options.
 //!
 //! ```text
 //!   open("data")  =  BlockingDb::open(RealWorld::standalone(), real::wait, "data", Options::default())
-//!                    this machine's disk, clock and threads; every write is synced before it is acknowledged
+//!                    real disk, clock and threads; every write is synced before it is acknowledged
 //! ```
 //!
-//! Beside `world::real`, this is the only place in the library that names the real world: it is a root at which a program is
-//! wired, as the binaries are. What a crash left of the log is told by the longer form.
+//! Apart from `world::real`, this is the only library module that refers to `RealWorld`: like the binaries, it is a composition root.
+//! Use the longer form to get the WAL recovery report.
 
 use std::path::Path;
 
@@ -15,10 +15,10 @@ use crate::db::Options;
 use crate::error::Error;
 use crate::world::real::{self, RealWorld};
 
-/// A database on this machine's disk, for callers without an asynchronous runtime.
+/// A blocking database on the local disk.
 pub type Database = BlockingDb<RealWorld>;
 
-/// Opens the database in `directory`, and makes one where there is none.
+/// Opens the database in `directory`, creating it if necessary.
 ///
 /// ```
 /// # let folder = tempfile::tempdir()?;

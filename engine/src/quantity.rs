@@ -1,37 +1,37 @@
-//! Sizes and counts as people write them, in files and on command lines.
+//! Parses sizes and counts with unit suffixes, for configuration files and command lines.
 //!
 //! ```text
-//!   KiB MiB GiB TiB    steps of 1,024      256MiB  1.5 GiB            kB MB GB TB    steps of 1,000      64MB  500MB/s
-//!   K M G T            of bytes, steps of 1,024 (`bytes`); of keys and of everything else, steps of 1,000 (`count`)
+//!   KiB MiB GiB TiB    powers of 1,024     256MiB  1.5 GiB            kB MB GB TB    powers of 1,000     64MB  500MB/s
+//!   K M G T            powers of 1,024 for sizes (`bytes`); powers of 1,000 for everything else (`count`)
 //! ```
 //!
-//! Whether letters are large or small makes no difference. `/s` behind a rate says nothing more.
+//! Units are case-insensitive. A trailing `/s` is ignored.
 
 use std::fmt;
 
 use serde::de::{Deserializer, Error, Visitor};
 
-/// What a letter alone stands for.
+/// Bases for a single-letter suffix.
 const KIBI: u64 = 1 << 10;
 const KILO: u64 = 1_000;
 const TOO_MUCH: &str = "is more than there can be";
 
-/// Reads a number of bytes: `4096`, `64KiB`, `256MiB`, `1GB`, `64m`.
+/// Parses a size in bytes: `4096`, `64KiB`, `256MiB`, `1GB`, `64m`.
 ///
 /// # Errors
 ///
-/// What is wrong with the text, and how to write it.
+/// A message that describes the problem and the expected format.
 pub fn bytes(text: &str) -> Result<u64, String> {
     parse(text, KIBI).map_err(|wrong| format!("`{text}` {wrong}: write a size such as 4096, 64MiB or 1GB"))
 }
 
-/// Reads a number of anything, bytes a second among them: `300M`, `1_000`, `1.5k`, `64MiB`, `500MB/s`.
+/// Parses a count or a rate: `300M`, `1_000`, `1.5k`, `64MiB`, `500MB/s`.
 ///
 /// # Errors
 ///
-/// What is wrong with the text, and how to write it.
+/// A message that describes the problem and the expected format.
 pub fn count(text: &str) -> Result<u64, String> {
-    // What is counted is added and multiplied: so many leave room for it.
+    // Callers add and multiply counts; this limit leaves headroom against overflow.
     let count = parse(text, KILO).and_then(|count| if count < 9_000 * KILO.pow(4) { Ok(count) } else { Err(TOO_MUCH) });
     count.map_err(|wrong| format!("`{text}` {wrong}: write 300M, 64MiB or 1000"))
 }
@@ -61,12 +61,12 @@ fn parse(text: &str, letter: u64) -> Result<u64, &'static str> {
         return whole.checked_mul(factor).ok_or(TOO_MUCH);
     }
     let number = number.parse::<f64>().map_err(|_| "is no quantity")?;
-    // Finer than a float tells apart, a fraction would be another number.
+    // Above about 2^53, an `f64` cannot represent every integer.
     let value = (number * factor as f64 + 0.5).floor();
     if value < 9e15 { Ok(value as u64) } else { Err(TOO_MUCH) }
 }
 
-/// For serde's `deserialize_with`: a number of bytes, as a number or as text.
+/// For serde's `deserialize_with`: a size in bytes, given as a number or a string.
 ///
 /// # Errors
 ///

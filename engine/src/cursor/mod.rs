@@ -1,10 +1,10 @@
-//! Ordered iteration, without an await a row: a cursor moves synchronously over what is in memory, and says when it needs
-//! a block.
+//! Ordered iteration without an await per row. A cursor moves synchronously over data in memory, and reports when it needs
+//! to load a block.
 //!
 //! ```text
-//!   seek / next / previous ──▶ at() == Entry      entry() may be read
-//!                          ──▶ at() == End        behind the last entry, or before the first
-//!                          ──▶ at() == Unloaded   load().await, then look again
+//!   seek / next / previous ──▶ at() == Entry      entry() is valid
+//!                          ──▶ at() == End        past the last entry, or before the first
+//!                          ──▶ at() == Unloaded   load().await, then check again
 //! ```
 
 use std::future::Future;
@@ -12,43 +12,43 @@ use std::future::Future;
 use crate::error::Error;
 use crate::format::entry::EntryRef;
 
-/// Where a cursor stands.
+/// The state of a cursor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum At {
     /// At an entry.
     Entry,
-    /// Outside the entries: behind the last after moving forward, before the first after moving back.
+    /// Past the last entry after moving forward, or before the first after moving backward.
     End,
-    /// It cannot tell before it was loaded.
+    /// The position is unknown until `load` is called.
     Unloaded,
 }
 
-/// Where to go.
+/// A seek target.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Seek<'a> {
     /// The first entry.
     First,
     /// The last entry.
     Last,
-    /// The newest version of the first key at or behind this one.
+    /// The newest version of the first key at or after this one.
     AtOrBehind(&'a [u8]),
     /// The oldest version of the last key before this one.
     Before(&'a [u8]),
 }
 
-/// An ordered set of entries that somebody moves over. A fresh cursor stands at `End` until the first `seek`.
+/// A cursor over an ordered set of entries. A new cursor is at `End` until the first `seek`.
 pub(crate) trait Cursor: Send {
-    /// Where it stands.
+    /// The current state.
     fn at(&self) -> At;
-    /// The entry it stands at. Only while `at()` is `Entry`.
+    /// The current entry. Requires `at()` to be `Entry`.
     fn entry(&self) -> EntryRef<'_>;
-    /// Goes there, from anywhere.
+    /// Moves to `target`. Valid in any state.
     fn seek(&mut self, target: Seek<'_>);
-    /// Goes to the next entry in order. Only while `at()` is `Entry`.
+    /// Moves to the next entry. Requires `at()` to be `Entry`.
     fn next(&mut self);
-    /// Goes to the previous entry in order. Only while `at()` is `Entry`.
+    /// Moves to the previous entry. Requires `at()` to be `Entry`.
     fn previous(&mut self);
-    /// Loads what the last movement waits for and completes that movement; does nothing unless `at()` is `Unloaded`.
+    /// Loads the block that the last move needs and completes the move. Does nothing unless `at()` is `Unloaded`.
     /// Afterwards `at()` may be `Unloaded` again.
     fn load(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
 }

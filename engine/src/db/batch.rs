@@ -1,13 +1,13 @@
-//! Atomic batches: writes that happen together or not at all, on conditions.
+//! Atomic write batches with preconditions.
 //!
 //! ```text
 //!   Batch::new().require("balance", Expected::At(sequence)).put("balance", "90").put("audit/7", "-10")
 //!                └── compare ──────────────────────────────┘ └── and set ────────────────────────────┘
 //! ```
 //!
-//! All preconditions look at the state before the batch. Of two writes to one key in a batch the later one holds. A batch
-//! may span keyspaces: [`Batch::within`] says which one the calls behind it mean. Writes are encoded as they are added,
-//! in the form in which the log will hold them.
+//! Preconditions are evaluated against the state before the batch. If a batch writes a key twice, the later write wins. A batch
+//! may span keyspaces: [`Batch::within`] selects the keyspace for subsequent calls. Writes are encoded in the WAL format as they
+//! are added.
 
 use std::ops::Bound;
 
@@ -29,80 +29,80 @@ pub enum Expected {
     Present,
     /// Its value is the one written at this sequence.
     At(Sequence),
-    /// It was not written, deleted or re-created after this sequence. A live snapshot must hold it: without one, a key
-    /// that nobody remembers counts as changed.
+    /// It was not written, deleted or re-created after this sequence. A live snapshot must pin the sequence; otherwise a key
+    /// with no remaining version counts as changed.
     UnchangedSince(Sequence),
 }
 
 /// A precondition. Keys are internal.
 #[derive(Debug, Clone)]
 pub(super) enum Requirement {
-    /// About one key.
+    /// A condition on one key.
     Key { key: Bytes, expected: Expected },
     /// Nothing in the range was written or deleted after `since`.
     RangeUnchanged { start: Bytes, end: Bytes, since: Sequence, looked: Looked },
 }
 
-/// What was found in a range before the committer was asked.
+/// The result of the writer's own scan of a range, made before the batch is queued.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Looked {
-    /// A change after the sequence that was asked about.
+    /// A change after the precondition's sequence, if any.
     pub(super) change: Option<Sequence>,
-    /// The newest write that was looked at; later ones are for the committer.
+    /// The latest sequence that the scan covered. The committer checks later writes.
     pub(super) at: Sequence,
 }
 
-/// Writes that are applied together or not at all.
+/// A set of writes that is applied atomically.
 #[derive(Debug, Clone, Default)]
 pub struct Batch {
-    /// The operations as the log will hold them.
+    /// The operations in WAL format.
     encoded: Vec<u8>,
     count: u32,
     keyspace: Keyspace,
     pub(super) requirements: Vec<Requirement>,
-    /// Whether its puts are somebody's deletions.
+    /// Whether its puts encode application-level deletions.
     pub(super) only_deletes: bool,
-    /// The first thing beyond a limit that was added: told when the batch is written.
+    /// The first limit violation, returned when the batch is written.
     refused: Option<Error>,
     scratch: Vec<u8>,
 }
 
 impl Batch {
-    /// No writes, no preconditions; keys mean the default keyspace.
+    /// An empty batch for the default keyspace.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Keys given from now on mean this keyspace.
+    /// Selects the keyspace for subsequent calls.
     #[must_use]
     pub fn within(mut self, keyspace: Keyspace) -> Self {
         self.keyspace = keyspace;
         self
     }
 
-    /// Also writes `value` to `key`.
+    /// Adds a write of `value` to `key`.
     #[must_use]
     pub fn put(mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
         self.add_put(key.as_ref(), value.as_ref(), 0);
         self
     }
 
-    /// Also writes `value` to `key`, which counts as deleted from `expires` on, as this node's wall clock tells.
+    /// Adds a write of `value` to `key` that expires at `expires`, by this node's wall clock.
     #[must_use]
     pub fn put_until(mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>, expires: WallTime) -> Self {
         self.add_put(key.as_ref(), value.as_ref(), expires.micros.max(1));
         self
     }
 
-    /// Also deletes `key`, whether it exists or not.
+    /// Adds a deletion of `key`, which need not exist.
     #[must_use]
     pub fn delete(mut self, key: impl AsRef<[u8]>) -> Self {
         self.add_delete(key.as_ref());
         self
     }
 
-    /// Also deletes every key from `start` on that is before `end` (every one behind `start` for `None`). An empty range
-    /// deletes nothing. A bound may be one byte longer than the longest key, so that it can lie right behind it.
+    /// Adds a deletion of `start..end`, or up to the end of the keyspace if `end` is `None`. An empty range deletes nothing.
+    /// A bound may be one byte longer than the longest key, to allow for that key's successor.
     #[must_use]
     pub fn delete_range(mut self, start: impl AsRef<[u8]>, end: Option<&[u8]>) -> Self {
         let longest = end.map_or(0, <[u8]>::len).max(start.as_ref().len());
@@ -121,7 +121,7 @@ impl Batch {
         self
     }
 
-    /// Only if `key` is as expected.
+    /// Adds a precondition on `key`.
     #[must_use]
     pub fn require(mut self, key: impl AsRef<[u8]>, expected: Expected) -> Self {
         if self.takes_key(key.as_ref()) {
@@ -131,8 +131,8 @@ impl Batch {
         self
     }
 
-    /// Only if nothing in the range was written or deleted after `since`. A live snapshot must hold it: without one, the
-    /// range counts as changed.
+    /// Requires that nothing in the range was written or deleted after `since`. A live snapshot must pin that sequence; otherwise
+    /// the range counts as changed.
     #[must_use]
     pub fn require_range(mut self, range: (Bound<Bytes>, Bound<Bytes>), since: Sequence) -> Self {
         let (start, end) = self.keyspace.range(&range);
@@ -140,7 +140,7 @@ impl Batch {
         self
     }
 
-    /// Takes the whole batch for one that only deletes, which a full disk still accepts: for whoever writes deletions down as values.
+    /// Marks the batch as delete-only, so that it is accepted on a full disk. For callers that store their tombstones as values.
     #[must_use]
     pub fn as_deletion(mut self) -> Self {
         self.only_deletes = true;
@@ -171,7 +171,7 @@ impl Batch {
         self.count += 1;
     }
 
-    /// How many writes it has.
+    /// The number of writes.
     pub fn len(&self) -> usize {
         self.count as usize
     }
@@ -181,7 +181,7 @@ impl Batch {
         self.count == 0
     }
 
-    /// Bytes that the batch takes in the log; at most [`MAX_BATCH_BYTES`].
+    /// The encoded size in the WAL, which must not exceed [`MAX_BATCH_BYTES`].
     pub fn encoded_bytes(&self) -> usize {
         operation::payload_bytes(self.count, self.encoded.len())
     }
@@ -198,12 +198,11 @@ impl Batch {
         self.requirements.iter().any(|requirement| matches!(requirement, Requirement::RangeUnchanged { .. }))
     }
 
-    /// Its writes, in order.
     pub(super) fn operations(&self) -> impl Iterator<Item = OperationRef<'_>> {
         operation::iterate(&self.encoded)
     }
 
-    /// Refuses what is beyond the limits; returns the encoded bytes.
+    /// Checks the size limits and returns the encoded size.
     pub(super) fn check(&self) -> Result<usize, Error> {
         if let Some(refused) = &self.refused {
             return Err(refused.clone());
@@ -214,7 +213,7 @@ impl Batch {
         }
     }
 
-    /// Whether a key is within the limits, and the batch so far; refuses the batch if the key is not.
+    /// Whether the key and the batch so far are within the limits. An invalid key fails the whole batch.
     fn takes_key(&mut self, key: &[u8]) -> bool {
         match key.len() {
             0 => self.refuse(Error::EmptyKey),
@@ -224,7 +223,7 @@ impl Batch {
         self.takes_more()
     }
 
-    /// A batch that will be refused takes no more memory, and its count stays far below the highest number.
+    /// A batch that will be rejected stops growing, which bounds its memory and keeps `count` from overflowing.
     fn takes_more(&self) -> bool {
         self.refused.is_none() && self.encoded.len() <= MAX_BATCH_BYTES
     }

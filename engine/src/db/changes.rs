@@ -1,12 +1,12 @@
-//! A change stream: every write from a sequence on, in order, read from the log.
+//! Change streams: all writes from a given sequence on, read in order from the WAL.
 //!
 //! ```text
-//!   wal-7 (kept for streams)  wal-8  wal-9 (being written)
-//!          └ next() ─▶ changes ─▶ changes ─▶ none yet ─▶ ...      up to what is published
+//!   wal-7 (retained for streams)  wal-8  wal-9 (active)
+//!          └ next() ─▶ changes ─▶ changes ─▶ none yet ─▶ ...      up to the published sequence
 //! ```
 //!
-//! The log is kept as long as recovery needs it, and for `Options::change_retention_bytes` beyond. A stream that asks for
-//! what is gone is told so: read everything once, and follow from the snapshot's sequence.
+//! The engine retains the segments that recovery needs, plus `Options::change_retention_bytes`. A stream that falls further behind
+//! gets `ChangesGone`; its consumer must scan a snapshot and resume from the snapshot's sequence.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -25,11 +25,11 @@ use crate::world::{Disk, DiskErrorKind, World};
 /// One write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
-    /// When.
+    /// The sequence number of the write.
     pub sequence: Sequence,
-    /// In which keyspace.
+    /// The keyspace written to.
     pub keyspace: Keyspace,
-    /// What.
+    /// The operation.
     pub what: ChangeKind,
 }
 
@@ -42,7 +42,7 @@ pub enum ChangeKind {
         key: Bytes,
         /// The value.
         value: Bytes,
-        /// From when on it counts as deleted, in wall microseconds; 0 for never.
+        /// Expiry time in wall-clock microseconds; 0 for never.
         expires_micros: u64,
     },
     /// A deletion.
@@ -54,21 +54,20 @@ pub enum ChangeKind {
     DeleteRange {
         /// The first key.
         start: Bytes,
-        /// The first key behind it; `None` for the keyspace's end.
+        /// The exclusive end; `None` for the end of the keyspace.
         end: Option<Bytes>,
     },
 }
 
-/// A segment's number, its reader while one is open, and where in it the next record begins.
+/// A segment number, its reader if open, and the offset of the next record.
 type Reading<F> = (u32, Option<Reader<F>>, u64);
 
-/// A place in the log from which changes are read.
+/// A cursor over the changes in the WAL.
 pub struct Changes<W: World> {
     core: Arc<Core<W>>,
     next: Sequence,
-    /// The segment that is being read, and where in it.
     reading: Option<Reading<FileOf<W>>>,
-    /// Whether its reader was opened by this call of `next`, and so sees all that is published.
+    /// Whether the current call of `next` opened the reader, which then sees every published write.
     is_fresh: bool,
 }
 
@@ -82,11 +81,11 @@ impl<W: World> Changes<W> {
         self.next
     }
 
-    /// The next changes, whole batches, about `most` of them; none when there are none yet.
+    /// Returns about `most` changes, in whole batches. The result is empty if there are no new changes.
     ///
     /// # Errors
     ///
-    /// `ChangesGone`: the log from here on is not kept any more. `Corrupt`, `Disk`, `Closed`.
+    /// `ChangesGone`: the WAL no longer contains this position. `Corrupt`, `Disk`, `Closed`.
     pub async fn next(&mut self, most: usize) -> Result<Vec<Change>, Error> {
         self.core.check_open()?;
         let published = self.core.published();
@@ -107,7 +106,7 @@ impl<W: World> Changes<W> {
         Ok(changes)
     }
 
-    /// Finds the segment that holds the next change: the last that does not begin behind it.
+    /// Finds the segment that contains the next change: the last one that starts at or before it.
     async fn find(&mut self) -> Result<(), Error> {
         let (disk, directory) = (self.core.world.disk(), &self.core.directory);
         let oldest_kept = self.core.counters.oldest_segment.load(Ordering::Relaxed);
@@ -118,7 +117,7 @@ impl<W: World> Changes<W> {
         for number in numbers.filter(|number| u64::from(*number) >= oldest_kept) {
             let mut reader = match Reader::open(disk, directory, number).await {
                 Ok(reader) => reader,
-                // Removed while we looked.
+                // Removed since the directory was listed.
                 Err(error) if error.kind == DiskErrorKind::NotFound => continue,
                 Err(error) => return Err(error.into()),
             };
@@ -136,7 +135,7 @@ impl<W: World> Changes<W> {
         Ok(())
     }
 
-    /// The next record, which is published; `None` when the log does not have it.
+    /// The next published record, or `None` if the WAL does not contain it.
     async fn record(&mut self) -> Result<Option<Record>, Error> {
         loop {
             let Some((number, reader, position)) = &mut self.reading else { return Ok(None) };
@@ -152,9 +151,9 @@ impl<W: World> Changes<W> {
                     *position = reader.position();
                     return Ok(Some(record));
                 }
-                // What an older reader does not see may be there by now.
+                // The segment may have grown since this reader was opened.
                 Step::End | Step::Unreadable(_) if !self.is_fresh => self.reading = Some((*number, None, *position)),
-                // The segment was not sealed: the engine had not been closed. A later one goes on.
+                // The segment is unsealed after an unclean shutdown. The WAL continues in a later one.
                 Step::End => {
                     let ended = *number;
                     self.find().await?;
@@ -170,13 +169,13 @@ impl<W: World> Changes<W> {
         }
     }
 
-    /// Opens the segment that is read where it was left.
+    /// Reopens the current segment at the saved offset.
     async fn reopen(&mut self) -> Result<(), Error> {
         let Some((number, _, position)) = self.reading.take() else { return Ok(()) };
         match Reader::open(self.core.world.disk(), &self.core.directory, number).await {
             Ok(mut opened) => {
                 if position > 0 {
-                    // The beginning says in which format the rest is.
+                    // The start record gives the segment's format version.
                     opened.step().await?;
                     opened.skip_to(position);
                 }

@@ -1,11 +1,11 @@
-//! A copy of the database by links: tables are never changed, so a second name is a second copy.
+//! Checkpoints: copies of the database made with hard links, which is safe because tables are immutable.
 //!
 //! ```text
-//!   flush ─▶ hold the manifest (no table comes or goes) ─▶ new folder: link every table, sync
-//!         ─▶ an empty log, a manifest, CURRENT ─▶ the marker last: without it the folder is no data directory
+//!   flush ─▶ lock the manifest (the table set is fixed) ─▶ new directory: link every table, sync
+//!         ─▶ empty WAL, manifest, CURRENT ─▶ the marker last: without it the directory cannot be opened
 //! ```
 //!
-//! The copy holds what is in tables when the manifest is held: a prefix of all writes, at least up to the flush.
+//! The checkpoint contains the tables that exist while the manifest is locked: a prefix of all writes, at least up to the flush.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::world::{Disk, World};
 /// The number of the copy's first segment and manifest.
 const FIRST: u32 = 1;
 
-/// Makes the copy; returns the last write that is in it.
+/// Creates the checkpoint and returns the last sequence in it.
 pub(super) async fn checkpoint<W: World>(core: &Arc<Core<W>>, directory: &Path) -> Result<Sequence, Error> {
     core.check_writable()?;
     let disk = core.world.disk();
@@ -38,24 +38,23 @@ pub(super) async fn checkpoint<W: World>(core: &Arc<Core<W>>, directory: &Path) 
     seal(disk, directory, state).await
 }
 
-/// The tables of a moment: what the manifest says of them, and they themselves, held open so that they can be read also
-/// when compaction has removed their names.
+/// A manifest state and its tables, pinned so that they stay readable after compaction unlinks them.
 pub(crate) struct Held<W: World> {
     pub(crate) state: VersionState,
     pub(crate) tables: Vec<Arc<OpenTable<FileOf<W>>>>,
 }
 
-/// Holds the tables of this moment.
+/// Pins the current tables.
 pub(super) async fn hold<W: World>(core: &Arc<Core<W>>) -> Result<Held<W>, Error> {
     core.check_writable()?;
     let manifest = core.manifest.lock().await;
     let state = manifest.as_ref().ok_or(Error::ReadOnly)?.state.clone();
-    // Views are replaced while the manifest is held, so this one is what the state says.
+    // The table set changes only under the manifest lock, so this view matches `state`.
     let tables = core.view.load_full().tables().cloned().collect();
     Ok(Held { state, tables })
 }
 
-/// Makes a data directory of a folder that holds the tables of `state`: log, manifest, marker.
+/// Turns a directory that contains the tables of `state` into a data directory by adding a WAL, a manifest and the marker.
 pub(crate) async fn seal<D: Disk>(disk: &D, directory: &Path, mut state: VersionState) -> Result<Sequence, Error> {
     let last = state.last_sequence;
     let log = LogStart { number: FIRST, previous: Start::FIRST, next_sequence: last.plus(1) };

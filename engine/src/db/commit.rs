@@ -1,20 +1,19 @@
-//! Committing: what has queued up becomes one group, one append, one sync.
+//! Group commit: all queued writes are committed with one WAL append and one sync.
 //!
 //! ```text
-//!   write ─▶ queue ─▶ nobody commits? take the committer: ─▶ admit ─▶ append ─▶ sync (Always) ─▶ memtable ─▶ publish ─▶ answer
-//!              ▲      somebody does?  wait for the answer              │
-//!              └── writers that arrive meanwhile are the next group ◀──┘
+//!   write ─▶ queue ─▶ committer idle? drive it: ─▶ admit ─▶ append ─▶ sync (Always) ─▶ memtable ─▶ publish ─▶ reply
+//!              ▲      committer busy? await the reply                  │
+//!              └── writes that arrive meanwhile form the next group ◀──┘
 //! ```
 //!
-//! There is one committer, and whoever finds it idle becomes its driver: the commit is polled once on the writer's own
-//! thread, where it usually ends (an append goes into the page cache). If it must wait (a sync), it goes on as a task that
-//! nothing but a crash cancels, because a dropped write would poison its file.
+//! There is one committer, driven by the writer that finds it idle. That writer polls the commit once on its own thread, which usually
+//! completes it, because an append only reaches the page cache. A commit that must wait (for a sync) continues as a task that only
+//! a crash can cancel, because a dropped write would poison its file.
 //!
-//! Publishing comes after the sync: a reader never sees a write that a power loss could take back (at `Always`). A failed
-//! append or sync answers `CommitFailed` to its group and poisons the engine: every later write is refused with the
-//! cause, nothing is retried, reads go on. Refusals by a precondition are answered after the group they looked at is
-//! safe, and cost no sync of their own. A commit that panics takes the committer with it: what waits and what comes later
-//! is refused (`watch`).
+//! Writes are published after the sync, so with `Always` a reader never sees a write that a power loss could undo. A failed append
+//! or sync returns `CommitFailed` to its group and poisons the engine: later writes fail with the cause, nothing is retried, and
+//! reads continue. Precondition failures are reported only once the group they were evaluated against is committed, and need no
+//! sync of their own. If a commit panics, the committer is lost and all queued and later requests are rejected (`watch`).
 
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
@@ -42,10 +41,10 @@ use crate::memtable::Memtable;
 use crate::wal::{self, Append, Writer};
 use crate::world::{Clock, DiskError, DiskErrorKind, Tasks, World, linger};
 
-/// The smallest memtable whose memory is a measure of what is in it.
+/// The smallest memtable size at which allocated memory is a good measure of the contents.
 const COARSE_BYTES: usize = 4 * 1024 * 1024;
 
-/// What callers ask of the committer.
+/// A request to the committer.
 pub(super) enum Request {
     /// Commit a batch.
     Write(WriteRequest),
@@ -53,36 +52,36 @@ pub(super) enum Request {
     Sync(oneshot::Sender<Result<(), Error>>),
     /// The interval of `Durability::Interval` has passed.
     SyncDue,
-    /// Let the memtable take no more writes, so that it is written to a table.
+    /// Freeze the active memtable so that it is flushed.
     Freeze(oneshot::Sender<Result<(), Error>>),
-    /// Seal the log and end.
+    /// Seal the WAL and stop.
     Close(oneshot::Sender<Result<(), Error>>),
 }
 
-/// A batch that waits to be committed. Its limits were checked.
+/// A queued batch that has passed the size checks.
 pub(super) struct WriteRequest {
     pub(super) batch: Batch,
     pub(super) encoded_bytes: usize,
     pub(super) reply: oneshot::Sender<Result<Sequence, Error>>,
-    /// Its share of the queue, given back when it is answered.
+    /// Its share of the queue capacity, released with the reply.
     pub(super) permit: OwnedSemaphorePermit,
 }
 
-/// What waits, and the committer while nobody drives it.
+/// Pending requests, and the committer while it is idle.
 pub(super) struct Queue<W: World> {
     requests: VecDeque<Request>,
     committer: Option<Box<Committer<W>>>,
-    /// The committer panicked: there will be none.
+    /// The committer panicked and will not return.
     is_abandoned: bool,
 }
 
 impl<W: World> Queue<W> {
-    /// Without a committer nothing may be sent.
+    /// If `committer` is `None`, no request may be sent.
     pub(super) fn new(committer: Option<Committer<W>>) -> Self {
         Self { requests: VecDeque::new(), committer: committer.map(Box::new), is_abandoned: false }
     }
 
-    /// What the committer does next: a run of writes within the group's limit, or one other request.
+    /// Takes the next unit of work: consecutive writes up to the group size limit, or one other request.
     fn take(&mut self, group_bytes_max: usize) -> Option<Work> {
         if !matches!(self.requests.front()?, Request::Write(_)) {
             return self.requests.pop_front().map(Work::Other);
@@ -110,19 +109,19 @@ enum Work {
     Other(Request),
 }
 
-/// The owner of the log's end, and of the memtable's.
+/// The only writer to the WAL and the active memtable.
 pub(super) struct Committer<W: World> {
     writer: Writer<W::Disk>,
     memtable: Arc<Memtable>,
-    /// A sync was asked of the clock and has not come yet.
+    /// An interval sync is scheduled and has not run yet.
     is_sync_due: bool,
     closed: bool,
-    /// What the engine's counters know of the writer's.
+    /// The WAL writer's counters as last added to the engine's.
     reported: wal::Counters,
     recent: Recent,
 }
 
-/// Queues a request, and drives the committer if nobody does.
+/// Queues a request, and drives the committer if it is idle.
 pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
     let committer = {
         let mut queue = core.queue();
@@ -141,13 +140,13 @@ pub(super) fn send<W: World>(core: &Arc<Core<W>>, request: Request) {
             abandon(&driven);
         }
     });
-    // Nobody is woken by this poll: the task below polls again.
+    // A no-op waker is enough: the spawned task polls again.
     if driving.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {
         core.world.tasks().spawn("commit", driving);
     }
 }
 
-/// Does what is queued until nothing is, and puts the committer back.
+/// Drains the queue, then returns the committer to it.
 async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) {
     loop {
         let work = {
@@ -165,14 +164,14 @@ async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) 
             Work::Group(group) => committer.commit(core, group).await,
             Work::Other(request) => committer.serve(core, request).await,
         }
-        // A writer that syncs on its own thread has its answer by now; others' syncs are not its to wait for.
+        // The driving writer already has its reply. Yield so that it does not wait for other writers' syncs.
         if core.options.durability == Durability::Always && !core.queue().requests.is_empty() {
             give_way().await;
         }
     }
 }
 
-/// Refuses what waits for a committer that will not come back, and what comes later.
+/// Rejects all queued and future requests after the committer has panicked.
 fn abandon<W: World>(core: &Core<W>) {
     let waiting = {
         let mut queue = core.queue();
@@ -182,7 +181,7 @@ fn abandon<W: World>(core: &Core<W>) {
     waiting.into_iter().for_each(|request| turn_away(core, request));
 }
 
-/// Answers a request that nobody will serve.
+/// Fails a request that will never be served.
 fn turn_away<W: World>(core: &Core<W>, request: Request) {
     let refusal = core.check_poison().err().unwrap_or(Error::CommitLost);
     match request {
@@ -196,7 +195,7 @@ fn turn_away<W: World>(core: &Core<W>, request: Request) {
     }
 }
 
-/// Is pending once.
+/// Yields once.
 async fn give_way() {
     let mut is_given = false;
     poll_fn(|context| {
@@ -224,11 +223,11 @@ impl<W: World> Committer<W> {
             }
             Request::SyncDue => {
                 self.is_sync_due = false;
-                // Nobody waits for it: a failure is told to the next writer.
+                // No caller waits for this sync; the next writer sees any failure.
                 let _ = self.sync(core).await;
             }
             Request::Freeze(reply) => {
-                // Also without space for tables: it takes none, and whoever asked is told how the flush goes.
+                // Allowed even without space for tables: freezing needs none, and the caller learns the result of the flush.
                 let frozen = match core.check_open().and_then(|()| core.check_poison()) {
                     Ok(()) => self.freeze_or_say_why(core).await,
                     Err(error) => Err(error),
@@ -242,7 +241,7 @@ impl<W: World> Committer<W> {
         }
     }
 
-    /// Commits a group: all of it is answered.
+    /// Commits a group and replies to every request in it.
     async fn commit(&mut self, core: &Arc<Core<W>>, mut group: Vec<WriteRequest>) {
         if let Some(cause) = core.lack_of_room().await {
             let puts = group.extract_if(.., |request| puts_something(&request.batch)).collect();
@@ -259,7 +258,7 @@ impl<W: World> Committer<W> {
         let admissions = admit(group.iter().map(|request| &request.batch), next_sequence, &before);
         match self.append(core, &group, &admissions).await {
             Ok(()) => self.succeed(core, group, admissions),
-            // Nothing of it is left in the log: with the room of the reserve, what only deletes is tried again.
+            // The append was rolled back. If releasing the reserve freed space, requeue so that delete-only batches are retried.
             Err(cause) if self.is_only_full(&cause) => match core.run_out_of_space(&cause).await {
                 true => group
                     .into_iter()
@@ -271,7 +270,7 @@ impl<W: World> Committer<W> {
         }
     }
 
-    /// Refuses when writing cannot go on; replaces a full memtable.
+    /// Fails if the engine cannot accept writes, and freezes the memtable if it is full.
     async fn make_room(&mut self, core: &Arc<Core<W>>) -> Result<(), Error> {
         if self.closed {
             return Err(Error::Closed);
@@ -288,12 +287,12 @@ impl<W: World> Committer<W> {
         self.freeze_or_say_why(core).await
     }
 
-    /// Whether a write failed for want of space, and the log is what it was before.
+    /// Whether a write failed for lack of space and left the WAL intact.
     fn is_only_full(&self, cause: &DiskError) -> bool {
         cause.kind == DiskErrorKind::NoSpace && self.writer.is_intact()
     }
 
-    /// Freezes the memtable, on a full disk with the room of the reserve.
+    /// Freezes the memtable, releasing the reserve if the disk is full.
     async fn freeze_or_say_why(&mut self, core: &Arc<Core<W>>) -> Result<(), Error> {
         let mut frozen = self.freeze(core).await;
         if let Err(cause) = &frozen
@@ -308,7 +307,7 @@ impl<W: World> Committer<W> {
         })
     }
 
-    /// A large memtable is full when it holds so much memory; a small one, whose chunks are coarse, when it needs it.
+    /// Large memtables are measured by allocated memory. Small ones use the bytes needed, since allocation is too coarse for them.
     fn is_full(&self, memtable_bytes: usize) -> bool {
         if memtable_bytes >= COARSE_BYTES {
             return self.memtable.allocated_bytes() >= memtable_bytes;
@@ -316,7 +315,7 @@ impl<W: World> Committer<W> {
         self.memtable.usage().needed_bytes() >= memtable_bytes
     }
 
-    /// Puts an empty memtable, and a segment of the log that belongs to it, in the place of the present ones.
+    /// Switches to a new memtable and a new WAL segment.
     async fn freeze(&mut self, core: &Arc<Core<W>>) -> Result<(), DiskError> {
         if self.memtable.usage().is_empty() {
             return Ok(());
@@ -337,7 +336,7 @@ impl<W: World> Committer<W> {
         Ok(())
     }
 
-    /// Writes the admitted batches, as durably as promised.
+    /// Appends the admitted batches and syncs as the durability level requires.
     async fn append(
         &mut self,
         core: &Arc<Core<W>>,
@@ -373,7 +372,7 @@ impl<W: World> Committer<W> {
         }
     }
 
-    /// Publishes what was admitted, and answers everybody.
+    /// Inserts and publishes the admitted batches, then replies to the whole group.
     fn succeed(&mut self, core: &Core<W>, group: Vec<WriteRequest>, admissions: Vec<Admission>) {
         let before = core.published();
         let (mut published, mut user_bytes, mut committed) = (before, 0, 0);
@@ -426,7 +425,7 @@ impl<W: World> Committer<W> {
         synced.map_err(|cause| Error::CommitFailed { cause: core.poison(cause) })
     }
 
-    /// Ends writing: what comes later is refused, the log is sealed, the directory let go of.
+    /// Seals the WAL and rejects all later requests.
     async fn close(&mut self, core: &Core<W>) -> Result<(), Error> {
         if mem::replace(&mut self.closed, true) {
             return Err(Error::Closed);
@@ -439,7 +438,7 @@ impl<W: World> Committer<W> {
                 if let Err(cause) = &sealed
                     && self.is_only_full(cause)
                 {
-                    // Everything is durable. Without a seal the next opening says that the engine had not been closed.
+                    // All writes are durable. Without a seal, the next open only reports an unclean shutdown.
                     core.run_out_of_space(cause).await;
                     let again = self.writer.seal(core.published().plus(1)).await;
                     sealed = again.or_else(|cause| if self.is_only_full(&cause) { Ok(()) } else { Err(cause) });
@@ -455,7 +454,7 @@ impl<W: World> Committer<W> {
     fn report(&mut self, core: &Core<W>) {
         let wal = self.writer.counters();
         let before = mem::replace(&mut self.reported, wal);
-        // These two go down as well, when segments are removed.
+        // Add deltas, because removing segments also decreases these two.
         core.counters.wal_segments.fetch_add(wal.segments - before.segments, Ordering::Relaxed);
         core.counters.wal_bytes.fetch_add(wal.bytes - before.bytes, Ordering::Relaxed);
         core.counters.wal_syncs.store(wal.syncs, Ordering::Relaxed);
@@ -464,7 +463,7 @@ impl<W: World> Committer<W> {
     }
 }
 
-/// Puts one write into a memtable; returns the bytes of its key and value.
+/// Inserts one write into a memtable and returns the size of its key and value.
 pub(super) fn insert(memtable: &Memtable, sequence: Sequence, operation: &OperationRef<'_>) -> u64 {
     match *operation {
         OperationRef::Put { key, value, expires_micros } => {
@@ -483,7 +482,7 @@ pub(super) fn insert(memtable: &Memtable, sequence: Sequence, operation: &Operat
     }
 }
 
-/// Asks for a sync when the interval has passed, for as long as the engine lives.
+/// Schedules a sync after `interval`, unless the engine is dropped first.
 fn sync_later<W: World>(core: &Arc<Core<W>>, interval: std::time::Duration) {
     let (weak, clock) = (Arc::downgrade(core), core.world.clock().clone());
     let due = clock.now() + interval;
@@ -495,8 +494,8 @@ fn sync_later<W: World>(core: &Arc<Core<W>>, interval: std::time::Duration) {
     });
 }
 
-/// Looks up what the preconditions of a group ask about. Who asks about what cannot be read is answered at once, and
-/// leaves the group.
+/// Reads the state that the group's preconditions refer to. A request whose lookup fails gets the error at once and leaves
+/// the group.
 async fn look_up<W: World>(
     core: &Core<W>,
     recent: &Recent,
@@ -529,19 +528,19 @@ async fn look_up<W: World>(
         }
         readable.push(request);
     }
-    // After the last view was looked at: what no compaction in it had forgotten, none will have.
+    // Read after the last view was used, so the bound covers every compaction that those views reflect.
     before.remembered_from = core.remembered_from();
     (before, readable)
 }
 
-/// Answers requests of which nothing was written.
+/// Fails requests that were not written.
 fn refuse(why: &Error, requests: Vec<WriteRequest>) {
     for request in requests {
         let _ = request.reply.send(Err(why.clone()));
     }
 }
 
-/// Answers a group that was not written, or nobody knows. Who was refused has not written in any case.
+/// Fails a group after a WAL error. The outcome of admitted batches is unknown; the others were definitely not applied.
 fn fail(cause: &Arc<DiskError>, group: Vec<WriteRequest>, admissions: &[Admission]) {
     for (request, admission) in group.into_iter().zip(admissions) {
         let cause = Arc::clone(cause);

@@ -1,13 +1,13 @@
-//! Merging tables into fewer tables, in the background, several jobs at once where they share nothing.
+//! Background compaction. Jobs with non-conflicting claims run concurrently.
 //!
 //! ```text
-//!   pick ─▶ claim ─▶ rewrite, or move, or drop ─▶ manifest edit ─▶ view ─▶ input files removed ─▶ claim given back, pick again
+//!   pick ─▶ claim ─▶ rewrite, move or drop ─▶ manifest edit ─▶ view ─▶ remove input files ─▶ release the claim, pick again
 //! ```
 //!
-//! What to merge is decided by `compaction::pick`, a pure function; here it is done. Until its edit holds a job has
-//! changed nothing: a failure removes its outputs, a crash leaves orphans that the next opening removes. Input files are
-//! removed as soon as the edit holds; reads that still need them hold them open. Inputs of a job that failed are left alone
-//! for a while, damaged ones for good (`set_aside`).
+//! `compaction::pick`, a pure function, chooses the jobs; this module runs them. A job has no effect until its manifest edit commits:
+//! a failed job removes its outputs, and a crash leaves orphans that the next open removes. Input files are unlinked as soon as the
+//! edit commits; reads that still need them hold them open. The inputs of a failed job are excluded from compaction for a backoff
+//! period, or until the engine is reopened if they are corrupt (`set_aside`).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -36,33 +36,33 @@ use crate::world::{Clock, Disk, DiskErrorKind, Instant, Tasks, World, linger};
 /// Bytes that a merge reads from a table at once.
 pub(super) const READAHEAD_BYTES: usize = 256 * 1024;
 
-/// Jobs that are remembered for the statistics.
+/// The number of recent jobs kept for the statistics.
 const RECENT_JOBS: usize = 32;
 
-/// What is being compacted, and what was asked for.
+/// Running and requested compactions.
 #[derive(Debug, Default)]
 pub(super) struct Schedule {
     running: Vec<(u64, Claim)>,
     pub(super) set_aside: SetAside,
     cursors: Cursors,
     jobs_begun: u64,
-    /// Requests to merge everything.
+    /// The number of full compactions requested.
     pub(super) full_wanted: u64,
-    /// How many of them the merge that runs answers: who asks later may have flushed what it does not see.
+    /// How many requests the running full compaction satisfies. Later callers may have flushed tables that it does not include.
     full_begun: u64,
-    /// The number of the merge of everything, while it runs.
+    /// The job number of the running full compaction.
     full_running: Option<u64>,
-    /// How many of them are done, and the last one's failure.
+    /// How many requests have completed.
     pub(super) full_done: u64,
     pub(super) full_failure: Option<Error>,
-    /// The last jobs that were done, the newest last.
+    /// Recently completed jobs, newest last.
     pub(super) recent: VecDeque<JobReport>,
 }
 
-/// One compaction that was done, and why.
+/// A report on one completed compaction.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct JobReport {
-    /// Why it was picked, in words.
+    /// Why it was picked, as text.
     pub reason: String,
     /// Whether tables were merged, moved or dropped.
     pub kind: &'static str,
@@ -74,15 +74,15 @@ pub struct JobReport {
     pub bytes_in: u64,
     /// Bytes of the output tables; 0 when nothing was rewritten.
     pub bytes_out: u64,
-    /// Versions that went in.
+    /// Input entries (key versions).
     pub entries_in: u64,
-    /// Of them, those that a newer version hides from every reader.
+    /// Input entries dropped because a newer version hides them from every reader.
     pub superseded: u64,
-    /// Of them, those that a range tombstone hides from every reader.
+    /// Input entries dropped because a range tombstone hides them from every reader.
     pub range_deleted: u64,
-    /// Of them, tombstones with nothing left to hide.
+    /// Tombstones dropped because they no longer hide anything.
     pub tombstones: u64,
-    /// Of them, those that expired.
+    /// Input entries that had expired.
     pub expired: u64,
     /// How long it took, in microseconds.
     pub micros: u64,
@@ -125,7 +125,7 @@ impl Schedule {
         jobs.next().is_some_and(|(_, own)| jobs.all(|(_, earlier)| !earlier.conflicts(own)))
     }
 
-    /// Gives back what a job had claimed.
+    /// Releases a job's claim.
     pub(super) fn end(&mut self, number: u64) {
         self.running.retain(|(running, _)| *running != number);
         self.full_running = self.full_running.filter(|running| *running != number);
@@ -151,7 +151,7 @@ async fn begin_all<W: World>(core: &Arc<Core<W>>) {
         let bell = core.compaction_bell.notified();
         match next(core) {
             Some((number, job)) => {
-                // At work from now on, not from when the task first runs: closing must wait for it.
+                // Count the job as running before its task starts, so that `close` waits for it.
                 let (working, shared) = (core.working(), Arc::clone(core));
                 core.world.tasks().spawn_background("compact", async move {
                     let _working = working;
@@ -163,14 +163,14 @@ async fn begin_all<W: World>(core: &Arc<Core<W>>) {
     }
 }
 
-/// The next job, claimed; `None` when there is nothing to do, or as much is being done as may be.
+/// Picks and claims the next job. Returns `None` if there is no work or the concurrency limit is reached.
 fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
     let mut schedule = core.schedule();
     let schedule = &mut *schedule;
-    // Looked at while the claims are held: a table of an older view may be gone, and its claim with it.
+    // Load the view under the schedule lock: an older view may list a table whose job has already removed it and released its claim.
     let view = core.view.load_full();
     if core.is_poisoned() {
-        // No result could be made to hold. Who waits for one is told.
+        // No result could be committed. Wake the waiters so that they see the error.
         core.done_bell.notify_waiters();
         return None;
     }
@@ -178,8 +178,8 @@ fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
         schedule.full_wanted += 1;
     }
     let job = if schedule.full_wanted > schedule.full_done && schedule.full_running.is_none() {
-        // It takes every table there is, so it waits for the jobs that run, and keeps others from beginning until it has.
-        // From then on they go on beside it with the tables that came later.
+        // A full compaction takes every table, so it waits for running jobs and blocks new ones until it starts.
+        // After that, other jobs may run concurrently on newer tables.
         if !schedule.running.is_empty() {
             return None;
         }
@@ -200,7 +200,7 @@ fn next<W: World>(core: &Arc<Core<W>>) -> Option<(u64, Job)> {
     } else {
         let context = core.context(schedule, core.world.clock().now());
         let job = pick(&view.shape, &core.options.strategy, &context)?;
-        // First in, first out looks at no snapshot: what one may still read waits for its end.
+        // FIFO compaction ignores snapshots when it picks, so defer it while any snapshot is live.
         if matches!(core.options.strategy, Strategy::Fifo(_)) && core.registry.count().0 > 0 {
             return None;
         }
@@ -230,7 +230,7 @@ async fn run_job<W: World>(core: &Arc<Core<W>>, number: u64, job: Job) {
         core.schedule().set_aside.note(&job, error, &view.shape, now)
     });
     if job.reason == Reason::Asked {
-        // Who asked hears of a failure at once.
+        // Report the result to the requester at once, without waiting for a retry.
         let mut schedule = core.schedule();
         schedule.full_done = schedule.full_begun;
         schedule.full_failure = done.err();
@@ -246,7 +246,7 @@ async fn run_job<W: World>(core: &Arc<Core<W>>, number: u64, job: Job) {
     }
 }
 
-/// Reads the inputs, writes the outputs, and lets these take the place of those.
+/// Merges the inputs and replaces them with the outputs.
 async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error> {
     let view = core.view.load_full();
     let inputs = inputs(&view, job);
@@ -310,7 +310,7 @@ async fn merge<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<Books, Error>
     Ok(books)
 }
 
-/// Lets tables change their place without touching them.
+/// Trivial move: changes the tables' level without rewriting them.
 async fn relocate<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error> {
     let view = core.view.load_full();
     let tables: Vec<_> = inputs(&view, job).into_iter().flatten().collect();
@@ -318,7 +318,7 @@ async fn relocate<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error>
     replace(core, Edit { removed: job.removed(), added: vec![place(job, tables)] }).await
 }
 
-/// Drops tables unread.
+/// Drops tables without reading them.
 async fn drop_tables<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Error> {
     let inputs = inputs(&core.view.load_full(), job);
     replace(core, Edit { removed: job.removed(), added: Vec::new() }).await?;
@@ -327,7 +327,7 @@ async fn drop_tables<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Err
     Ok(())
 }
 
-/// The inputs, a list a run.
+/// The input tables, grouped by sorted run.
 fn inputs<W: World>(view: &View<W>, job: &Job) -> Vec<Vec<Arc<OpenTable<FileOf<W>>>>> {
     let open = |number: &u64| {
         let (_, table) = view.shape.table(*number).expect("a claimed table stays until its job is done");
@@ -363,15 +363,15 @@ pub(super) async fn replace_with<W: World>(
     Ok(())
 }
 
-/// Removes the files of tables that nothing names any more. Failing is no harm: the next opening removes them.
+/// Removes the files of unreferenced tables. A failure is harmless: the next open removes them.
 pub(super) async fn remove_files<W: World>(
     core: &Arc<Core<W>>,
     tables: impl Iterator<Item = Arc<OpenTable<FileOf<W>>>>,
 ) {
-    // Whoever makes links of all tables holds the manifest meanwhile.
+    // A checkpoint holds the manifest lock while it links the tables.
     let _manifest = core.manifest.lock().await;
     for table in tables {
-        // No new reader can come by it. One that has it, a scan or a backup, may not have its file open just now.
+        // No new reader can reach the table, but an existing scan or backup may not have its file open at the moment.
         let is_read = Arc::strong_count(&table) > 1;
         if !is_read || table.table.keep_open().await.is_ok() {
             let _ = core.world.disk().remove(table.table.path()).await;
@@ -379,7 +379,7 @@ pub(super) async fn remove_files<W: World>(
     }
 }
 
-/// Merges everything, and waits for it.
+/// Runs a full compaction and waits for it.
 pub(super) async fn everything<W: World>(core: &Arc<Core<W>>) -> Result<(), Error> {
     let wanted = {
         let mut schedule = core.schedule();
@@ -406,7 +406,7 @@ pub(super) async fn everything<W: World>(core: &Arc<Core<W>>) -> Result<(), Erro
     }
 }
 
-/// Waits until nothing is being compacted, and nothing is left to be.
+/// Waits until no compaction is running or pending.
 pub(super) async fn until_settled<W: World>(core: &Arc<Core<W>>) -> Result<(), Error> {
     loop {
         let done = core.done_bell.notified();
@@ -414,7 +414,7 @@ pub(super) async fn until_settled<W: World>(core: &Arc<Core<W>>) -> Result<(), E
         let is_settled = {
             let view = core.view.load_full();
             let schedule = core.schedule();
-            // What is tried again some day is left to be done; what is damaged is not.
+            // Tables awaiting a retry count as pending work; corrupt tables do not.
             let context = core.context(&schedule, Instant::from_nanos(u64::MAX));
             let is_idle = schedule.running.is_empty() && schedule.full_wanted == schedule.full_done;
             is_idle
@@ -463,12 +463,12 @@ fn full<T: HasFacts + Clone>(shape: &crate::shape::Shape<T>, strategy: &Strategy
 }
 
 impl<W: World> Core<W> {
-    /// What a choice depends on; tables that are tried again by `retried_by` count as free.
+    /// The picker's inputs. Tables whose backoff ends by `retried_by` count as available.
     fn context(&self, schedule: &Schedule, retried_by: Instant) -> Context {
         let clock = self.world.clock();
         let horizon = self.registry.horizon(clock.now());
         let oldest = horizon.sequences.first().copied();
-        // What has expired for every reader: a snapshot judges by the time when it was taken.
+        // Data must have expired for every reader, and a snapshot evaluates expiry at its creation time.
         let now = horizon.oldest_wall.unwrap_or(clock.wall()).min(clock.wall());
         let running = schedule.running.iter().map(|(_, claim)| claim.clone());
         Context {
@@ -480,7 +480,7 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// The filter bits of a new table of a level, in thousandths.
+    /// Filter bits per key for a new table in `level`, in thousandths of a bit.
     pub(super) fn filter_millibits(&self, level: usize) -> u32 {
         let average = self.options.filter_millibits_per_key;
         if average == 0 || !self.options.filter_by_level {

@@ -1,15 +1,15 @@
-//! What readers, the committer and the background share.
+//! State shared by readers, the committer and background tasks.
 //!
 //! ```text
-//!   view        what a read looks at: memtables and tables of one moment          replaced whole, read without a lock
-//!   published   the newest write that readers may see
-//!   queue       writes that wait, and the committer while nobody commits          `commit`
-//!   manifest    the one place where tables come and go                            `background`
-//!   registry    who reads the past
+//!   view        the current memtables and tables                       replaced atomically, read without a lock
+//!   published   the latest sequence visible to readers
+//!   queue       pending writes, and the committer while it is idle     `commit`
+//!   manifest    serializes all changes to the set of tables            `flush`, `compact`
+//!   registry    live snapshots
 //! ```
 //!
-//! A reader takes the view, then the published sequence, then makes sure that the view is still the one: then every
-//! write up to that sequence is in it, and no flush or compaction behind it forgot a version that the sequence needs.
+//! A reader loads the view, then the published sequence, then checks that the view is still current. The view then contains every
+//! write up to that sequence, and no flush or compaction in it has dropped a version that is visible at that sequence.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -37,27 +37,27 @@ use crate::version::{ManifestState, OpenTable, TableShape};
 use crate::wal::{LogStart, Recovery};
 use crate::world::{Clock, Disk, DiskError, DiskErrorKind, Instant, World};
 
-/// The files of a world's disk.
+/// The file type of a `World`'s disk.
 pub(crate) type FileOf<W> = <<W as World>::Disk as Disk>::File;
 
-/// A memtable that takes no more writes and waits to be written to a table.
+/// An immutable memtable waiting to be flushed.
 #[derive(Debug)]
 pub(super) struct Frozen {
     pub(super) memtable: Arc<Memtable>,
-    /// Where the log begins that does not hold it any more.
+    /// The start of the WAL after this memtable's writes.
     pub(super) log: LogStart,
     /// Its last write.
     pub(super) last: Sequence,
 }
 
-/// What a read looks at.
+/// The memtables and tables that a read searches.
 pub(super) struct View<W: World> {
-    /// The memtable that takes writes.
+    /// The active memtable.
     pub(super) memtable: Arc<Memtable>,
     /// Newest first.
     pub(super) frozen: Vec<Arc<Frozen>>,
     pub(super) shape: Arc<TableShape<FileOf<W>>>,
-    /// Tables that hold range tombstones: nearly always none.
+    /// Tables that contain range tombstones; usually empty.
     pub(super) covering: Vec<Arc<OpenTable<FileOf<W>>>>,
 }
 
@@ -70,7 +70,6 @@ impl<W: World> Clone for View<W> {
 }
 
 impl<W: World> View<W> {
-    /// Takes tables out and puts others in.
     pub(super) fn change_tables(&mut self, edit: &Edit<Arc<OpenTable<FileOf<W>>>>) {
         let mut shape = TableShape::clone(&self.shape);
         apply(&mut shape, edit).expect("an edit of our own fits the tables there are");
@@ -95,7 +94,7 @@ impl<W: World> View<W> {
     }
 }
 
-/// A background task that is at work.
+/// Guard that counts a background task as running.
 pub(super) struct Working<W: World> {
     core: Arc<Core<W>>,
 }
@@ -107,23 +106,23 @@ impl<W: World> Drop for Working<W> {
     }
 }
 
-/// Why writing stopped, or is refused for now.
+/// The reasons why writes are rejected, permanently or temporarily.
 #[derive(Debug, Default)]
 pub(super) struct Trouble {
-    /// The log or the manifest failed, or a task panicked: only reopening helps.
+    /// The WAL or the manifest failed, or a task panicked. The engine must be reopened.
     pub(super) poisoned: Option<Arc<DiskError>>,
-    /// Tables cannot be written for want of space.
+    /// There is no space to write tables.
     pub(super) out_of_space: Option<Arc<DiskError>>,
-    /// There is no room for the log or the manifest either.
+    /// There is no space for the WAL or the manifest either.
     pub(super) full_disk: Option<Arc<DiskError>>,
-    /// The last job that failed, in words.
+    /// The error message of the last failed job.
     pub(super) last_failure: Option<String>,
-    /// Flushes that failed, and why the last of them did.
+    /// The number of failed flushes.
     pub(super) flushes_failed: u64,
     pub(super) flush_failure: Option<Error>,
 }
 
-/// See the module.
+/// The engine's shared state: see the module documentation.
 pub(super) struct Core<W: World> {
     pub(super) world: W,
     pub(super) directory: PathBuf,
@@ -144,35 +143,35 @@ pub(super) struct Core<W: World> {
     pub(super) pressure: Pressure,
     pub(super) queue: Mutex<Queue<W>>,
     pub(super) queue_room: Arc<Semaphore>,
-    /// Writers that have read a range and wait for the committer.
+    /// The number of writers with range preconditions that are waiting for the committer.
     pub(super) range_watchers: AtomicUsize,
-    /// `None` when the engine was opened for reading only.
+    /// `None` if the engine is read-only.
     pub(super) manifest: tokio::sync::Mutex<Option<ManifestState<W::Disk>>>,
     pub(super) next_table: AtomicU64,
     pub(super) keyspaces: Mutex<BTreeMap<String, u16>>,
     pub(super) trouble: Mutex<Trouble>,
-    /// Whether writing is refused; what for is in `trouble`. Looked at without its lock.
+    /// Whether `trouble` may reject writes. Allows a check without taking its lock.
     pub(super) is_troubled: AtomicBool,
     pub(super) closed: AtomicBool,
-    /// Background tasks shall end: the engine is closed, or nobody holds it any more.
+    /// Tells background tasks to exit: the engine was closed or its last handle dropped.
     pub(super) stopping: AtomicBool,
-    /// Rung when there may be something to do for each background task.
+    /// Notified when the corresponding background task may have work.
     pub(super) flush_bell: Notify,
     pub(super) compaction_bell: Notify,
-    /// Rung when a job has ended.
+    /// Notified when a job ends.
     pub(super) done_bell: Notify,
-    /// Rung when the disk is full, and when the reserve may be too small.
+    /// Notified when the disk is full or the reserve may be too small.
     pub(super) space_bell: Notify,
-    /// Bytes of the file that is given up when the disk is full.
+    /// The size of the reserve file, which is deleted when the disk is full.
     pub(super) reserve_bytes: AtomicU64,
-    /// Rung when the engine stops: for jobs that rest after a failure.
+    /// Notified at shutdown, to wake jobs that are backing off after a failure.
     pub(super) rest_bell: Notify,
     pub(super) schedule: Mutex<Schedule>,
     pub(super) lock: Mutex<Option<<W::Disk as Disk>::Lock>>,
 }
 
 impl<W: World> Core<W> {
-    /// The view and the newest sequence that it shows whole.
+    /// The current view and the latest sequence for which it is complete.
     pub(super) fn read_view(&self) -> (Guard<Arc<View<W>>>, Sequence) {
         loop {
             let view = self.view.load();
@@ -183,12 +182,12 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// The newest write that readers may see.
+    /// The latest sequence visible to readers.
     pub(super) fn published(&self) -> Sequence {
         Sequence(self.published.load(Ordering::Acquire))
     }
 
-    /// Replaces the view by what `change` makes of it.
+    /// Applies `change` to a copy of the view and installs the copy.
     pub(super) fn install(&self, change: impl FnOnce(&mut View<W>)) {
         let _installing = self.installing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut view = View::clone(&self.view.load());
@@ -197,13 +196,13 @@ impl<W: World> Core<W> {
         self.share_out_memory();
     }
 
-    /// Says that a background task is at work, until what it gets is dropped.
+    /// Counts a background task as running until the guard is dropped.
     pub(super) fn working(self: &Arc<Self>) -> Working<W> {
         self.counters.jobs_running.fetch_add(1, Ordering::AcqRel);
         Working { core: Arc::clone(self) }
     }
 
-    /// Notes why a job failed.
+    /// Records a job failure.
     pub(super) fn note_failure(&self, error: &Error) {
         self.counters.jobs_failed.fetch_add(1, Ordering::Relaxed);
         match error {
@@ -213,7 +212,7 @@ impl<W: World> Core<W> {
         self.trouble().last_failure = Some(error.to_string());
     }
 
-    /// Waits before a failed job is tried again, or until `bell` rings.
+    /// Backs off after a failed job, until `until` or until `bell` is notified.
     pub(super) async fn rest(&self, bell: &Notify, until: Instant) {
         tokio::select! {
             biased;
@@ -222,15 +221,15 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// Memory of the memtables that wait to be written to tables.
+    /// Memory used by memtables waiting to be flushed.
     pub(super) fn frozen_bytes(&self) -> u64 {
         self.view.load().frozen.iter().map(|frozen| frozen.memtable.allocated_bytes() as u64).sum()
     }
 
-    /// Gives the block cache what memtables and pinned indexes leave of the budget.
+    /// Sizes the block cache to the memory budget minus memtables and pinned indexes.
     pub(super) fn share_out_memory(&self) {
         let view = self.view.load();
-        // The memtable that takes writes is charged as if it were full: it will be.
+        // Charge the active memtable at its full size, since it will grow to that.
         let memtables = view.memtable.allocated_bytes().max(self.options.memtable_bytes)
             + view.frozen.iter().map(|frozen| frozen.memtable.allocated_bytes()).sum::<usize>();
         let pinned = self.counters.pinned_bytes.load(Ordering::Relaxed) as usize;
@@ -240,34 +239,32 @@ impl<W: World> Core<W> {
         self.cache.set_capacity(self.options.memory_bytes.saturating_sub(memtables + pinned));
     }
 
-    /// A snapshot of what is published.
+    /// Takes a snapshot at the published sequence.
     pub(super) fn snapshot(&self) -> Snapshot {
         let clock = self.world.clock();
         Registry::take(&self.registry, || self.published(), clock.now(), clock.wall())
     }
 
-    /// The sequence behind which no deletion was forgotten in any view that was looked at before this call: where the
-    /// oldest live snapshot reads. Without one, only what is published was surely not changed since.
+    /// The sequence after which no tombstone has been dropped in any view loaded before this call: that of the oldest live snapshot,
+    /// or the published sequence if there is none.
     pub(super) fn remembered_from(&self) -> Sequence {
         let published = self.published();
         self.registry.count().1.unwrap_or(published)
     }
 
-    /// Refuses when the engine is closed.
     pub(super) fn check_open(&self) -> Result<(), Error> {
         if self.closed.load(Ordering::Acquire) { Err(Error::Closed) } else { Ok(()) }
     }
 
-    /// Whether the engine was opened for reading only.
     pub(super) fn is_read_only(&self) -> bool {
         self.read_only
     }
 
-    /// Waits until no memtable is frozen that is now.
+    /// Waits until all currently frozen memtables are flushed.
     pub(super) async fn until_flushed(&self) -> Result<(), Error> {
         let Some(last) = self.view.load().frozen.first().map(|frozen| frozen.last) else { return Ok(()) };
         let failed_before = self.trouble().flushes_failed;
-        // Whoever waits does not want to hear of an old failure: a flush that rests after one is tried again at once.
+        // Cut short any backoff, so that the caller gets the result of a fresh attempt.
         self.flush_bell.notify_one();
         loop {
             let done = self.done_bell.notified();
@@ -281,7 +278,7 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// Tells of a flush that failed since `failed_before` of them had.
+    /// Returns the latest flush error if the failure count has risen above `failed_before`.
     fn check_flushes(&self, failed_before: u64) -> Result<(), Error> {
         let trouble = self.trouble();
         match &trouble.flush_failure {
@@ -296,7 +293,7 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// Waits until no background task is at work.
+    /// Waits until no background task is running.
     pub(super) async fn until_idle(&self) {
         loop {
             let done = self.done_bell.notified();
@@ -307,12 +304,11 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// Whether background tasks shall end.
     pub(super) fn is_stopping(&self) -> bool {
         self.stopping.load(Ordering::Acquire)
     }
 
-    /// Ends the background tasks at their next look.
+    /// Signals the background tasks to exit at their next check.
     pub(super) fn stop(&self) {
         self.stopping.store(true, Ordering::Release);
         self.flush_bell.notify_one();
@@ -322,17 +318,17 @@ impl<W: World> Core<W> {
         self.done_bell.notify_waiters();
     }
 
-    /// Whether writing has failed for good, so that no job can make its result hold.
+    /// Whether writing has failed permanently, so that no job can commit its result.
     pub(super) fn is_poisoned(&self) -> bool {
         self.is_troubled.load(Ordering::Acquire) && self.trouble().poisoned.is_some()
     }
 
     pub(super) fn trouble(&self) -> MutexGuard<'_, Trouble> {
-        // Every change under it is one assignment: a panic elsewhere leaves it whole.
+        // Every update under this lock is a single assignment, so a panic cannot leave the state inconsistent.
         self.trouble.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes that writing failed for good: nothing is retried before the engine was reopened.
+    /// Records a permanent write failure. Nothing is retried until the engine is reopened.
     pub(super) fn poison(&self, cause: DiskError) -> Arc<DiskError> {
         let mut trouble = self.trouble();
         let cause = Arc::clone(trouble.poisoned.get_or_insert_with(|| Arc::new(cause)));
@@ -340,14 +336,14 @@ impl<W: World> Core<W> {
         cause
     }
 
-    /// Notes, or takes back, that there is no room for tables.
+    /// Sets or clears the lack of space for tables.
     pub(super) fn set_out_of_space(&self, cause: Option<DiskError>) {
         self.change_trouble(|trouble| trouble.out_of_space = cause.map(Arc::new));
-        // There are other tables now, and a reserve goes by their size.
+        // The tables have changed, and the size of the reserve depends on theirs.
         self.space_bell.notify_one();
     }
 
-    /// Notes, or takes back, that the disk is full.
+    /// Sets or clears the disk-full state.
     pub(super) fn set_full_disk(&self, cause: Option<DiskError>) {
         self.change_trouble(|trouble| trouble.full_disk = cause.map(Arc::new));
     }
@@ -360,7 +356,7 @@ impl<W: World> Core<W> {
         self.is_troubled.store(is_troubled, Ordering::Release);
     }
 
-    /// Refuses when writing has failed for good.
+    /// Fails if the engine is poisoned.
     pub(super) fn check_poison(&self) -> Result<(), Error> {
         if !self.is_troubled.load(Ordering::Acquire) {
             return Ok(());
@@ -371,7 +367,7 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// What a request is told whose answer was dropped with the committer.
+    /// The error for a request whose reply channel was dropped with the committer.
     pub(super) fn lost_answer(&self) -> Error {
         match &self.trouble().poisoned {
             Some(cause) => Error::CommitFailed { cause: Arc::clone(cause) },
@@ -379,7 +375,7 @@ impl<W: World> Core<W> {
         }
     }
 
-    /// Refuses when writing has failed, or cannot go on for now.
+    /// Fails if the engine is closed, poisoned, or out of space with more than one memtable unflushed.
     pub(super) fn check_writable(&self) -> Result<(), Error> {
         self.check_open()?;
         if !self.is_troubled.load(Ordering::Acquire) {

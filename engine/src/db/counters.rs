@@ -1,11 +1,11 @@
-//! What the engine counts as it goes, cheap enough for every read.
+//! Engine counters, cheap enough to update on every read.
 //!
 //! ```text
-//!   read of a key ─▶ stripe (by its hash) ─▶ relaxed additions: no two processors pass one cache line back and forth
-//!   statistics    ◀─ sum over the stripes
+//!   point read ─▶ stripe (by key hash) ─▶ relaxed atomic adds, which avoids cache line contention
+//!   statistics ◀─ sum over the stripes
 //! ```
 //!
-//! The numbers are for people and reports: nothing is decided by them, and they are not of one moment.
+//! The counters are meant for reporting, and reading several of them does not give a consistent snapshot.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -13,10 +13,9 @@ use super::statistics::MergeStatistics;
 use crate::compaction::Books;
 use crate::cost::ReadCost;
 
-/// Stripes that reads are spread over.
 const STRIPES: usize = 16;
 
-/// One cache line's worth of what reads count, so that readers on two processors do not pass it back and forth.
+/// One stripe of read counters, aligned to avoid false sharing.
 #[derive(Debug, Default)]
 #[repr(align(128))]
 struct Stripe {
@@ -34,7 +33,7 @@ struct Stripe {
     disk_reads: AtomicU64,
 }
 
-/// What merges of one kind did.
+/// Totals for flushes or for compactions.
 #[derive(Debug, Default)]
 pub(super) struct Merges {
     pub(super) jobs: AtomicU64,
@@ -65,7 +64,6 @@ impl Merges {
     }
 }
 
-/// Everything that is counted.
 #[derive(Debug, Default)]
 pub(super) struct Counters {
     stripes: [Stripe; STRIPES],
@@ -76,7 +74,7 @@ pub(super) struct Counters {
     pub(super) operations_committed: AtomicU64,
     /// Bytes of keys and values that callers wrote.
     pub(super) user_bytes: AtomicU64,
-    /// The oldest segment of the log that change streams can read.
+    /// The oldest WAL segment available to change streams.
     pub(super) oldest_segment: AtomicU64,
     pub(super) wal_segments: AtomicU64,
     pub(super) wal_bytes: AtomicU64,
@@ -132,7 +130,7 @@ impl Counters {
         stripe.disk_reads.fetch_add(cost.disk_reads, Ordering::Relaxed);
     }
 
-    /// Point reads, those that found a value, and what all reads touched.
+    /// Returns the number of point reads, the number that found a value, and the total cost of all reads.
     pub(super) fn reads(&self) -> (u64, u64, ReadCost) {
         let sum = |field: fn(&Stripe) -> &AtomicU64| -> u64 {
             self.stripes.iter().map(|stripe| field(stripe).load(Ordering::Relaxed)).sum()

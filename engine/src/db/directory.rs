@@ -1,15 +1,15 @@
-//! Whose folder is this? A data directory is claimed before anything in it is read, and a foreign one is never touched.
+//! Data directory ownership. The engine locks a directory before reading its data, and never modifies a foreign one.
 //!
 //! ```text
-//!   missing            create it, sync its parent, and go on as with an empty one
-//!   empty, or only     LOCK ─▶ sync the parent ─▶ write STORMGLASS.tmp, sync, rename to STORMGLASS, sync the folder
-//!     our half-made
-//!   marker             LOCK ─▶ check the marker
-//!   anything else      NotOurs, naming the first file that is not ours
+//!   missing            create it, sync its parent, continue as for an empty one
+//!   empty, or partly   LOCK ─▶ sync the parent ─▶ write STORMGLASS.tmp, sync, rename to STORMGLASS, sync the directory
+//!     initialized
+//!   has a marker       LOCK ─▶ check the marker
+//!   anything else      NotOurs, naming the first foreign file
 //! ```
 //!
-//! The marker is the last thing made and the first thing read, so a crash in between leaves a folder that counts as
-//! empty.
+//! The marker is the last step of initialization and the first file read, so a crash during initialization leaves a directory
+//! that counts as empty.
 
 use std::path::{Path, PathBuf};
 
@@ -23,15 +23,15 @@ const LOCK: &str = "LOCK";
 const MARKER: &str = "STORMGLASS";
 const MARKER_TEMPORARY: &str = "STORMGLASS.tmp";
 
-/// No marker is longer; more is not read.
+/// At most this many bytes of a marker are read; no valid marker is longer.
 const MARKER_BYTES_MAX: usize = 4096;
 
-/// Claims `directory` for one engine, until the lock is dropped. A directory that has no marker becomes a data
-/// directory if `create` allows it and nothing foreign is in it.
+/// Locks `directory` until the returned lock is dropped. A directory without a marker is initialized if `create` is set and
+/// it contains no foreign files.
 pub(super) async fn claim<D: Disk>(disk: &D, directory: &Path, create: bool) -> Result<D::Lock, Error> {
     let missing = || Error::Missing { directory: directory.to_path_buf() };
     match disk.list(directory).await {
-        // Looked at before the lock is taken, which would leave a file in somebody else's folder.
+        // Check before locking, which would leave a LOCK file in a foreign directory.
         Ok(entries) if !has_marker(&entries) => {
             check_nothing_foreign(directory, &entries)?;
             if !create {
@@ -52,7 +52,7 @@ pub(super) async fn claim<D: Disk>(disk: &D, directory: &Path, create: bool) -> 
         }
         other => other?,
     };
-    // Again, now that nobody else can be at it.
+    // Check again under the lock.
     let entries = disk.list(directory).await?;
     if has_marker(&entries) {
         check_marker(disk, &directory.join(MARKER)).await?;
@@ -81,7 +81,7 @@ async fn make_marker<D: Disk>(disk: &D, directory: &Path, entries: &Directory) -
     let temporary = directory.join(MARKER_TEMPORARY);
     if entries.iter().any(|entry| entry.name == MARKER_TEMPORARY) {
         disk.remove(&temporary).await?;
-        // Gone for good before another file takes its name: else a power loss may keep the renaming alone.
+        // Make the removal durable before reusing the name. Otherwise a power loss could preserve only the rename.
         disk.sync_dir(directory).await?;
     }
     let file = disk.create(&temporary).await?;
@@ -105,13 +105,13 @@ pub(crate) async fn check<D: Disk>(disk: &D, directory: &Path) -> Result<(), Err
     Err(missing())
 }
 
-/// Makes a folder that holds everything else a data directory.
+/// Writes the marker into an otherwise complete data directory.
 pub(super) async fn mark<D: Disk>(disk: &D, directory: &Path) -> Result<(), Error> {
     let entries = disk.list(directory).await?;
     Ok(make_marker(disk, directory, &entries).await?)
 }
 
-/// Lets the marker say the present format, once everything else is in it.
+/// Upgrades the marker to the current format version, once all other files use it.
 pub(super) async fn finish<D: Disk>(disk: &D, directory: &Path) -> Result<(), Error> {
     if check_marker(disk, &directory.join(MARKER)).await? < marker::FORMAT_VERSION {
         let entries = disk.list(directory).await?;
@@ -120,7 +120,7 @@ pub(super) async fn finish<D: Disk>(disk: &D, directory: &Path) -> Result<(), Er
     Ok(())
 }
 
-/// The format that the marker says.
+/// Validates the marker and returns its format version.
 async fn check_marker<D: Disk>(disk: &D, path: &Path) -> Result<u32, Error> {
     let content = disk.open(path, Access::Read).await?.read_at(0, MARKER_BYTES_MAX).await?;
     match marker::decode(&content) {
@@ -130,7 +130,7 @@ async fn check_marker<D: Disk>(disk: &D, path: &Path) -> Result<u32, Error> {
     }
 }
 
-/// The folder that holds the directory's name; `None` for a root.
+/// The parent directory; `None` for a root.
 fn parent(directory: &Path) -> Option<PathBuf> {
     let parent = directory.parent()?;
     Some(if parent.as_os_str().is_empty() { PathBuf::from(".") } else { parent.to_path_buf() })

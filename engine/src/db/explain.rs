@@ -1,4 +1,4 @@
-//! Why a read costs what it costs: the read itself, source by source, with what each one took.
+//! Runs a point read and reports the cost of each memtable and table that it searches.
 //!
 //! ```text
 //!   memtable                 not here
@@ -19,37 +19,36 @@ use crate::error::Error;
 use crate::format::Sequence;
 use crate::world::{Clock, World};
 
-/// One source that was asked.
+/// One memtable or table that the read searched.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ExplainStep {
     /// Memtable, or level and table.
     pub source: String,
-    /// What asking it touched.
+    /// The cost of searching it.
     pub cost: ReadCost,
-    /// What came of it.
+    /// The result of the search.
     pub outcome: String,
 }
 
-/// What a point read did, and why it cost what it cost.
+/// The result and cost breakdown of a point read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Explanation {
     /// Whether the key has a value.
     pub found: bool,
-    /// The version that decided, be it a value or a tombstone.
+    /// The sequence of the newest version, whether a value or a tombstone.
     pub sequence: Option<Sequence>,
     /// Bytes of the value.
     pub value_bytes: Option<u64>,
-    /// The sources in the order in which they were asked.
+    /// The sources searched, in order.
     pub steps: Vec<ExplainStep>,
-    /// All of them together.
+    /// The total cost.
     pub cost: ReadCost,
     /// How long the read took.
     pub micros: u64,
-    /// The up to three reasons that cost most, the dearest first.
+    /// Up to three main contributors to the cost, largest first.
     pub reasons: Vec<String>,
 }
 
-/// Reads a key and tells about it.
 pub(super) async fn explain<W: World>(core: &Core<W>, keyspace: Keyspace, key: &[u8]) -> Result<Explanation, Error> {
     let began = core.world.clock().now();
     let (view, published) = {
@@ -108,7 +107,7 @@ fn outcome(found: &Option<crate::format::entry::Version>, cost: &ReadCost) -> St
     }
 }
 
-/// What cost most: waiting for the disk counts a hundred times what a look into memory does.
+/// Ranks the contributors to the cost. A disk read weighs 100 times as much as a memory lookup.
 fn reasons(cost: &ReadCost, frozen: u64, level0_runs: u64) -> Vec<String> {
     let filters_passed = cost.filters_asked - cost.filters_negative;
     let mut weighed = vec![

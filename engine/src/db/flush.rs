@@ -1,13 +1,13 @@
-//! Writing memtables to tables, oldest first, and letting go of the log that held them.
+//! Flushes frozen memtables to tables, oldest first, and removes their WAL segments.
 //!
 //! ```text
-//!   frozen memtable ─▶ rewrite ─▶ table, synced ─▶ folder synced ─▶ manifest edit ─▶ view ─▶ old segments removed
-//!                                                                  └ until here the log holds it all, and a crash
-//!                                                                    leaves an orphan that the next opening removes
+//!   frozen memtable ─▶ rewrite ─▶ sync table ─▶ sync directory ─▶ manifest edit ─▶ view ─▶ remove old segments
+//!                                                                 └ until here the WAL has all the data, and a crash
+//!                                                                   leaves an orphan that the next open removes
 //! ```
 //!
-//! A failed flush is tried again from the beginning: its half-made table is removed, the memtable and the log stay. For
-//! want of space writes are refused meanwhile; reads go on.
+//! A failed flush removes its partial table, keeps the memtable and the WAL, and restarts from the beginning. If it failed for
+//! lack of space, writes are rejected in the meantime; reads continue.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -26,14 +26,14 @@ use crate::version::{OpenTable, TableRecord, VersionEdit};
 use crate::wal;
 use crate::world::{Clock, Disk, DiskErrorKind, File, Instant, World, linger};
 
-/// How long a failed job waits before it is tried again.
+/// The delay before a failed job is retried.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(200);
 
-/// How small tables and blocks are when they are unusually so.
+/// Unusually small table and block sizes, for fault injection.
 pub(super) const SMALL_TABLE_BYTES: u64 = 1024;
 const SMALL_BLOCK_BYTES: usize = 128;
 
-/// Flushes whatever is frozen until the engine ends.
+/// Flushes frozen memtables until the engine stops.
 pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
     let _working = core.working();
     watched(&core, "flush", flush_all(&core)).await;
@@ -42,7 +42,7 @@ pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
 async fn flush_all<W: World>(core: &Arc<Core<W>>) {
     while !core.is_stopping() {
         let oldest = core.view.load().frozen.last().cloned();
-        // With the log or the manifest failed no table could be made to hold: each would be an orphan.
+        // After a WAL or manifest failure no table can be committed, so every output would be an orphan.
         let Some(frozen) = oldest.filter(|_| !core.is_poisoned()) else {
             core.done_bell.notify_waiters();
             core.flush_bell.notified().await;
@@ -119,7 +119,7 @@ async fn flush<W: World>(core: &Arc<Core<W>>, frozen: &Arc<Frozen>) -> Result<()
     Ok(())
 }
 
-/// Syncs the outputs' names and opens them.
+/// Syncs the directory and opens the output tables.
 pub(super) async fn open_outputs<W: World>(
     core: &Core<W>,
     outputs: Vec<Output>,
@@ -161,7 +161,7 @@ async fn install<W: World>(
     Ok(())
 }
 
-/// An edit as the manifest holds it.
+/// Converts an edit to its manifest form.
 pub(super) fn recorded<F: File>(edit: &Edit<Arc<OpenTable<F>>>) -> Edit<TableRecord> {
     let added = edit.added.iter().map(|added| Added {
         level: added.level,
@@ -171,8 +171,8 @@ pub(super) fn recorded<F: File>(edit: &Edit<Arc<OpenTable<F>>>) -> Edit<TableRec
     Edit { removed: edit.removed.clone(), added: added.collect() }
 }
 
-/// Removes the segments of the log that recovery does not need, but for what change streams are promised. Failing is no
-/// harm: the next opening removes them.
+/// Removes the WAL segments that neither recovery nor change stream retention needs. A failure is harmless: the next open
+/// removes them.
 pub(super) async fn remove_segments<W: World>(core: &Core<W>, first_needed: u32) {
     let Ok(entries) = core.world.disk().list(&core.directory).await else { return };
     let segments = || entries.iter().filter_map(|entry| Some((wal::segment_number(&entry.name)?, entry)));
@@ -190,8 +190,8 @@ pub(super) async fn remove_segments<W: World>(core: &Core<W>, first_needed: u32)
     let disk = core.world.disk();
     let (mut removed, mut removed_bytes) = (0, 0);
     for (index, (_, entry)) in gone.iter().enumerate() {
-        // The oldest first, and durably so: a gap in the middle could pass for a log that ends there, if the manifest's
-        // last edit and the beginning of the segment behind the gap were both damaged.
+        // Remove oldest first and sync in between. A gap could be mistaken for the end of the WAL if the last manifest edit and the
+        // start of the segment after the gap were both damaged.
         if index > 0 && disk.sync_dir(&core.directory).await.is_err() {
             break;
         }
@@ -206,7 +206,7 @@ pub(super) async fn remove_segments<W: World>(core: &Core<W>, first_needed: u32)
     core.counters.wal_bytes.fetch_sub(removed_bytes, Ordering::Relaxed);
 }
 
-/// A rewrite under way: the files that it has begun, which go when it fails.
+/// Tracks the output files of a running flush or compaction, so that they can be removed if it fails.
 pub(super) struct Job<'a, W: World> {
     core: &'a Arc<Core<W>>,
     begun: Vec<PathBuf>,
@@ -217,7 +217,7 @@ impl<'a, W: World> Job<'a, W> {
         Self { core, begun: Vec::new() }
     }
 
-    /// Removes what was begun. What cannot be removed is an orphan, which the next opening removes.
+    /// Removes the outputs. Any that remain are orphans, which the next open removes.
     pub(super) async fn undo(self) -> Result<(), Error> {
         for path in self.begun {
             let _ = self.core.world.disk().remove(&path).await;
@@ -227,7 +227,7 @@ impl<'a, W: World> Job<'a, W> {
 }
 
 impl<W: World> Job<'_, W> {
-    /// Removes what was begun when its edit failed, unless nobody knows whether the manifest names it.
+    /// Removes the outputs after a failed edit, unless the engine is poisoned and the manifest may reference them.
     pub(super) async fn undo_unless_named(self) {
         if !self.core.is_poisoned() {
             let _ = self.undo().await;
@@ -253,7 +253,7 @@ impl<W: World> Surroundings for Job<'_, W> {
 }
 
 impl<W: World> Core<W> {
-    /// How tables of a level are built.
+    /// The build options for tables in `level`.
     pub(super) fn output_plan(&self, level: usize, table_bytes: u64) -> OutputPlan {
         let small = self.world.buggify().fires("the blocks of a table are small");
         let table = TableOptions {
@@ -265,7 +265,7 @@ impl<W: World> Core<W> {
         OutputPlan { table, table_bytes, cut_at: Vec::new(), created_micros }
     }
 
-    /// Makes an edit hold; a failure poisons the engine, for nobody knows then what the manifest says.
+    /// Commits a manifest edit. A failure that leaves the manifest in an unknown state poisons the engine.
     pub(super) async fn commit_edit(
         &self,
         manifest: &mut Option<crate::version::ManifestState<W::Disk>>,

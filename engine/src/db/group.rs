@@ -1,13 +1,13 @@
-//! Which batches of a group are admitted, and with which sequences: the decision of a commit, without its I/O.
+//! Checks the preconditions of a commit group and assigns sequence numbers. Does no I/O.
 //!
 //! ```text
 //!   batch 1   put a          admitted   5
-//!   batch 2   a is absent?   refused          it looks at what batch 1 will have written
+//!   batch 2   a is absent?   refused          sees the write of batch 1
 //!   batch 3   a is at 5?     admitted   6, 7
 //! ```
 //!
-//! Batches are taken in the order of the queue, each against the state that the admitted ones before it leave. The state
-//! before the group was looked up beforehand, for every key and range that some batch asks about.
+//! Batches are evaluated in queue order, each against the state left by the admitted batches before it. The caller first looks up
+//! the prior state of every key and range that a precondition refers to.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use super::batch::{Batch, Expected, Requirement};
 use crate::format::Sequence;
 use crate::format::operation::OperationRef;
 
-/// What becomes of one batch of a group.
+/// The decision for one batch of a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Admission {
     /// Its first operation gets this sequence.
@@ -26,41 +26,41 @@ pub(super) enum Admission {
     Refused(Bytes),
 }
 
-/// What is known of a key.
+/// The state of a key, as preconditions see it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct KeyState {
     /// The sequence of its value; `None` when it has none.
     pub(super) value: Option<Sequence>,
-    /// The sequence at which it was last written or deleted, as far as anybody remembers.
+    /// The sequence of its last write or deletion, if that version is still stored.
     pub(super) changed: Option<Sequence>,
 }
 
-/// The state before a group, as far as its preconditions ask.
+/// The state before a group, for the keys and ranges in its preconditions.
 #[derive(Debug, Default)]
 pub(super) struct StateBefore {
     pub(super) keys: BTreeMap<Bytes, KeyState>,
-    /// The newest change in the ranges asked about that anybody was told of.
+    /// The newest change found in each range.
     pub(super) ranges: BTreeMap<(Bytes, Bytes), Option<Sequence>>,
-    /// Every deletion behind this is remembered. Of one at or before it compaction may have left no trace.
+    /// Every deletion after this sequence is still stored. Compaction may have dropped those at or before it.
     pub(super) remembered_from: Sequence,
 }
 
 impl StateBefore {
-    /// Notes a change of a range, as somebody who asked about it was told. Who asked from a later sequence on
-    /// may have been told of none, which takes nothing back.
+    /// Records the newest change that one lookup found in a range. A lookup from a later sequence may find none, which must not
+    /// overwrite an earlier result.
     pub(super) fn note_range(&mut self, start: &Bytes, end: &Bytes, newest: Option<Sequence>) {
         let known = self.ranges.entry((start.clone(), end.clone())).or_default();
         *known = newest.max(*known);
     }
 }
 
-/// Decides over the batches of a group.
+/// Admits or refuses each batch of a group.
 pub(super) fn admit<'a>(
     batches: impl Iterator<Item = &'a Batch> + Clone,
     mut next_sequence: Sequence,
     before: &StateBefore,
 ) -> Vec<Admission> {
-    // What the admitted batches will have written; not needed where nobody looks.
+    // Track the admitted writes only if some batch has a precondition.
     let is_looked_at = batches.clone().any(|batch| !batch.requirements.is_empty());
     let mut written = Written::default();
     let mut admissions = Vec::new();
@@ -124,7 +124,7 @@ impl<'a> Written<'a> {
                     Expected::At(sequence) => state.value == Some(*sequence),
                     Expected::UnchangedSince(since) => match state.changed {
                         Some(changed) => changed <= *since,
-                        // Nobody has heard of the key: it was never there, or its deletion is forgotten.
+                        // No version is stored: the key never existed, or its tombstone was compacted away.
                         None => *since >= before.remembered_from,
                     },
                 };

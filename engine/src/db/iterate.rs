@@ -1,15 +1,15 @@
-//! Ordered reads: every source of a view merged, and of each key the one version that the reader sees.
+//! Range scans: merges all sources of a view and yields the visible version of each key.
 //!
 //! ```text
 //!   merged     a9 a3†  b7     c4† c2     d8        († tombstone)
-//!   at 8          a3†  b7     c4†        d8        the newest at or below 8, one a key
+//!   at 8          a3†  b7     c4†        d8        the newest version of each key at or below 8
 //!   yields             b7                d8
 //! ```
 //!
-//! A key may have many versions, in tables one for each snapshot: after a few of them the next key is sought.
+//! A key may have many versions (in tables, one per snapshot). After skipping a few, the iterator seeks to the next key.
 //!
-//! Range tombstones of all sources are collected once, when the iteration begins; nearly always there are none. An
-//! iteration keeps its view: what it reads does not change, and files that were removed meanwhile stay readable.
+//! Range tombstones, usually none, are collected from all sources when the iterator is created. The iterator pins its view, so its
+//! data does not change and files that are unlinked in the meantime stay readable.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -30,13 +30,13 @@ use crate::table::CursorSettings;
 use crate::version::{RunCursor, Source};
 use crate::world::{WallTime, World};
 
-/// Versions that are looked at before anything else gets a turn.
+/// The maximum number of entries examined in one step.
 const STEP_ENTRIES: usize = 1024;
 
-/// Versions of a key that are passed one by one before the next key is sought.
+/// How many versions of a key are skipped one by one before seeking to the next key.
 const PASSED_MOST: u32 = 16;
 
-/// Which way an ordered read goes.
+/// The direction of a range scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Direction {
     /// From the first key to the last.
@@ -46,17 +46,17 @@ pub enum Direction {
     Backward,
 }
 
-/// How an ordered read reads.
+/// Cache and readahead options for a range scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IterateOptions {
-    /// Whether the blocks that it read stay in the cache. A read of everything, once, had better leave the cache alone.
+    /// Whether to add the blocks read to the block cache. Turn this off for one-off full scans.
     pub fill_cache: bool,
-    /// Bytes that it reads at once from each run; 0 for one block.
+    /// Bytes to read at once from each sorted run; 0 for one block.
     pub readahead_bytes: usize,
 }
 
 impl Default for IterateOptions {
-    /// Keeps what it reads, block by block.
+    /// Fills the cache, with no readahead.
     fn default() -> Self {
         Self { fill_cache: true, readahead_bytes: 0 }
     }
@@ -69,31 +69,31 @@ impl IterateOptions {
     }
 }
 
-/// What an ordered read looks at and how.
+/// The parameters of a range scan.
 #[derive(Debug, Clone)]
 pub(super) struct Plan {
     /// The first internal key.
     pub(super) start: Bytes,
-    /// The first internal key behind the range.
+    /// The exclusive end, as an internal key.
     pub(super) end: Bytes,
     pub(super) direction: Direction,
-    /// The newest sequence to see.
+    /// The latest visible sequence.
     pub(super) at: Sequence,
-    /// Expired is what expires at or before this.
+    /// Entries that expire at or before this time are hidden.
     pub(super) wall: WallTime,
     pub(super) settings: CursorSettings,
 }
 
-/// An ordered read under way.
+/// The state of a range scan.
 pub(super) struct Iteration<W: World> {
     merged: MergeCursor<Source<FileOf<W>>>,
     fragments: Fragments,
     plan: Plan,
     is_begun: bool,
     is_done: bool,
-    /// The key whose versions are being passed, and the version of it to yield.
+    /// The key whose versions are being examined.
     key: Vec<u8>,
-    /// How many of its versions were passed since it was decided.
+    /// How many older versions of `key` have been skipped.
     passed: u32,
     best: Option<(Sequence, Option<Bytes>, u64)>,
     cost: ReadCost,
@@ -130,7 +130,7 @@ impl<W: World> Iteration<W> {
         self.merged.sources_mut().iter_mut().for_each(|source| source.skip_gaps(|_, _| true));
     }
 
-    /// The next key with its value; `None` behind the last.
+    /// The next key and its value, or `None` at the end.
     pub(super) async fn next(&mut self) -> Result<Option<(Bytes, Entry)>, Error> {
         if self.is_done {
             return Ok(None);
@@ -159,7 +159,7 @@ impl<W: World> Iteration<W> {
         }
     }
 
-    /// Goes on from an internal key: forwards with the first one at or behind it, backwards with the last one before it.
+    /// Seeks to the first internal key at or after `key` (forward), or to the last one before it (backward).
     pub(super) fn seek(&mut self, key: &Bytes) {
         if self.plan.start >= self.plan.end {
             return;
@@ -172,7 +172,7 @@ impl<W: World> Iteration<W> {
         }
     }
 
-    /// What was read since the last time this was asked.
+    /// Returns the cost since the previous call.
     pub(super) fn take_cost(&mut self) -> ReadCost {
         let mut cost = std::mem::take(&mut self.cost);
         for source in self.merged.sources_mut() {
@@ -192,10 +192,10 @@ impl<W: World> Iteration<W> {
             if entry.key >= &self.plan.end[..] {
                 return Moved::End;
             }
-            // The newest visible version of a key decides; older ones are passed.
+            // Only the newest visible version of a key counts; skip older ones.
             let is_decided = !self.key.is_empty() && self.key == entry.key;
             if is_decided && self.passed >= PASSED_MOST {
-                // No key lies between a key and the same with a zero behind it.
+                // Appending a zero byte gives the key's immediate successor.
                 self.key.push(0);
                 self.merged.seek(Seek::AtOrBehind(&self.key));
                 self.key.pop();
@@ -227,7 +227,7 @@ impl<W: World> Iteration<W> {
             }
             let in_range = at == At::Entry && self.merged.entry().key >= &self.plan.start[..];
             if !in_range || self.merged.entry().key != &self.key[..] {
-                // All versions of the last key are behind us: the newest visible one was the last of them.
+                // All versions of the previous key have been seen, oldest first, so `best` is the newest visible one.
                 if let Some(found) = self.take_best() {
                     return found;
                 }
@@ -253,7 +253,7 @@ impl<W: World> Iteration<W> {
         self.visible(&entry).map(|(key, entry)| Moved::Yield(key, entry))
     }
 
-    /// The user's key and the value of a version that is neither a tombstone nor deleted otherwise.
+    /// The user key and value, unless the version is a tombstone, expired or covered by a range tombstone.
     fn visible(&self, entry: &EntryRef<'_>) -> Option<(Bytes, Entry)> {
         let value = entry.value?;
         if entry.expires_micros != 0 && entry.expires_micros <= self.plan.wall.micros {
@@ -276,7 +276,7 @@ enum Moved {
     End,
 }
 
-/// A cursor over each memtable and each run that overlaps the plan's range and holds writes behind `since`.
+/// A cursor over each memtable and each run that overlaps the plan's range and has writes after `since`.
 fn sources<W: World>(view: &View<W>, plan: &Plan, since: Sequence, cost: &mut ReadCost) -> Vec<Source<FileOf<W>>> {
     let memtables = std::iter::once(&view.memtable).chain(view.frozen.iter().map(|frozen| &frozen.memtable));
     let is_newer = |memtable: &&Arc<Memtable>| memtable.usage().sequences.is_some_and(|(_, last)| last > since);
@@ -303,8 +303,8 @@ fn range_tombstones<W: World>(view: &View<W>, plan: &Plan) -> Vec<RangeTombstone
     memtables.flat_map(|memtable| memtable.range_tombstones_where(is_seen)).chain(in_tables.cloned()).collect()
 }
 
-/// A change of any key in `start..end` behind `since` and up to `at`, range tombstones included. Only what holds writes
-/// behind `since` is read: nearly always the memtable.
+/// Finds a change to `start..end` after `since` and up to `at`, including range tombstones. Reads only sources with writes
+/// after `since`, usually just the memtable.
 pub(super) async fn change_since<W: World>(
     view: &View<W>,
     (start, end): (&Bytes, &Bytes),
@@ -340,10 +340,10 @@ pub(super) async fn change_since<W: World>(
     }
 }
 
-/// When a page is full. It holds at least one entry if there is one, whatever the limits.
+/// Size limits for a scan page. A page always contains at least one entry if any remain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ScanLimits {
-    /// Entries of a page.
+    /// The maximum number of entries.
     pub entries: usize,
     /// Bytes of keys and values at which a page ends; its last entry may exceed it.
     pub bytes: usize,
@@ -361,11 +361,11 @@ impl Default for ScanLimits {
 pub struct ScanPage {
     /// The entries.
     pub entries: Vec<(Bytes, Entry)>,
-    /// Where the next page begins, included; `None` when the range is done.
+    /// The inclusive start of the next page; `None` at the end of the range.
     pub next: Option<Bytes>,
 }
 
-/// A page of an iteration from its beginning.
+/// Reads one page from an iteration.
 pub(super) async fn page<W: World>(iteration: &mut Iteration<W>, limits: ScanLimits) -> Result<ScanPage, Error> {
     let mut page = ScanPage::default();
     let mut bytes = 0;
@@ -381,7 +381,7 @@ pub(super) async fn page<W: World>(iteration: &mut Iteration<W>, limits: ScanLim
     Ok(page)
 }
 
-/// A range of keys with both ends, for those who have neither.
+/// The unbounded key range.
 pub fn all_keys() -> (Bound<Bytes>, Bound<Bytes>) {
     (Bound::Unbounded, Bound::Unbounded)
 }

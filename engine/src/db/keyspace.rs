@@ -1,8 +1,8 @@
-//! Keyspaces: separate sets of keys in one engine, which share its log, so that a batch over several is atomic.
+//! Keyspaces: separate sets of keys in one engine. They share the WAL, so a batch that spans several is atomic.
 //!
 //! ```text
-//!   internal key    number u16, big-endian │ user's key            each keyspace is one contiguous range
-//!   number 0        the default keyspace; the others get theirs from the manifest, and none is given twice
+//!   internal key    number u16, big-endian │ user key              each keyspace is one contiguous range
+//!   number 0        the default keyspace; the manifest records the other numbers, which are never reused
 //! ```
 
 use std::ops::Bound;
@@ -16,7 +16,7 @@ use crate::limits::KEYSPACE_BYTES;
 use crate::version::VersionEdit;
 use crate::world::World;
 
-/// The highest number of a keyspace: one less than the two bytes hold, so that every keyspace has an end.
+/// The highest keyspace number. It is below `u16::MAX` so that every keyspace has an exclusive upper bound.
 pub(super) const NUMBER_MAX: u16 = u16::MAX - 1;
 
 /// The longest name of a keyspace, in bytes.
@@ -27,7 +27,7 @@ const NAME_BYTES_MAX: usize = 255;
 pub struct Keyspace(pub(super) u16);
 
 impl Keyspace {
-    /// The keyspace that every engine has.
+    /// The default keyspace, which always exists.
     pub const DEFAULT: Keyspace = Keyspace(0);
 
     /// Its number, as dumps show it.
@@ -35,7 +35,7 @@ impl Keyspace {
         self.0
     }
 
-    /// The first internal key behind it.
+    /// The exclusive upper bound of its internal keys.
     pub(super) fn end(self) -> Bytes {
         Bytes::copy_from_slice(&(self.0 + 1).to_be_bytes())
     }
@@ -64,7 +64,7 @@ impl Keyspace {
 }
 
 impl<W: World> Core<W> {
-    /// The keyspace of a name; made, and written down, if there is none.
+    /// Looks up a keyspace by name, or creates it and records it in the manifest.
     pub(super) async fn keyspace(&self, name: &str) -> Result<Keyspace, Error> {
         let known = || self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).get(name).copied();
         if let Some(number) = known() {
@@ -76,7 +76,7 @@ impl<W: World> Core<W> {
         }
         self.check_writable()?;
         let mut manifest = self.manifest.lock().await;
-        // Somebody may have made it while we waited.
+        // Another task may have created it while this one waited for the lock.
         if let Some(number) = known() {
             return Ok(Keyspace(number));
         }
@@ -107,7 +107,7 @@ fn successor(keyspace: Keyspace, key: &[u8]) -> Bytes {
     Bytes::from(buffer)
 }
 
-/// The number of the keyspace that an internal key is of; 0 for what is none.
+/// The keyspace number of an internal key; 0 if the key is too short.
 pub(super) fn number_of(internal: &[u8]) -> u16 {
     internal.first_chunk::<KEYSPACE_BYTES>().map_or(0, |number| u16::from_be_bytes(*number))
 }
@@ -117,7 +117,7 @@ pub(super) fn user_key(internal: &Bytes) -> Bytes {
     internal.slice(KEYSPACE_BYTES.min(internal.len())..)
 }
 
-/// An internal key on the stack, for lookups: nearly every key is short.
+/// An internal key for lookups, stored on the stack if it is short, as most are.
 pub(super) struct InternalKey {
     short: [u8; Self::SHORT_BYTES],
     long: Vec<u8>,

@@ -1,4 +1,4 @@
-//! How long operations take, as percentiles (HDR histograms), of a sample that costs next to nothing.
+//! Operation latency percentiles (HDR histograms), sampled to keep the overhead low.
 //!
 //! ```text
 //!   get     one key in sixteen, chosen by its hash        write   one batch in sixteen
@@ -12,33 +12,33 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-/// One operation in so many is timed.
+/// The sampling interval, in operations.
 const SAMPLE: u64 = 16;
 
-/// Longer latencies count as a minute.
+/// Latencies are capped at one minute.
 const NANOS_MAX: u64 = 60_000_000_000;
 
-/// Percentiles of one kind of operation, in nanoseconds. All zero while nothing was timed.
+/// Latency percentiles for one kind of operation, in nanoseconds. All zero if there are no samples.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct LatencyStatistics {
     /// Operations that were timed: one in sixteen of point reads and writes, every scan.
     pub samples: u64,
-    /// Half of them took at most this long.
+    /// Median latency.
     pub p50_nanos: u64,
-    /// 90 in 100.
+    /// 90th percentile.
     pub p90_nanos: u64,
-    /// 99 in 100.
+    /// 99th percentile.
     pub p99_nanos: u64,
-    /// 999 in 1,000.
+    /// 99.9th percentile.
     pub p999_nanos: u64,
-    /// The longest.
+    /// Maximum latency.
     pub max_nanos: u64,
 }
 
 /// The latencies of one kind of operation.
 #[derive(Debug, Default)]
 pub(super) struct Latency {
-    /// Made when the first is recorded: its buckets take tens of kilobytes.
+    /// Allocated on the first sample, because the buckets take tens of kilobytes.
     histogram: Mutex<Option<Histogram<u64>>>,
     asked: AtomicU64,
 }
@@ -49,7 +49,7 @@ impl Latency {
         number.is_multiple_of(SAMPLE)
     }
 
-    /// Whether the operation that asks is timed: every sixteenth is.
+    /// Counts an operation and returns true for every sixteenth.
     pub(super) fn is_next_sampled(&self) -> bool {
         Self::is_sampled(self.asked.fetch_add(1, Ordering::Relaxed))
     }

@@ -1,28 +1,28 @@
-//! The database of one node: what callers hold.
+//! The engine's public API and its implementation.
 //!
 //! ```text
 //!   callers ── write(batch) ─▶ queue ─▶ commit: WAL ─▶ memtable, published ─▶ acknowledge
 //!      │                                    └ full? frozen ─▶ flush ─▶ tables ◀─▶ compact
 //!      └────── get, scan ─▶ view: memtable, frozen memtables, tables
 //!
-//!   options      how an engine is opened              open         from the disk to an engine
-//!   batch        atomic writes with preconditions     directory    whose folder this is: lock, marker, foreign files
-//!   keyspace     separate sets of keys                core         what everybody below shares
-//!   group        which batches are admitted           commit       one group, one append, one sync
-//!   read         point reads                          iterate      ordered reads
-//!   snapshot     who reads the past                   pressure     what a write has to wait for
-//!   space        a full disk, and what is kept aside for it
-//!   flush        memtables to tables                  compact      tables to fewer tables
-//!   set_aside    tables that compactions failed on
+//!   options      configuration                        open         startup and recovery
+//!   batch        atomic writes with preconditions     directory    lock, marker, foreign files
+//!   keyspace     separate sets of keys                core         shared state
+//!   group        precondition checks, sequencing      commit       group commit: one append, one sync
+//!   read         point reads                          iterate      range scans
+//!   snapshot     snapshot registry                    pressure     write throttling
+//!   space        disk-full handling, reserve file
+//!   flush        memtable flushes                     compact      compaction scheduling
+//!   set_aside    backoff after failed compactions
 //!   reclaim      frees deleted ranges                 scrub        corrupt blocks and their key ranges
-//!   transaction  optimistic transactions              changes      every write in order, from the log
-//!   checkpoint   a copy by links                      explain      why a read costs what it costs
-//!   counters, statistics                              what was done, as numbers
-//!   watch        a task that panics leaves nobody waiting
+//!   transaction  optimistic transactions              changes      change streams from the WAL
+//!   checkpoint   hard-linked copies                   explain      cost breakdown of one read
+//!   counters, statistics                              metrics
+//!   watch        turns task panics into errors
 //! ```
 //!
-//! Reads go on after writing has failed; they see what was published. Nothing here does I/O on `Drop`: an engine that is
-//! not closed is simply recovered.
+//! After a write failure, reads continue to see everything that was published. `Drop` does no I/O: an engine that was not closed
+//! is recovered when it is next opened.
 
 mod batch;
 mod changes;
@@ -92,10 +92,10 @@ pub use snapshot::Snapshot;
 pub use statistics::{LevelStatistics, MergeStatistics, Statistics};
 pub use transaction::{Isolation, Transaction};
 
-/// What a write weighs in the queue besides its own bytes.
+/// Queue capacity charged per write, in addition to its encoded size.
 const REQUEST_BYTES: usize = 256;
 
-/// A value, and when it was written.
+/// A value and its sequence number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
     /// The value.
@@ -104,15 +104,15 @@ pub struct Entry {
     pub sequence: Sequence,
 }
 
-/// A handle to an open engine, and to one of its keyspaces. Clones are the same engine. When the last one is dropped
-/// without [`Db::close`], the engine ends as if it had crashed, and nothing that was acknowledged as durable is lost.
+/// A handle to one keyspace of an open engine. Clones share the engine. Dropping the last handle without [`Db::close`] is
+/// equivalent to a crash: no write that was acknowledged as durable is lost.
 pub struct Db<W: World> {
     core: Arc<Core<W>>,
     keyspace: Keyspace,
     alive: Arc<Alive<W>>,
 }
 
-/// Ends the background tasks when nobody holds the engine any more.
+/// Stops the background tasks when the last handle is dropped.
 struct Alive<W: World> {
     core: Arc<Core<W>>,
 }
@@ -124,12 +124,12 @@ impl<W: World> Drop for Alive<W> {
 }
 
 impl<W: World> Db<W> {
-    /// Opens the data directory, recovers its log and makes what it recovered durable.
+    /// Opens the data directory, replays the WAL and makes the recovered writes durable.
     ///
     /// # Errors
     ///
     /// `BadOptions`, `Missing`, `NotOurs`, `InUse`, `NewerFormat`, `MarkerDamaged`, `Corrupt`: nothing was changed.
-    /// `Disk`: opening again is safe.
+    /// `Disk`: it is safe to retry.
     pub async fn open(world: W, directory: &Path, options: Options) -> Result<(Self, Recovery), Error> {
         let core = open::open(world, directory, options).await?;
         core.world.tasks().spawn_background("flush", flush::run(Arc::clone(&core)));
@@ -141,9 +141,9 @@ impl<W: World> Db<W> {
         Ok(Self::hold(core))
     }
 
-    /// Opens the data directory for reading, without a lock and without changing anything, also while another engine has
-    /// it open: what is read is what the directory held at that moment. With more tables than `open_files_most`, one that the
-    /// other engine has merged since may be gone: the read then fails as `Disk`, `NotFound`, and opening again helps.
+    /// Opens a point-in-time, read-only view of the data directory. It takes no lock and modifies nothing, so another engine may have
+    /// the directory open. If there are more tables than `open_files_most`, that engine may compact away a table that is not held
+    /// open. Reads of it then fail with `Disk` (`NotFound`) until the directory is reopened.
     ///
     /// # Errors
     ///
@@ -172,14 +172,14 @@ impl<W: World> Db<W> {
         let (lookup, tried) = {
             let (view, published) = self.core.read_view();
             let lookup = Lookup::hashed(internal.as_slice(), hash, published);
-            // A view that is waited with is held by its own count.
+            // Clone the `Arc` only if the view must be held across an await.
             (lookup, read::try_newest(&view, lookup, &mut cost).ok_or_else(|| Arc::clone(&view)))
         };
         let found = match tried {
             Ok(found) => found?,
             Err(view) => {
                 cost = ReadCost::default();
-                // On the heap: the many reads that need no disk would carry its kilobyte along.
+                // Boxed, so that reads that need no I/O do not carry this 1 KB future.
                 Box::pin(read::newest_waiting(&view, lookup, &mut cost)).await?
             }
         };
@@ -191,7 +191,7 @@ impl<W: World> Db<W> {
         Ok(value.map(|(value, sequence)| Entry { value, sequence }))
     }
 
-    /// The value of `key` as `snapshot` saw it.
+    /// The value of `key` at `snapshot`.
     ///
     /// # Errors
     ///
@@ -204,7 +204,7 @@ impl<W: World> Db<W> {
         let lookup = Lookup::new(internal.as_slice(), snapshot.sequence());
         let mut cost = ReadCost::default();
         let found = read::newest(&view, lookup, &mut cost).await?;
-        // What was found may have been given up while it was looked for.
+        // The snapshot may have expired during the lookup.
         snapshot.check(self.core.world.clock().now())?;
         let value = found.and_then(|version| read::value_of(version, || snapshot.wall()));
         self.core.counters.get(lookup.hash(), value.is_some(), &cost);
@@ -231,27 +231,27 @@ impl<W: World> Db<W> {
         self.write(batch).await
     }
 
-    /// A batch whose keys mean this handle's keyspace.
+    /// Creates a batch for this handle's keyspace.
     pub fn batch(&self) -> Batch {
         Batch::new().within(self.keyspace)
     }
 
-    /// Applies a batch: all of it or nothing, if its preconditions hold. Returns the sequence of its last operation, or
-    /// the newest published sequence if it has none; by then it is as durable as [`Durability`] promises, and every
-    /// reader sees it. Dropping the future once it was polled may leave the write applied or not.
+    /// Applies a batch atomically if its preconditions hold. Returns the sequence of its last operation, or the latest published
+    /// sequence for an empty batch. On return the batch is visible to all readers and as durable as [`Durability`] specifies.
+    /// If the future is dropped after its first poll, the batch may or may not be applied.
     ///
     /// # Errors
     ///
-    /// [`Error::outcome`] says for each whether the batch may still be found applied after reopening.
-    /// `PreconditionFailed` and the limits: change the request. `OutOfSpace`: make room, writing then goes on by itself;
-    /// batches that only delete are taken meanwhile, as long as the room that is kept for them lasts. `CommitFailed`, `CommitLost`,
-    /// `Poisoned`: reopen. `ReadOnly`, `Closed`.
+    /// [`Error::outcome`] reports whether the batch may still be present after reopening.
+    /// `PreconditionFailed` and size limits: change the request. `OutOfSpace`: writes resume once space is freed; until then,
+    /// delete-only batches are accepted while the reserved space lasts. `CommitFailed`, `CommitLost`, `Poisoned`: reopen.
+    /// `ReadOnly`, `Closed`.
     pub async fn write(&self, mut batch: Batch) -> Result<Sequence, Error> {
         let encoded_bytes = batch.check()?;
         self.check_writer()?;
         let began = self.core.write_latency.is_next_sampled().then(|| self.now());
         self.wait_for_pressure(encoded_bytes).await;
-        // On the heap: hardly any write carries it along.
+        // Boxed, because few writes need this future.
         let _watching = match batch.requires_ranges() {
             true => Some(Box::pin(recent::look_at_ranges(&self.core, &mut batch)).await?),
             false => None,
@@ -274,23 +274,23 @@ impl<W: World> Db<W> {
         Transaction::begin(self.clone(), isolation)
     }
 
-    /// The changes from `from` on, in all keyspaces. A snapshot's changes follow from its sequence plus one.
+    /// Streams the changes to all keyspaces, starting at `from`. To continue from a snapshot, pass its sequence plus one.
     pub fn changes(&self, from: Sequence) -> Changes<W> {
         Changes::new(Arc::clone(&self.core), from)
     }
 
-    /// The work that writes have caused and that is not done yet.
+    /// Pending flush and compaction work.
     pub fn backlog(&self) -> Backlog {
         Backlog::of(&self.core)
     }
 
-    /// How near the engine is to slowing writers down, by cause. For memtables it is how full the next one will be when the present flush
-    /// ends, or was lately when one did.
+    /// How close the engine is to throttling writes, by cause. The memtable figure is the projected fill of the active memtable when
+    /// the running flush ends, or the highest recent fill at the end of a flush.
     pub fn pressure(&self) -> [BacklogPart; 3] {
         self.core.pressure.parts(&self.core)
     }
 
-    /// Reads `key` and tells what that took.
+    /// Reads `key` and reports the cost of each step.
     ///
     /// # Errors
     ///
@@ -300,33 +300,33 @@ impl<W: World> Db<W> {
         explain::explain(&self.core, self.keyspace, key).await
     }
 
-    /// A handle to the keyspace of this name, which is made if there is none.
+    /// Returns a handle to the named keyspace, creating it if necessary.
     ///
     /// # Errors
     ///
     /// `NoKeyspace`, `ReadOnly`, `Poisoned`, `Closed`.
     pub async fn keyspace(&self, name: &str) -> Result<Self, Error> {
         self.core.check_open()?;
-        // A task of its own: whoever asks may stop waiting, but a manifest whose append is dropped takes no more edits.
+        // Run in a separate task: the caller may be cancelled, and a cancelled append makes the manifest reject further edits.
         let (core, name) = (Arc::clone(&self.core), name.to_string());
         let making = self.core.world.tasks().spawn("keyspace", async move { core.keyspace(&name).await });
         let keyspace = making.join().await.unwrap_or(Err(Error::CommitLost))?;
         Ok(Self { keyspace, ..self.clone() })
     }
 
-    /// The keyspaces that have names, with their numbers; the default one has none.
+    /// The named keyspaces and their numbers. The default keyspace has no name and is not listed.
     pub fn keyspaces(&self) -> Vec<(String, Keyspace)> {
         let keyspaces = self.core.keyspaces.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         keyspaces.iter().map(|(name, number)| (name.clone(), Keyspace(*number))).collect()
     }
 
-    /// The keyspace that this handle means.
+    /// This handle's keyspace.
     pub fn own_keyspace(&self) -> Keyspace {
         self.keyspace
     }
 
-    /// Makes a copy of the database in `directory`, which must not exist while its parent must: everything that was
-    /// committed when this was called. Tables are linked, not copied, so both must lie on one file system.
+    /// Creates a copy of the database that contains every write committed before this call. `directory` must not exist, but its
+    /// parent must. Tables are hard-linked, so it must be on the same file system.
     ///
     /// # Errors
     ///
@@ -336,13 +336,12 @@ impl<W: World> Db<W> {
         checkpoint::checkpoint(&self.core, directory).await
     }
 
-    /// The tables of a moment not before this call, held open, with all that was committed before it: for copies.
+    /// Flushes and pins the current tables for copying. They contain every write committed before this call.
     pub(crate) async fn hold_tables(&self) -> Result<Held<W>, Error> {
         self.flush().await?;
         checkpoint::hold(&self.core).await
     }
 
-    /// The world it runs in.
     pub(crate) fn world(&self) -> &W {
         &self.core.world
     }
@@ -362,13 +361,12 @@ impl<W: World> Db<W> {
         self.core.counters.delay_micros_max.fetch_max(micros, Ordering::Relaxed);
     }
 
-    /// What the engine holds now, for as long as the snapshot lives.
+    /// Takes a snapshot of the current state. Its versions are retained until it is dropped.
     pub fn snapshot(&self) -> Snapshot {
         self.core.snapshot()
     }
 
-    /// A page of the keys in `range`, in order, as `snapshot` saw them; deleted keys are left out. The next page begins
-    /// at [`ScanPage::next`].
+    /// Returns one page of the live keys in `range` at `snapshot`, in order. The next page starts at [`ScanPage::next`].
     ///
     /// # Errors
     ///
@@ -381,12 +379,12 @@ impl<W: World> Db<W> {
     ) -> Result<ScanPage, Error> {
         let mut iteration = self.iterate(range, Direction::Forward, snapshot)?;
         let page = iterate::page(&mut iteration.inner, limits).await?;
-        // What was read may have been given up while it was read.
+        // The snapshot may have expired during the scan.
         snapshot.check(self.core.world.clock().now())?;
         Ok(page)
     }
 
-    /// The keys in `range` one by one, as `snapshot` saw them, in either direction.
+    /// Iterates over the keys in `range` at `snapshot`, in either direction.
     ///
     /// # Errors
     ///
@@ -400,7 +398,7 @@ impl<W: World> Db<W> {
         self.iterate_with(range, direction, snapshot, IterateOptions::default())
     }
 
-    /// [`Db::iterate`], and how it reads.
+    /// Like [`Db::iterate`], with cache and readahead options.
     ///
     /// # Errors
     ///
@@ -416,7 +414,7 @@ impl<W: World> Db<W> {
         let settings = options.settings();
         let plan = Plan { settings, ..self.plan(range, direction, snapshot.sequence(), snapshot.wall()) };
         let view = self.core.view.load_full();
-        // Before the view was taken it may have been given up, and what it needs forgotten.
+        // The snapshot may have expired, and its versions been compacted away, before the view was loaded.
         snapshot.check(self.core.world.clock().now())?;
         let inner = Iteration::new(&view, plan);
         let (core, keyspace, cost) = (Arc::clone(&self.core), self.keyspace, ReadCost::default());
@@ -428,16 +426,16 @@ impl<W: World> Db<W> {
         Plan { start, end, direction, at, wall, settings: CursorSettings::default() }
     }
 
-    /// What the engine has done and holds.
+    /// The engine's current metrics.
     pub fn statistics(&self) -> Statistics {
         statistics::statistics(&self.core)
     }
 
-    /// Whether a write would be taken now, found out without writing.
+    /// Checks whether a write would be accepted now, without writing.
     ///
     /// # Errors
     ///
-    /// `Poisoned`, `OutOfSpace`, `ReadOnly`, `Closed`, as a write would give.
+    /// `Poisoned`, `OutOfSpace`, `ReadOnly`, `Closed`, as for a write.
     pub fn check_writable(&self) -> Result<(), Error> {
         self.check_writer()?;
         self.core.check_room()?;
@@ -453,7 +451,7 @@ impl<W: World> Db<W> {
         self.ask(Request::Sync).await
     }
 
-    /// Writes every memtable to a table, and waits until that is done.
+    /// Flushes all memtables and waits for completion.
     ///
     /// # Errors
     ///
@@ -463,7 +461,7 @@ impl<W: World> Db<W> {
         self.core.until_flushed().await
     }
 
-    /// Writes every memtable to a table, and waits until no compaction is left to do.
+    /// Flushes all memtables and waits until no compaction is pending.
     ///
     /// # Errors
     ///
@@ -473,8 +471,8 @@ impl<W: World> Db<W> {
         compact::until_settled(&self.core).await
     }
 
-    /// Merges everything into the last level, and waits until that is done: no old version, no tombstone is left that no
-    /// snapshot needs. Memtables are flushed first.
+    /// Flushes, runs a full compaction into the last level and waits for it. Old versions and tombstones remain only if a snapshot
+    /// needs them.
     ///
     /// # Errors
     ///
@@ -484,12 +482,12 @@ impl<W: World> Db<W> {
         compact::everything(&self.core).await
     }
 
-    /// Makes everything durable, seals the log so that all of it is proven, and lets go of the directory. Writes that
-    /// were queued before are done first, later ones are refused, as are reads. Closing a closed engine does nothing.
+    /// Syncs and seals the WAL, so that recovery knows all of it is durable, and unlocks the directory. Writes already queued complete
+    /// first; later reads and writes are rejected. Closing a closed engine does nothing.
     ///
     /// # Errors
     ///
-    /// `CommitFailed`, `Poisoned`: the directory was let go of, reopening it recovers.
+    /// `CommitFailed`, `Poisoned`: the directory is still unlocked, and reopening it runs recovery.
     pub async fn close(&self) -> Result<(), Error> {
         let sealed = match self.ask(Request::Close).await {
             Err(Error::Closed) => return Ok(()),
@@ -501,7 +499,7 @@ impl<W: World> Db<W> {
         };
         self.core.stop();
         self.core.until_idle().await;
-        // The directory is free before anybody hears that it is.
+        // Release the directory lock before returning.
         drop(self.core.lock.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
         sealed
     }
@@ -519,7 +517,7 @@ impl<W: World> Db<W> {
     }
 }
 
-/// An ordered read under way: see [`Db::iterate`]. It keeps what it reads from, also files that were replaced meanwhile.
+/// A range iterator: see [`Db::iterate`]. It pins its memtables and tables, including those that compaction has since replaced.
 pub struct Iter<W: World> {
     core: Arc<Core<W>>,
     keyspace: Keyspace,
@@ -530,24 +528,24 @@ pub struct Iter<W: World> {
 }
 
 impl<W: World> Iter<W> {
-    /// The next key with its value; `None` behind the last.
+    /// The next key and its value, or `None` at the end.
     ///
     /// # Errors
     ///
-    /// `Disk` and `Corrupt` when a table cannot be read; the iteration is then over.
+    /// `Disk` and `Corrupt` when a table cannot be read. The iterator must not be used after an error.
     pub async fn next(&mut self) -> Result<Option<(Bytes, Entry)>, Error> {
         let next = self.inner.next().await?;
         self.entries += u64::from(next.is_some());
         Ok(next)
     }
 
-    /// Goes on elsewhere in the range: forwards with the first key at or behind this one, backwards with the last one before it. What
-    /// lies in between is not read.
+    /// Repositions within the range without reading the keys in between: at the first key at or after `key` when iterating forward,
+    /// or at the last key before it when iterating backward.
     pub fn seek(&mut self, key: &[u8]) {
         self.inner.seek(&keyspace::internal_key(self.keyspace, key));
     }
 
-    /// What it has touched so far.
+    /// The read cost so far.
     pub fn cost(&mut self) -> ReadCost {
         let more = self.inner.take_cost();
         self.cost.add(&more);

@@ -1,13 +1,13 @@
-//! Opening: from what is on the disk to an engine that serves.
+//! Opens a data directory and runs recovery.
 //!
 //! ```text
-//!   claim ─▶ CURRENT ─▶ manifest ─▶ tables, each held against it ─▶ log, into a memtable          nothing changed so far
-//!         ─▶ log repaired ─▶ new segment ─▶ new manifest, CURRENT switched                        now it is ours
-//!         ─▶ orphans removed: tables and manifests that nothing names, segments that are in tables
+//!   lock ─▶ CURRENT ─▶ manifest ─▶ validate tables ─▶ replay the WAL into a memtable          read-only up to here
+//!        ─▶ repair the WAL ─▶ new segment ─▶ new manifest, switch CURRENT
+//!        ─▶ remove orphans: unreferenced tables and manifests, flushed segments
 //! ```
 //!
-//! Everything is looked at before anything is removed: what is missing, damaged or of a newer program refuses the opening
-//! with every byte where it was.
+//! Everything is validated before anything is removed. If a file is missing, corrupt or in a newer format, the open fails and
+//! leaves the directory unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::{Future, poll_fn};
@@ -42,19 +42,19 @@ use crate::version::{
 use crate::wal::{self, LogStart, Recovery, Writer};
 use crate::world::{Directory, Disk, DiskErrorKind, World, linger};
 
-/// Encoded bytes of writes that may wait for the committer; whoever comes later waits outside, in order.
+/// Capacity of the commit queue in encoded bytes. Further writers wait for capacity in FIFO order.
 const QUEUE_BYTES: usize = 64 * 1024 * 1024;
 
-/// The shortest manifest that is replaced by the next.
+/// The minimum size at which a manifest is rotated.
 const MANIFEST_BYTES_MIN: u64 = 1024 * 1024;
 
-/// Tables that are opened at once: each takes some reads, one after the other.
+/// How many tables are opened concurrently. Opening one takes several sequential reads.
 const OPENING_MOST: usize = 16;
 
-/// How often an opening for reading looks again when files go while it looks.
+/// The maximum number of attempts of a read-only open that races with a running engine.
 const READ_ONLY_TRIES: u32 = 10;
 
-/// What was found on the disk, unchanged so far.
+/// The state read from disk, before any modification.
 struct Found<W: World> {
     entries: Directory,
     content: Option<ManifestContent>,
@@ -75,7 +75,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     let (found, Begun { repaired, writer, manifest }) = loop {
         let found = look::<W>(&world, directory, &options).await?;
         match begin::<W>(&world, directory, &options, &found, full_disk.is_some()).await {
-            // Half an opening is what a crash would have left: with more room the next look goes on from there.
+            // A partial open is equivalent to a crash, so it is safe to free space and start over.
             Err(Error::Disk(cause)) if cause.kind == DiskErrorKind::NoSpace && full_disk.is_none() => {
                 space::make_room(disk, directory, &found.entries, found.content.as_ref()).await?;
                 full_disk = Some(cause);
@@ -91,7 +91,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     let next_table = manifest.state.next_table;
     let first_segment = manifest.state.log.map_or(1, |log| log.number);
     let mut counters = writer.counters();
-    // Segments before the log's beginning are kept for change streams, or about to be removed.
+    // Segments before the start of the WAL are retained for change streams or about to be removed.
     let number_of = |name: &str| wal::segment_number(name).filter(|number| *number < first_segment);
     for entry in found.entries.iter().filter(|entry| number_of(&entry.name).is_some()) {
         counters.segments += 1;
@@ -104,7 +104,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     core.reserve_bytes.store(reserve_bytes, std::sync::atomic::Ordering::Relaxed);
     core.set_full_disk(full_disk);
     if is_uncopied {
-        // Nobody knows whether the segment that was read is on the disk: what it holds goes into a table first of all.
+        // The replayed segment may not be durable, so flush its contents to a table first.
         commit::send(&core, commit::Request::Freeze(tokio::sync::oneshot::channel().0));
     }
     *core.manifest.lock().await = Some(manifest);
@@ -124,7 +124,7 @@ struct Begun<W: World> {
     manifest: ManifestState<W::Disk>,
 }
 
-/// Repairs the log, and begins a segment and a manifest.
+/// Repairs the WAL and starts a new segment and manifest.
 async fn begin<W: World>(
     world: &W,
     directory: &Path,
@@ -143,21 +143,21 @@ async fn begin<W: World>(
     Ok(Begun { repaired, writer, manifest })
 }
 
-/// Opens a data directory for reading only, also beside an engine that has it open. Nothing on the disk is changed.
+/// Opens a data directory read-only, even if another engine has it open. Modifies nothing.
 pub(super) async fn open_read_only<W: World>(
     world: W,
     directory: &Path,
     mut options: Options,
 ) -> Result<Arc<Core<W>>, Error> {
     options.check()?;
-    // What the engine at work beside us removes can never be opened again: nearly all files that there may be stay open.
+    // A table that the other engine unlinks cannot be reopened, so use most of the file descriptor limit to keep tables open.
     let advised = world.disk().open_files_most().map(|most| most.saturating_mul(3));
     options.open_files_most = options.open_files_most.or(advised);
     directory::check(world.disk(), directory).await?;
     let mut tries = 1;
     let found = loop {
         match look::<W>(&world, directory, &options).await {
-            // An engine at work beside us replaces files: what went while we looked is not missing from the next look.
+            // A running engine may have replaced files during the attempt. The next attempt sees the replacements.
             Err(error) if tries < READ_ONLY_TRIES && may_be_at_work(&error) => tries += 1,
             looked => break looked?,
         }
@@ -167,8 +167,8 @@ pub(super) async fn open_read_only<W: World>(
     Ok(assemble(world, directory, options, found, recovery, None))
 }
 
-/// Whether files contradict each other as they do while an engine changes them: one was gone, or listed before it was whole, or the
-/// end of the manifest was being written.
+/// Whether a concurrently running engine could explain the error: a file was removed or listed while incomplete, or the manifest
+/// was being appended to.
 fn may_be_at_work(error: &Error) -> bool {
     match error {
         Error::Corrupt { fault: Fault::FileMissing | Fault::SegmentMissing { .. }, .. }
@@ -216,7 +216,7 @@ async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Resul
     Ok(Found { entries, content, state, shape, cache, files, memtable, log })
 }
 
-/// What the futures give, in their order; at most `most` of them run at once.
+/// Runs the futures, at most `most` at a time, and returns their outputs in order.
 async fn side_by_side<F: Future>(mut futures: impl Iterator<Item = F>, most: usize) -> Vec<F::Output> {
     let mut outputs = Vec::new();
     loop {
@@ -237,13 +237,13 @@ async fn side_by_side<F: Future>(mut futures: impl Iterator<Item = F>, most: usi
     }
 }
 
-/// Whether a key of the log is in a keyspace that the manifest does not name.
+/// Whether a key from the WAL belongs to a keyspace that is not in the manifest.
 pub(crate) fn is_nameless(state: &VersionState, key: &[u8]) -> bool {
     let number = keyspace::number_of(key);
     number != 0 && !state.keyspaces.contains_key(&number)
 }
 
-/// What a manifest's torn end is when something shows that it had been synced.
+/// The corruption error for a torn manifest tail, for use when other evidence shows that the tail had been synced.
 pub(crate) fn relied_on(directory: &Path, content: &ManifestContent) -> Option<Error> {
     let (offset, fault) = content.torn.clone()?;
     let (file, length) = (directory.join(version::manifest_name(content.number)), content.length - offset);
@@ -252,14 +252,14 @@ pub(crate) fn relied_on(directory: &Path, content: &ManifestContent) -> Option<E
     Some(Error::Corrupt { file, offset, length, fault, advice })
 }
 
-/// A file that is missing where the manifest is torn was removed on the word of what is torn.
+/// Attributes a missing file to the manifest if its tail is torn: the file was removed because of an edit that is now unreadable.
 pub(crate) fn blame(directory: &Path, content: &Option<ManifestContent>, error: Error) -> Error {
     let is_missing = matches!(error, Error::Corrupt { fault: Fault::FileMissing | Fault::SegmentMissing { .. }, .. });
     let torn = content.as_ref().filter(|_| is_missing).and_then(|content| relied_on(directory, content));
     torn.unwrap_or(error)
 }
 
-/// A directory without `CURRENT` is new, or of the first format: it has a log and no tables.
+/// A directory without `CURRENT` is either new or in format 1, which has a WAL and no tables.
 fn state_without_manifest(directory: &Path, entries: &Directory) -> Result<VersionState, Error> {
     if entries.iter().any(|entry| table_number(&entry.name).is_some()) {
         let advice = "the pointer to the manifest is gone, and the table beside it shows that there was one; restore CURRENT \
@@ -270,7 +270,7 @@ fn state_without_manifest(directory: &Path, entries: &Directory) -> Result<Versi
     Ok(VersionState { next_table: 1, ..VersionState::default() })
 }
 
-/// Opens a table and holds it against what the manifest says of it.
+/// Opens a table and validates it against its manifest record.
 async fn open_table<W: World>(
     files: &Arc<OpenFiles<FileOf<W>>>,
     directory: &Path,
@@ -304,7 +304,7 @@ async fn open_table<W: World>(
     Ok(Arc::new(table))
 }
 
-/// Begins the manifest of this opening.
+/// Starts a new manifest.
 async fn begin_manifest<W: World>(
     world: &W,
     directory: &Path,
@@ -329,7 +329,7 @@ async fn begin_manifest<W: World>(
     Ok(ManifestState::begin(disk, directory, number, state, rotate_bytes_min).await?)
 }
 
-/// Removes what nothing names: half-made and replaced tables, manifests of earlier openings.
+/// Removes unreferenced files: partial and replaced tables, and earlier manifests.
 async fn remove_orphans<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -351,7 +351,7 @@ async fn remove_orphans<D: Disk>(
     Ok(())
 }
 
-/// Puts the engine together. Nothing runs yet.
+/// Builds the shared state without starting any task.
 fn assemble<W: World>(
     world: W,
     directory: &Path,

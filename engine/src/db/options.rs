@@ -1,5 +1,5 @@
-//! How an engine is opened. The defaults are the safe ones: nothing is acknowledged that a power loss could take, and a
-//! caller who wants more speed says what may be lost for it.
+//! Engine options. The defaults are safe: no acknowledged write can be lost in a power failure.
+//! Trading durability for speed is an explicit choice.
 
 use std::time::Duration;
 
@@ -8,62 +8,62 @@ use crate::compaction::Strategy;
 use crate::error::Error;
 use crate::format::Compression;
 
-/// When a write is on the disk, relative to its acknowledgement.
+/// When the WAL is synced, relative to a write's acknowledgement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Durability {
-    /// Before it. A power loss takes no acknowledged write.
+    /// Sync before acknowledging. No acknowledged write is lost in a power failure.
     #[default]
     Always,
-    /// At the latest this long after it. A power loss takes the acknowledged writes of that time. Writes that arrive
-    /// while the log is synced wait for it.
+    /// Sync within this interval of acknowledging. A power failure can lose the writes acknowledged in the last interval. Writes
+    /// that arrive during a sync wait for it.
     Interval(Duration),
-    /// Whenever the operating system sees fit. A power loss takes any number of acknowledged writes, though always the
-    /// last ones; the death of the process alone takes none.
+    /// Leave write-back to the operating system. A power failure can lose any number of acknowledged writes, but always the most
+    /// recent ones. A process crash loses none.
     None,
 }
 
-/// How an engine is opened. Everything but what is on the disk already may differ at each opening: the strategy then
-/// reshapes what it finds, new tables get the new block size, compression and filters.
+/// Engine options. They may differ between opens: the compaction strategy reshapes the existing tree, and the block size,
+/// compression and filter settings apply to new tables.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Options {
-    /// When a write is on the disk.
+    /// When the WAL is synced.
     pub durability: Durability,
-    /// Length at which the log goes on in a new segment, in bytes. One group of writes may exceed it.
+    /// The size in bytes at which the WAL rotates to a new segment. One commit group may exceed it.
     pub segment_bytes: u64,
-    /// Encoded bytes of writes that are committed together; one batch may exceed it.
+    /// The size limit of a commit group, in encoded bytes. One batch may exceed it.
     pub group_bytes_max: usize,
     /// Whether a missing directory (its parent must exist), or an empty one, becomes a new data directory.
     pub create_if_missing: bool,
-    /// Memory for memtables, cached blocks, filters and indexes together, in bytes. The cache gets what the others leave.
+    /// The memory budget in bytes for memtables, cached blocks, filters and indexes. The block cache gets the remainder.
     pub memory_bytes: usize,
-    /// Memory at which a memtable is written to a table, in bytes.
+    /// The size in bytes at which a memtable is flushed.
     pub memtable_bytes: usize,
     /// Uncompressed bytes of a data block.
     pub block_bytes: usize,
     /// How blocks are compressed.
     pub compression: Compression,
-    /// Thousandths of a bit of filter a key, on average over the levels; 0 for no filters.
+    /// Filter bits per key in thousandths of a bit, averaged over the levels; 0 disables filters.
     pub filter_millibits_per_key: u32,
-    /// Whether the bits are shared out by Monkey's rule, more to the small levels, or evenly.
+    /// Whether filter bits are allocated as in Monkey (more for smaller levels) instead of uniformly.
     pub filter_by_level: bool,
-    /// How the block cache chooses what to keep.
+    /// The block cache's eviction policy.
     pub cache_policy: CachePolicy,
-    /// Which tables are merged, and when.
+    /// The compaction strategy.
     pub strategy: Strategy,
-    /// Compactions that run at once; 0 for none but what `compact` asks for.
+    /// The maximum number of concurrent compactions; 0 disables all but manual ones (`compact`).
     pub compaction_jobs: usize,
-    /// How old a snapshot may get before it is given up so that old versions can go; `None` for any age.
+    /// The age at which a snapshot expires, so that old versions can be dropped; `None` for no limit.
     pub snapshot_age_max: Option<Duration>,
-    /// Bytes of log that are kept for change streams behind what recovery needs.
+    /// Bytes of WAL retained for change streams, beyond what recovery needs.
     pub change_retention_bytes: u64,
-    /// Tables whose files are open at once; the others are opened again when they are read. `None`: a quarter of the files
-    /// that the process may open, or 1,000 where nobody knows.
+    /// The maximum number of open table files; others are reopened on demand. `None` means a quarter of the process's file
+    /// descriptor limit, or 1,000 if that is unknown.
     pub open_files_most: Option<usize>,
 }
 
 impl Default for Options {
-    /// Sync before acknowledging, segments of 64 MiB, groups of 4 MiB, create what is missing; 256 MiB of memory, of
-    /// which a memtable takes 64; blocks of 4 KiB with LZ4, ten bits of filter a key; leveled compaction, two at once.
+    /// Sync before acknowledging, 64 MiB segments, 4 MiB commit groups, create if missing, a 256 MiB memory budget with 64 MiB
+    /// memtables, 4 KiB LZ4 blocks, 10 filter bits per key, and leveled compaction with two concurrent jobs.
     fn default() -> Self {
         Self {
             durability: Durability::Always,
@@ -87,7 +87,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Refuses what cannot work.
+    /// Rejects invalid options.
     pub(super) fn check(&self) -> Result<(), Error> {
         let bad = |what: String| Err(Error::BadOptions { what });
         if let Err(error) = self.strategy.validate() {

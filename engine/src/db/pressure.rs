@@ -1,15 +1,13 @@
-//! Back-pressure: what a write has to wait for, so that the work it causes is never further behind than memory and disk
-//! can bear.
+//! Back-pressure: delays writes so that the flush and compaction backlog stays within what memory and disk can sustain.
 //!
 //! ```text
-//!   pressure p   0 while one memtable waits and level 0 is near its trigger; 1 at four memtables, or far over the trigger
-//!   rate         what flushes were seen to drain, times (1.25 - p), never below a sixteenth of it
-//!   a write      waits until the bytes before it have passed at that rate: microseconds for small ones
+//!   pressure p   0 with one frozen memtable and level 0 near its trigger; 1 at four memtables, or far above the trigger
+//!   rate         measured flush throughput times (1.25 - p), but at least a sixteenth of that throughput
+//!   a write      waits until the bytes ahead of it have passed at that rate: microseconds for small writes
 //! ```
 //!
-//! There is no point at which writers stop: the price rises with the debt, and each write waits for 32 ms at the most.
-//! Waits below a millisecond are saved up, for timers are coarse. All arithmetic is in integers: the simulated world must
-//! get the same waits on every machine.
+//! There is no hard write stall: the delay grows with the backlog, up to 32 ms per write. Delays below a millisecond accumulate,
+//! because timers are coarse. All arithmetic uses integers, so that simulations compute the same delays on every machine.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -22,47 +20,47 @@ use crate::world::{Clock, Instant, World};
 /// The longest that a write waits, in nanoseconds.
 const WAIT_NANOS_MAX: u64 = 32_000_000;
 
-/// Waits below this are left to the next write, in nanoseconds.
+/// Shorter delays carry over to the next write.
 const WAIT_NANOS_MIN: u64 = 1_000_000;
 
-/// Bytes a second that flushes are taken to drain before one was seen.
+/// The assumed flush throughput in bytes per second, before any has been measured.
 const DRAIN_BYTES_FIRST: u64 = 64 * 1024 * 1024;
 
-/// For how long a flush that was nearly too late is remembered: longer than anybody looks away from a dashboard.
+/// How long a near stall stays in the reported pressure: long enough to be noticed on a dashboard.
 const REMEMBERED: Duration = Duration::from_secs(10);
 
-/// How full a memtable must be, in percent, before its time to fill is worth an estimate.
+/// The minimum memtable fill, in percent, for estimating its fill rate.
 const FILLED_LEAST: u64 = 25;
 
-/// A thousand is the pressure at which writes get a quarter of what drains.
+/// Full pressure, at which writes are limited to a quarter of the flush throughput.
 const FULL: u64 = 1_000;
 
-/// The price of writing, and who has been promised which time.
+/// The write rate limiter.
 #[derive(Debug)]
 pub(super) struct Pressure {
-    /// Bytes a second that may pass; 0 for any.
+    /// The admitted rate in bytes per second; 0 for unlimited.
     rate_bytes: AtomicU64,
     drain_bytes: AtomicU64,
-    /// When the bytes that have passed so far are paid for.
+    /// The time by which all bytes admitted so far will have passed at that rate.
     paid_until: Mutex<Instant>,
     race: Mutex<Race>,
 }
 
-/// The memtable that takes writes against the flush of the one before it. If it is full first, writers wait.
+/// Tracks the active memtable's fill against the flush of its predecessor. If it fills up first, writers are delayed.
 #[derive(Debug, Clone, Copy, Default)]
 struct Race {
-    /// When it began to take writes.
+    /// When the active memtable started accepting writes.
     began: Instant,
     /// How long flushes take for each MiB of a memtable.
     flush_nanos_per_mib: u64,
-    /// When the last flush ended, and how full the next memtable was by then, in percent.
+    /// When the last flush ended, and the active memtable's fill at that time, in percent.
     last: Option<(Instant, u64)>,
-    /// The same of the one that was the nearest to be too late, of those that are remembered.
+    /// The same for the recent flush that came closest to a stall.
     nearest: Option<(Instant, u64)>,
 }
 
 impl Race {
-    /// Notes a flush that has ended.
+    /// Records a completed flush.
     fn flushed(&mut self, now: Instant, bytes: u64, took: Duration, filled: u64) {
         let seen = (took.as_nanos() << 20) / u128::from(bytes.max(1));
         let seen = u64::try_from(seen).unwrap_or(u64::MAX / 2).min(u64::MAX / 2);
@@ -79,7 +77,7 @@ impl Race {
         flushes.filter(|(at, _)| now.saturating_since(*at) < REMEMBERED).map(|(_, filled)| filled).max().unwrap_or(0)
     }
 
-    /// How full the memtable will be when the flush ends, at the rate of now, in percent; not less than it was lately.
+    /// The projected memtable fill in percent when the flush ends, at the current write rate. Never below the recent peak.
     fn foreseen(&self, now: Instant, frozen_bytes: u64, filled: u64) -> u64 {
         let lately = self.remembered(now);
         if frozen_bytes == 0 || filled < FILLED_LEAST {
@@ -106,20 +104,20 @@ impl Pressure {
         self.race.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes that a memtable is full, and the next one takes writes.
+    /// Records a switch to a new memtable.
     pub(super) fn froze(&self, now: Instant) {
         self.race().began = now;
     }
 
-    /// Notes that a memtable of so many bytes was flushed, and is gone.
+    /// Records that a memtable of `memtable_bytes` was flushed and released.
     pub(super) fn let_go<W: World>(&self, core: &Core<W>, memtable_bytes: u64, began: Instant) {
         let now = core.world.clock().now();
-        // When another one waits already, the next memtable was full too early.
+        // If another memtable is already frozen, it filled up before this flush ended.
         let filled = if core.frozen_bytes() > 0 { 99 } else { filled(core).min(99) };
         self.race().flushed(now, memtable_bytes, now.saturating_since(began), filled);
     }
 
-    /// Each cause of back-pressure, and how near it is to slowing writers down.
+    /// How close each cause of back-pressure is to throttling writes.
     pub(super) fn parts<W: World>(&self, core: &Core<W>) -> [BacklogPart; 3] {
         let backlog = Backlog::of(core);
         let mut parts = backlog.parts();
@@ -130,7 +128,7 @@ impl Pressure {
         parts
     }
 
-    /// Notes how fast a flush drained.
+    /// Updates the flush throughput estimate.
     pub(super) fn flushed(&self, bytes: u64, took: Duration) {
         let nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX).max(1);
         if bytes < 4096 {
@@ -141,14 +139,14 @@ impl Pressure {
         self.drain_bytes.store((before * 3 + seen.max(1024)) / 4, Ordering::Relaxed);
     }
 
-    /// Looks at the debt again.
+    /// Recomputes the admitted rate from the backlog.
     pub(super) fn update<W: World>(&self, core: &Core<W>) {
         let backlog = Backlog::of(core);
         let drain_bytes = self.drain_bytes.load(Ordering::Relaxed);
         self.rate_bytes.store(backlog.admitted_bytes_per_second(drain_bytes), Ordering::Relaxed);
     }
 
-    /// How long a write of `bytes` waits; `None` for not at all.
+    /// The time until which a write of `bytes` must wait; `None` for no delay.
     pub(super) fn wait(&self, bytes: usize, clock: &impl Clock) -> Option<Instant> {
         let rate = self.rate_bytes.load(Ordering::Relaxed);
         if rate == 0 {
@@ -166,13 +164,13 @@ impl Pressure {
     }
 }
 
-/// How full the memtable is that takes writes, in percent.
+/// The active memtable's fill, in percent.
 fn filled<W: World>(core: &Core<W>) -> u64 {
     let bytes = core.view.load().memtable.usage().needed_bytes();
     bytes as u64 * 100 / (core.options.memtable_bytes as u64).max(1)
 }
 
-/// How far `amount` is on the way from `from` to `to`, in thousandths; beyond a thousand when it is past `to`.
+/// The position of `amount` between `from` and `to`, in thousandths, capped at 2,000.
 fn over(amount: u64, from: u64, to: u64) -> u64 {
     if amount <= from || to <= from {
         return 0;
@@ -180,40 +178,40 @@ fn over(amount: u64, from: u64, to: u64) -> u64 {
     (u128::from(amount - from) * u128::from(FULL) / u128::from(to - from)).min(u128::from(FULL * 2)) as u64
 }
 
-/// Work that writes have caused and that is not done yet.
+/// Pending flush and compaction work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Backlog {
-    /// Memory at which a memtable is written to a table, in bytes.
+    /// The size in bytes at which a memtable is flushed.
     pub memtable_bytes: u64,
-    /// Memtables that wait for it, in bytes.
+    /// Bytes of memtables waiting to be flushed.
     pub frozen_bytes: u64,
-    /// How far the tables are from the shape that is wanted.
+    /// Compaction debt: how far the tree is from its target shape.
     pub debt: Debt,
     /// All tables, in bytes.
     pub table_bytes: u64,
 }
 
-/// Runs of level 0 beyond the trigger that cost nothing, and those at which the price is full.
+/// Level 0 runs above the trigger at which throttling starts, and at which it reaches full pressure.
 const RUNS_OVER: (u64, u64) = (8, 32);
 
-/// Memtables' worth of tables to rewrite that costs nothing, however small the data is.
+/// The compaction debt, in memtables, that never causes throttling, however small the database.
 const MEMTABLES_OWED: u64 = 64;
 
 /// One cause of back-pressure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 pub struct BacklogPart {
-    /// What is behind.
+    /// The kind of backlog.
     pub cause: &'static str,
-    /// How near it is to slowing writers down: from 100 on it does.
+    /// The backlog as a percentage of the threshold. Throttling starts at 100.
     pub percent: u64,
-    /// How much there is: bytes, or sorted runs.
+    /// The backlog, in bytes or sorted runs.
     pub amount: u64,
-    /// From how much on writers are slowed down.
+    /// The threshold at which throttling starts, in the same unit.
     pub writers_wait_from: u64,
 }
 
 impl Backlog {
-    /// That of an engine, now.
+    /// The engine's current backlog.
     pub(super) fn of<W: World>(core: &Core<W>) -> Self {
         let view = core.view.load();
         Self {
@@ -224,8 +222,8 @@ impl Backlog {
         }
     }
 
-    /// Each cause of back-pressure, and how near it is to slowing writers down. Memtables come in large steps: `Db::pressure` sees the next
-    /// one coming.
+    /// How close each cause of back-pressure is to throttling writes. The memtable figure changes in large steps; `Db::pressure`
+    /// projects the next step.
     pub fn parts(&self) -> [BacklogPart; 3] {
         let part = |cause, amount: u64, free: u64| {
             let percent = (u128::from(amount) * 100 / u128::from(free.max(1))).min(u128::from(u64::MAX)) as u64;
@@ -238,17 +236,17 @@ impl Backlog {
         ]
     }
 
-    /// Frozen memtables that cost writers nothing, in bytes.
+    /// Bytes of frozen memtables allowed without throttling.
     fn memory_free(&self) -> u64 {
         self.memtable_bytes.max(1) * 5 / 4
     }
 
-    /// Bytes to compact that cost writers nothing.
+    /// Bytes of compaction debt allowed without throttling.
     fn owed_free(&self) -> u64 {
         (self.memtable_bytes.max(1) * MEMTABLES_OWED).max(self.table_bytes / 2)
     }
 
-    /// Bytes a second that writers may put while flushes drain `drain_bytes` a second; 0 for any number.
+    /// The admitted write rate for a flush throughput of `drain_bytes`, both in bytes per second; 0 for unlimited.
     pub fn admitted_bytes_per_second(&self, drain_bytes: u64) -> u64 {
         let memtable_bytes = self.memtable_bytes.max(1);
         let by_memory = over(self.frozen_bytes, self.memory_free(), memtable_bytes * 4);

@@ -1,14 +1,13 @@
-//! Point reads: from the newest source to the oldest, until one knows the key.
+//! Point reads: searches the sources from newest to oldest until one contains the key.
 //!
 //! ```text
 //!   memtable ─▶ frozen, newest first ─▶ level 0, newest run first ─▶ level 1 ─▶ ...
-//!      └ a range tombstone newer than what is found beside it? then the key is deleted
-//!      └ a table's key range holds the key? ─▶ its filter says perhaps? ─▶ its block
+//!      └ a range tombstone newer than the version in the same source? the key is deleted
+//!      └ key within the table's range? ─▶ filter positive? ─▶ read the block
 //! ```
 //!
-//! What older sources hold of a key is older than what newer ones hold, so the first answer is the answer, be it a value,
-//! a tombstone or a range tombstone. A read first tries without waiting; when a block is not in the cache it starts
-//! again, and waits.
+//! A key's versions in newer sources are always newer than those in older sources, so the first match is final, whether it is a
+//! value, a tombstone or a range tombstone. A read first tries a synchronous path, and restarts asynchronously on a cache miss.
 
 use std::sync::Arc;
 
@@ -28,7 +27,7 @@ use crate::world::{Clock, File, WallTime, World};
 
 use super::core::FileOf;
 
-/// A key to look for, and the newest sequence to see.
+/// A key to look up and the latest visible sequence.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lookup<'a> {
     /// The internal key.
@@ -42,7 +41,7 @@ impl<'a> Lookup<'a> {
         Self { key, hash: key_hash(key), at }
     }
 
-    /// The same for a key whose hash is known.
+    /// Like `new`, with a precomputed hash.
     pub(super) fn hashed(key: &'a [u8], hash: u64, at: Sequence) -> Self {
         Self { key, hash, at }
     }
@@ -52,12 +51,12 @@ impl<'a> Lookup<'a> {
     }
 }
 
-/// The hash that memtables and filters ask for.
+/// The key hash used by memtables and filters.
 pub(super) fn hash_of(internal: &InternalKey) -> u64 {
     key_hash(internal.as_slice())
 }
 
-/// The newest version of a key, tombstones included; `None` when no source has heard of it.
+/// The newest version of a key, including tombstones; `None` if no source contains it.
 pub(super) async fn newest<W: World>(
     view: &View<W>,
     lookup: Lookup<'_>,
@@ -71,7 +70,7 @@ pub(super) async fn newest<W: World>(
     newest_waiting(view, lookup, cost).await
 }
 
-/// The same for a reader that has tried without waiting, in vain.
+/// The asynchronous path of `newest`, used after a cache miss.
 pub(super) async fn newest_waiting<W: World>(
     view: &View<W>,
     lookup: Lookup<'_>,
@@ -89,7 +88,7 @@ pub(super) async fn newest_waiting<W: World>(
     Ok(None)
 }
 
-/// The same without waiting; `None` when a block must be read from the disk.
+/// The synchronous path of `newest`. Returns `None` if a block must be read from disk.
 pub(super) fn try_newest<W: World>(
     view: &View<W>,
     lookup: Lookup<'_>,
@@ -119,12 +118,12 @@ fn newest_in_memory<W: World>(view: &View<W>, lookup: Lookup<'_>, cost: &mut Rea
     })
 }
 
-/// What one memtable knows of the key.
+/// The newest version of the key in one memtable, including range tombstones.
 pub(super) fn newest_in_memtable(memtable: &Memtable, lookup: Lookup<'_>) -> Option<Version> {
     first(memtable.covering(lookup.key, lookup.at), memtable.get(lookup.key, lookup.hash, lookup.at))
 }
 
-/// The newest version of the key in one table, range tombstones aside.
+/// The newest version of the key in one table, ignoring range tombstones.
 pub(super) async fn get_in_table<F: File>(
     table: &OpenTable<F>,
     lookup: Lookup<'_>,
@@ -162,7 +161,7 @@ pub(super) fn value_of(version: Version, wall: impl FnOnce() -> WallTime) -> Opt
     (expires_micros == 0 || expires_micros > wall().micros).then_some((value, sequence))
 }
 
-/// What a precondition may ask about a key, as of everything that is committed.
+/// The committed state of a key, for precondition checks.
 pub(super) async fn key_state<W: World>(core: &Core<W>, key: &[u8]) -> Result<KeyState, Error> {
     let (view, published) = core.read_view();
     let view = Arc::clone(&view);
@@ -176,7 +175,7 @@ pub(super) async fn key_state<W: World>(core: &Core<W>, key: &[u8]) -> Result<Ke
     Ok(KeyState { value, changed })
 }
 
-/// A change in `start..end` behind `since`, if there is one, and up to which write was looked.
+/// Returns a change to `start..end` after `since`, if any, and the latest sequence that the search covered.
 pub(super) async fn change_since<W: World>(
     core: &Core<W>,
     start: &Bytes,

@@ -1,12 +1,12 @@
-//! What was committed lately, for writers that require a range to be unchanged. They read the range themselves, however large it is;
-//! the committer, for which everybody waits, looks only at what has come since.
+//! A buffer of recent commits, for range preconditions. Each writer scans its own range, however large, so that the committer,
+//! which blocks all writers, only has to check the writes committed since that scan.
 //!
 //! ```text
-//!   Db::write    I watch ─▶ read the range, as of 41 ─▶ queue ─▶ committer    42, 43, 44 were kept: did one touch the range?
-//!                                                                             not all of them? read what is behind 41
+//!   Db::write    register ─▶ scan the range at 41 ─▶ queue ─▶ committer    42, 43, 44 are buffered: is one in the range?
+//!                                                                          not all buffered? scan for writes after 41
 //! ```
 //!
-//! Nothing is kept while nobody watches.
+//! Nothing is buffered while no writer is registered.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -21,16 +21,16 @@ use crate::format::Sequence;
 use crate::format::operation::OperationRef;
 use crate::world::World;
 
-/// What is kept at the most, in bytes of keys.
+/// The buffer's capacity in bytes.
 const BYTES_MAX: usize = 1024 * 1024;
 
-/// What a write weighs besides its keys.
+/// Overhead charged per write, in addition to its keys.
 const WRITE_BYTES: usize = 64;
 
-/// See the module.
+/// The keys and ranges of recently committed writes.
 #[derive(Debug)]
 pub(super) struct Recent {
-    /// Every write behind this one is here.
+    /// The buffer contains every write after this sequence.
     from: Sequence,
     /// A key, or a deleted range.
     writes: Vec<(Sequence, Bytes, Option<Bytes>)>,
@@ -54,12 +54,12 @@ impl Recent {
         self.writes.push((sequence, Bytes::copy_from_slice(start), end.map(Bytes::copy_from_slice)));
     }
 
-    /// Lets go of everything up to `published`.
+    /// Discards everything up to `published`.
     pub(super) fn forget(&mut self, published: Sequence) {
         *self = Self::new(published);
     }
 
-    /// The newest change in `start..end` behind `since`, if all writes behind it are here.
+    /// The newest change to `start..end` after `since`. The outer `None` means that the buffer does not reach back to `since`.
     pub(super) fn change(&self, start: &[u8], end: &[u8], since: Sequence) -> Option<Option<Sequence>> {
         let touches = |(sequence, from, until): &&(Sequence, Bytes, Option<Bytes>)| {
             let is_in_range = until.as_ref().map_or(start <= &from[..], |until| start < &until[..]) && &from[..] < end;
@@ -69,7 +69,7 @@ impl Recent {
     }
 }
 
-/// Has the committer keep what it commits, until it is dropped.
+/// Guard that makes the committer buffer its writes.
 pub(super) struct Watching<W: World> {
     core: Arc<Core<W>>,
 }
@@ -80,8 +80,8 @@ impl<W: World> Drop for Watching<W> {
     }
 }
 
-/// Reads the ranges that a batch requires to be unchanged, and notes in it what was found. The committer must decide while what this
-/// returns is alive.
+/// Scans the ranges in a batch's preconditions and stores the results in the batch. The caller must keep the returned guard until
+/// the committer has decided.
 pub(super) async fn look_at_ranges<W: World>(core: &Arc<Core<W>>, batch: &mut Batch) -> Result<Watching<W>, Error> {
     core.range_watchers.fetch_add(1, Ordering::AcqRel);
     let watching = Watching { core: Arc::clone(core) };

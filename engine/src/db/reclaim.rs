@@ -1,10 +1,10 @@
 //! Frees the space under range tombstones without waiting for compaction to carry them down.
 //!
 //! ```text
-//!   a table is deleted entirely                  removed unread
-//!   a sixteenth of it or more is deleted         rewritten alone, in its place
-//!   all its quarantined blocks are deleted       the same, without them
-//!   as much of the memtable is deleted           flushed, which releases the log
+//!   a table is deleted entirely                  removed without being read
+//!   a sixteenth of it or more is deleted         rewritten on its own, in place
+//!   all its quarantined blocks are deleted       rewritten without those blocks
+//!   a sixteenth of the memtable is deleted       flushed, which releases its WAL segments
 //! ```
 //!
 //! Only tombstones that every snapshot sees count. They are flushed first, because checkpoints and backups hold only tables.
@@ -40,7 +40,7 @@ const AMPLIFICATION_MAX: u64 = 16;
 /// Less than this is not worth a flush or a rewrite.
 const FREED_BYTES_MIN: u64 = 64 << 10;
 
-/// Between two tables, so that waiting compactions can start.
+/// The pause between tables, so that waiting compactions can start.
 const PAUSE: Duration = Duration::from_millis(1);
 
 type Open<W> = Arc<OpenTable<FileOf<W>>>;
@@ -100,7 +100,7 @@ impl<W: World> Reclaimer<W> {
             self.db.flush().await?;
         }
         self.measured.memtable = newest;
-        // Removals come first: they make room for the rewrites.
+        // Removals come first: they free space for the rewrites.
         chosen.sort_unstable();
         for (_, number) in chosen {
             result = result.and(spawn_job(&core, number, Arc::clone(&deleted)).await);
@@ -265,7 +265,7 @@ async fn write_survivors<W: World>(
     open_outputs(core, outputs).await
 }
 
-/// The edit that puts `outputs` in the place of `old`. An edit can add only to a level's oldest run, so any other run is listed anew.
+/// The edit that replaces `old` with `outputs`. An edit can add only to a level's oldest run, so any other run is removed and re-added.
 fn substitution<T: HasFacts + Clone>(shape: &Shape<T>, level: usize, old: &TableFacts, mut outputs: Vec<T>) -> Edit<T> {
     let mut removed = vec![(level, old.number)];
     if outputs.is_empty() {

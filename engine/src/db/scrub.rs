@@ -37,7 +37,7 @@ pub struct LiveTable {
     pub number: u64,
     /// The size of its file.
     pub bytes: u64,
-    /// Whether a read, compaction or backup has met corruption since its last scrub.
+    /// Whether a read, compaction or backup has hit corruption since its last scrub.
     pub is_suspect: bool,
 }
 

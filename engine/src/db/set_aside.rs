@@ -1,15 +1,14 @@
-//! Tables that compaction leaves alone, because a job failed on them: begun again at once it would write the same half of
-//! its output for ever.
+//! Backoff for tables on which a compaction failed. Without it, the job would rewrite the same partial output in a tight loop.
 //!
 //! ```text
-//!   a block of an input is damaged     that table, until the engine is reopened: no second try reads other bytes
-//!   an input cannot be read            that table    ┐ for 200 ms, then twice as long after each failure, up to
-//!   anything else                      all inputs    ┘ 26 s
-//!   no space                           all inputs, for 200 ms each time: there may be room at any moment
+//!   an input block is corrupt     that table, until the engine is reopened: a retry would read the same bytes
+//!   an input cannot be read       that table    ┐ for 200 ms, doubling after each failure,
+//!   any other error               all inputs    ┘ up to 26 s
+//!   no space                      all inputs, for 200 ms each time: space may be freed at any moment
 //! ```
 //!
-//! To the choice of compactions such a table looks like an input of a running job: all that need not pass it goes on.
-//! Whoever asks for a merge of everything gets a new try.
+//! The compaction picker treats such a table like an input of a running job, so jobs that do not conflict with it continue.
+//! A manual full compaction always retries it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,23 +22,23 @@ use crate::error::Error;
 use crate::table::table_number;
 use crate::world::{DiskErrorKind, Instant};
 
-/// The longest wait is the first one, doubled so many times.
+/// The maximum number of times the backoff doubles.
 const DOUBLINGS_MOST: u32 = 7;
 
-/// A table that compaction leaves alone.
+/// A table that is excluded from compaction after a failure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TableSetAside {
     /// The number in its file's name.
     pub table: u64,
-    /// Jobs that failed on it, one after the other.
+    /// Consecutive failed jobs.
     pub failures: u32,
-    /// Whether it is tried again by itself; if not, it is damaged: restore it from a backup or another replica.
+    /// Whether it is retried automatically. If not, it is corrupt: restore it from a backup or another replica.
     pub is_retried: bool,
-    /// Why the last of them failed.
+    /// The last job's error.
     pub reason: String,
 }
 
-/// See the module.
+/// The excluded tables, by number.
 #[derive(Debug, Default)]
 pub(super) struct SetAside {
     tables: BTreeMap<u64, Entry>,
@@ -55,7 +54,7 @@ struct Entry {
 }
 
 impl SetAside {
-    /// Notes that a job failed; returns when its inputs are tried again, if that is to be waited for.
+    /// Records a failed job. Returns when its inputs will be retried, or `None` if they will not.
     pub(super) fn note<T: HasFacts + Clone>(
         &mut self,
         job: &Job,
@@ -89,25 +88,25 @@ impl SetAside {
         until
     }
 
-    /// Forgets the inputs of a job that was done.
+    /// Clears the inputs of a successful job.
     pub(super) fn forget(&mut self, job: &Job) {
         for (_, number) in job.removed() {
             self.tables.remove(&number);
         }
     }
 
-    /// Forgets a table that was replaced.
+    /// Clears a table that was replaced.
     pub(super) fn forget_table(&mut self, number: u64) {
         self.tables.remove(&number);
     }
 
-    /// What keeps jobs from beginning with these tables.
+    /// Claims that keep the picker from choosing the tables still excluded at `now`.
     pub(super) fn claims(&self, now: Instant) -> impl Iterator<Item = Claim> {
         let is_left_alone = move |entry: &&Entry| entry.until.is_none_or(|until| until > now);
         self.tables.values().filter(is_left_alone).map(|entry| entry.claim.clone())
     }
 
-    /// All of them, for the statistics.
+    /// All excluded tables, for the statistics.
     pub(super) fn report(&self) -> Vec<TableSetAside> {
         let report = |(table, entry): (&u64, &Entry)| TableSetAside {
             table: *table,

@@ -1,13 +1,13 @@
-//! Who still reads the past, and for how long it is kept for them.
+//! Snapshots, and the registry that tells flushes and compactions which versions to retain.
 //!
 //! ```text
-//!   take      note down the published sequence and the time              ─▶ Snapshot
-//!   readers   (flush, compaction) the live sequences; what is too old is given up here, and its holder is told
-//!   drop      struck off the list
+//!   take      register the published sequence and the time ─▶ Snapshot
+//!   horizon   (flush, compaction) list the live sequences, and expire snapshots that are too old
+//!   drop      unregister
 //! ```
 //!
-//! One lock guards the list. A flush or compaction asks once, when it begins: a snapshot taken later reads at or behind
-//! what was published then, and the newest version of a key up to that moment is always kept.
+//! One mutex guards the registry. A flush or compaction queries it once, at its start. This is safe because a later snapshot reads
+//! at or after the sequence published then, and the newest version of each key up to that sequence is always retained.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -18,7 +18,7 @@ use crate::error::Error;
 use crate::format::Sequence;
 use crate::world::{Instant, WallTime};
 
-/// What the engine held at one moment. Dropping it lets old versions go.
+/// A point-in-time view of the engine. Dropping it allows old versions to be compacted away.
 #[derive(Debug)]
 pub struct Snapshot {
     place: Place,
@@ -28,17 +28,17 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// The newest write it sees.
+    /// The latest sequence it sees.
     pub fn sequence(&self) -> Sequence {
         self.place.sequence
     }
 
-    /// The wall time by which it judges what has expired.
+    /// The wall-clock time at which it evaluates expiry.
     pub(super) fn wall(&self) -> WallTime {
         self.wall
     }
 
-    /// Refuses when it was held for too long.
+    /// Fails if the snapshot has expired.
     pub(super) fn check(&self, now: Instant) -> Result<(), Error> {
         let age = now.saturating_since(self.place.taken);
         let too_old = self.registry.age_max.is_some_and(|most| age > most);
@@ -55,7 +55,7 @@ impl Drop for Snapshot {
     }
 }
 
-/// Where a snapshot stands in the list: by sequence, then by age.
+/// A snapshot's key in the registry, ordered by sequence, then by creation time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Place {
     sequence: Sequence,
@@ -77,12 +77,12 @@ pub(super) struct Registry {
     age_max: Option<Duration>,
 }
 
-/// What a flush or a compaction must keep versions for.
+/// The snapshots for which a flush or compaction must retain versions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Horizon {
-    /// The sequences at which snapshots read, ascending, without repetition.
+    /// Their distinct sequences, ascending.
     pub(super) sequences: Vec<Sequence>,
-    /// The earliest wall time by which a snapshot judges what has expired.
+    /// The earliest wall-clock time at which a snapshot evaluates expiry.
     pub(super) oldest_wall: Option<WallTime>,
 }
 
@@ -91,7 +91,7 @@ impl Registry {
         Self { live: Mutex::default(), taken: AtomicU64::new(0), age_max }
     }
 
-    /// A snapshot of what `published` says is published while the list is held.
+    /// Registers a snapshot. Calls `published` while holding the registry lock.
     pub(super) fn take(
         registry: &Arc<Self>,
         published: impl FnOnce() -> Sequence,
@@ -107,7 +107,7 @@ impl Registry {
         Snapshot { place, wall, given_up, registry: Arc::clone(registry) }
     }
 
-    /// Gives up what is too old, and says what the others read.
+    /// Expires snapshots that are too old and returns the horizon of the rest.
     pub(super) fn horizon(&self, now: Instant) -> Horizon {
         let mut live = self.lock();
         if let Some(most) = self.age_max {
@@ -122,14 +122,14 @@ impl Registry {
         Horizon { sequences, oldest_wall: live.values().map(|entry| entry.wall).min() }
     }
 
-    /// How many there are, and the sequence of the oldest.
+    /// The number of live snapshots and the sequence of the oldest.
     pub(super) fn count(&self) -> (u64, Option<Sequence>) {
         let live = self.lock();
         (live.len() as u64, live.keys().next().map(|place| place.sequence))
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Place, Entry>> {
-        // Every change under it is one insertion or removal: a panic elsewhere leaves it whole.
+        // Every update under this lock is a single insertion or removal, so a panic cannot leave the map inconsistent.
         self.live.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

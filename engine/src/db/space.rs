@@ -1,17 +1,16 @@
-//! A full disk: writes are refused while there is no room, reads and deletions go on, and when there is room again, writes do.
+//! Disk-full handling. Puts are rejected while reads and deletions continue, and writes resume automatically once space is freed.
 //!
 //! ```text
-//!   RESERVE    a file of an eighth of the data, a memtable's size at most, written whole so that it takes its room
+//!   RESERVE    a fully written file: an eighth of the data size, at most the memtable size
 //!
-//!   log, manifest, opening or two memtables find no room ─▶ what was half written is cut off ─▶ RESERVE removed ─▶ tried again
-//!     ─▶ batches that put something: `OutOfSpace`, at once;  batches that only delete: as long as the room lasts
-//!     ─▶ room for a new RESERVE? looked for every 200 ms ─▶ writes go on, and it is made beside them
+//!   no space for the WAL, the manifest, an open or two memtables ─▶ truncate the partial write ─▶ remove RESERVE ─▶ retry
+//!     ─▶ batches with puts fail at once with `OutOfSpace`;  delete-only batches succeed while the space lasts
+//!     ─▶ space for a new RESERVE? checked every 200 ms ─▶ writes resume while it is recreated
 //! ```
 //!
-//! Deleting everything else on a full disk needs room itself: for the log, for tables without the deleted keys, for the
-//! manifest that names them. (CockroachDB keeps such a file too, its ballast.) The reserve
-//! holds noise, for some file systems store zeros in no room at all. It is no part of the data: any opening may find it
-//! missing, short or long.
+//! Deleting data needs space too: for the WAL, for the rewritten tables and for the manifest. The reserve provides it, like
+//! CockroachDB's ballast file. It contains random bytes, because some file systems store zeros without allocating space. It holds
+//! no data, so it may be missing or have any length at startup.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -31,28 +30,28 @@ use crate::table::table_number;
 use crate::version::{ManifestContent, VersionEdit};
 use crate::world::{Access, Clock, Directory, Disk, DiskError, DiskErrorKind, File, Rng, World};
 
-/// The file that is given up when the disk is full.
+/// The name of the reserve file.
 const RESERVE: &str = "RESERVE";
 
-/// The reserve of a small database, unless its memtables are smaller.
+/// The minimum reserve size, unless the memtable size is smaller.
 const RESERVE_BYTES_MIN: u64 = 64 * 1024;
 
 /// The reserve is an eighth of the data.
 const RESERVE_SHARE: u64 = 8;
 
-/// Bytes of it that are written at once: writers wait behind them on a slow disk.
+/// Bytes per append to the reserve. Kept small because writers queue behind it on a slow disk.
 const WRITE_BYTES: u64 = 16 * 1024;
 
-/// Bytes of it between two syncs.
+/// Bytes written to the reserve between syncs.
 const SYNC_BYTES: u64 = 1024 * 1024;
 
-/// Length of the reserve among the files of a data directory.
+/// The size of the reserve file in a directory listing.
 pub(super) fn reserve_bytes(entries: &Directory) -> u64 {
     entries.iter().find(|entry| entry.name == RESERVE).map_or(0, |entry| entry.length_bytes)
 }
 
-/// Makes room for an opening: the reserve goes, and tables that were being written when the process ended. Those that some
-/// edit of the manifest names stay, whichever of the edits turn out to hold.
+/// Frees space for an open by removing the reserve and any tables left incomplete at shutdown. Tables referenced by any manifest
+/// edit are kept, whether or not that edit turns out to be committed.
 pub(super) async fn make_room<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -72,22 +71,22 @@ pub(super) async fn make_room<D: Disk>(
     disk.sync_dir(directory).await
 }
 
-/// Keeps a reserve of the right size until the engine ends, and looks for room while the disk is full.
+/// Maintains the reserve until the engine stops, and polls for free space while the disk is full.
 pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
     let _working = core.working();
     while !core.is_stopping() {
         let has_room = look_for_room(&core).await.is_ok();
         if has_room && core.full_disk().is_some() {
             core.set_full_disk(None);
-            // Tables take less room than the log; and an opening may not have had any to write the log anew.
+            // Flush: tables are smaller than the WAL, and the open may have lacked the space to rewrite the last segment.
             commit::send(&core, Request::Freeze(oneshot::channel().0));
             core.flush_bell.notify_one();
         }
         if has_room {
-            // Without a reserve it works as well.
+            // The engine also works without a reserve.
             let _ = fill_reserve(&core).await;
         }
-        // Whoever finds no room rings.
+        // A task that runs out of space notifies `space_bell`.
         if core.full_disk().is_some() {
             core.rest(&core.space_bell, core.world.clock().now() + RETRY_AFTER).await;
         } else {
@@ -96,7 +95,7 @@ pub(super) async fn run<W: World>(core: Arc<Core<W>>) {
     }
 }
 
-/// Fails while the disk has less room than twice what the reserve lacks: it must not be the reserve that fills the disk.
+/// Fails unless the free space is at least twice the reserve's shortfall, so that the reserve itself never fills the disk.
 async fn look_for_room<W: World>(core: &Core<W>) -> Result<(), DiskError> {
     let lacking = core.reserve_wanted().saturating_sub(core.reserve_bytes.load(Ordering::Relaxed));
     let is_there =
@@ -104,7 +103,7 @@ async fn look_for_room<W: World>(core: &Core<W>) -> Result<(), DiskError> {
     if is_there { Ok(()) } else { Err(DiskError::new(DiskErrorKind::NoSpace, "append", &core.directory.join(RESERVE))) }
 }
 
-/// Makes the reserve as large as it should be.
+/// Grows the reserve to its target size.
 async fn fill_reserve<W: World>(core: &Core<W>) -> Result<(), DiskError> {
     let (wanted, mut length) = (core.reserve_wanted(), core.reserve_bytes.load(Ordering::Relaxed));
     if length >= wanted {
@@ -123,23 +122,23 @@ async fn fill_reserve<W: World>(core: &Core<W>) -> Result<(), DiskError> {
         core.counters.reserve_bytes_written.fetch_add(added, Ordering::Relaxed);
         let mut written = file.append(vec![noise]).await.map(drop);
         if written.is_ok() && (length.is_multiple_of(SYNC_BYTES) || length >= wanted) {
-            // Some file systems look for the room only now. A piece at a time: closing waits for it.
+            // Some file systems allocate only at sync. Sync in pieces, because `close` waits for it.
             written = file.sync().await;
         }
         if let Err(error) = written {
-            // There was less room than the disk had said: a quota, or somebody else was faster.
+            // Less space was available than reported, because of a quota or another writer.
             drop(file);
             core.remove_reserve().await;
             return Err(error);
         }
     }
-    // It may have been given up while it was filled.
+    // The reserve may have been removed while it was being filled.
     disk.open(&path, Access::Read).await?;
     core.reserve_bytes.store(length, Ordering::Relaxed);
     Ok(())
 }
 
-/// Bytes that no file system makes smaller.
+/// Incompressible bytes.
 fn noise(seed: u64, length: u64) -> Bytes {
     let (mut rng, mut noise) = (Rng::from_seed(seed), BytesMut::new());
     while (noise.len() as u64) < length {
@@ -149,14 +148,14 @@ fn noise(seed: u64, length: u64) -> Bytes {
     noise.freeze()
 }
 
-/// Whether a batch makes the data larger: such a one is refused while the disk is full.
+/// Whether a batch adds data, and must therefore be rejected while the disk is full.
 pub(super) fn puts_something(batch: &Batch) -> bool {
     !batch.only_deletes && batch.operations().any(|operation| matches!(operation, OperationRef::Put { .. }))
 }
 
 impl<W: World> Core<W> {
-    /// Notes that there was no room for the log or the manifest, and gives up the reserve. True when that made room, so that
-    /// what failed is worth another try.
+    /// Records that the WAL or the manifest ran out of space, and removes the reserve. Returns true if that freed space, so that the
+    /// failed operation is worth retrying.
     pub(super) async fn run_out_of_space(&self, cause: &DiskError) -> bool {
         self.set_full_disk(Some(cause.clone()));
         let had_reserve = self.remove_reserve().await;
@@ -164,12 +163,12 @@ impl<W: World> Core<W> {
         had_reserve
     }
 
-    /// Whether there was one.
+    /// Returns whether a reserve was removed.
     async fn remove_reserve(&self) -> bool {
         self.reserve_bytes.store(0, Ordering::Relaxed);
         let disk = self.world.disk();
         let removed = disk.remove(&self.directory.join(RESERVE)).await.is_ok();
-        // Some file systems give the room back only when the removal is durable. Nothing relies on it.
+        // Some file systems free the space only once the removal is durable. Correctness does not depend on this sync.
         removed && disk.sync_dir(&self.directory).await.is_ok()
     }
 
@@ -180,13 +179,13 @@ impl<W: World> Core<W> {
         wanted.min(self.options.memtable_bytes as u64)
     }
 
-    /// What there was no room for, while the disk is full.
+    /// The operation that ran out of space, while the disk is full.
     pub(super) fn full_disk(&self) -> Option<Arc<DiskError>> {
         if self.is_troubled.load(Ordering::Acquire) { self.trouble().full_disk.clone() } else { None }
     }
 
-    /// Why nothing can be put now, if it cannot. With no room for tables memory cannot be emptied: one memtable may wait for
-    /// that, and the next means that the disk is full.
+    /// The reason to reject puts, if any. Without space for tables, memtables cannot be flushed: one frozen memtable is tolerated,
+    /// and a second marks the disk as full.
     pub(super) async fn lack_of_room(&self) -> Option<Arc<DiskError>> {
         if !self.is_troubled.load(Ordering::Acquire) {
             return None;
@@ -194,7 +193,7 @@ impl<W: World> Core<W> {
         let (full_disk, no_tables) = {
             let trouble = self.trouble();
             if trouble.poisoned.is_some() {
-                // That is worse, and is what has to be told.
+                // Poisoning is more severe and is reported instead.
                 return None;
             }
             (trouble.full_disk.clone(), trouble.out_of_space.clone())
@@ -207,7 +206,7 @@ impl<W: World> Core<W> {
         Some(cause)
     }
 
-    /// Refuses what makes the data larger while the disk is full.
+    /// Fails while the disk is full.
     pub(super) fn check_room(&self) -> Result<(), Error> {
         self.full_disk().map_or(Ok(()), |cause| Err(Error::OutOfSpace { cause }))
     }

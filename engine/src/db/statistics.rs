@@ -1,7 +1,7 @@
-//! What the engine has done and holds, as numbers.
+//! Engine metrics.
 //!
-//! Amplification comes out of these: bytes written to files over bytes that users wrote, bytes on the disk over bytes of
-//! live data, blocks and files touched over reads.
+//! They give write amplification (bytes written to files per user byte), space amplification (bytes on disk per live byte) and
+//! read amplification (blocks and files accessed per read).
 
 use std::sync::atomic::Ordering;
 
@@ -21,7 +21,7 @@ use crate::world::World;
 pub struct LevelStatistics {
     /// Its number; 0 takes the flushed memtables.
     pub level: u32,
-    /// Sorted runs: a point read asks at most one table of each.
+    /// Sorted runs. A point read searches at most one table of each.
     pub runs: u64,
     /// Tables.
     pub tables: u64,
@@ -29,65 +29,65 @@ pub struct LevelStatistics {
     pub bytes: u64,
     /// Versions in them, tombstones included.
     pub entries: u64,
-    /// Tombstones in them, those of ranges included.
+    /// Tombstones in them, including range tombstones.
     pub tombstones: u64,
 }
 
-/// Merges of one kind since the engine was opened.
+/// Totals for flushes or for compactions since the engine was opened.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct MergeStatistics {
-    /// Jobs that were done.
+    /// Completed jobs.
     pub jobs: u64,
     /// Bytes of their input tables.
     pub bytes_in: u64,
     /// Bytes of their output tables.
     pub bytes_out: u64,
-    /// Versions that went in.
+    /// Input entries (key versions).
     pub entries_in: u64,
-    /// Versions that did not come out: superseded, deleted, expired.
+    /// Entries dropped because they were superseded, deleted or expired.
     pub entries_dropped: u64,
 }
 
-/// What an engine has done since it was opened, and what it holds.
+/// The engine's current state, and its counters since it was opened.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Statistics {
     /// The newest published write.
     pub sequence: Sequence,
     /// Keys in the memtables, deleted ones included.
     pub memtable_keys: u64,
-    /// Versions of them.
+    /// Key versions in the memtables.
     pub memtable_entries: u64,
-    /// Memory they take, in bytes.
+    /// Memory used by the memtables, in bytes.
     pub memtable_bytes: u64,
-    /// Memtables that wait to be written to a table.
+    /// Memtables waiting to be flushed.
     pub memtables_frozen: u64,
-    /// Snapshots that are alive.
+    /// Live snapshots.
     pub snapshots: u64,
-    /// What the oldest of them reads at.
+    /// The sequence of the oldest live snapshot.
     pub oldest_snapshot: Option<Sequence>,
-    /// Segments of the log.
+    /// WAL segments.
     pub wal_segments: u64,
-    /// Bytes in them.
+    /// Total size of the WAL segments, in bytes.
     pub wal_bytes: u64,
-    /// Syncs of segments.
+    /// WAL syncs.
     pub wal_syncs: u64,
-    /// Appends, one for each group of batches that was committed together.
+    /// WAL appends, one per commit group.
     pub wal_appends: u64,
     /// Bytes appended to the log.
     pub wal_bytes_written: u64,
     /// Bytes appended to manifests.
     pub manifest_bytes_written: u64,
-    /// Bytes written to the reserve, the file that is given up when the disk is full.
+    /// Bytes written to the reserve file, which is deleted to free space when the disk is full.
     pub reserve_bytes_written: u64,
-    /// Batches that were committed; over `wal_appends`, the mean size of a group.
+    /// Committed batches. Divide by `wal_appends` for the mean group size.
     pub batches_committed: u64,
-    /// Batches that were refused by a precondition.
+    /// Batches rejected by a precondition.
     pub batches_refused: u64,
     /// Writes in the committed batches.
     pub operations_committed: u64,
-    /// Bytes of keys and values in them, two bytes of keyspace a key included.
+    /// Bytes of keys and values in the committed batches, including each key's two-byte keyspace prefix.
     pub user_bytes_written: u64,
-    /// Memtables written to tables.
+    /// Memtable flushes.
     pub flushes: MergeStatistics,
     /// Compactions.
     pub compactions: MergeStatistics,
@@ -95,13 +95,13 @@ pub struct Statistics {
     pub trivial_moves: u64,
     /// Tables that were dropped whole.
     pub tables_dropped: u64,
-    /// The last compactions, the newest last, each with its reason.
+    /// Recent compactions and their reasons, newest last.
     pub recent_jobs: Vec<JobReport>,
-    /// Jobs that failed and are tried again.
+    /// Failed background jobs.
     pub jobs_failed: u64,
-    /// Why the last of them failed.
+    /// The last failed job's error.
     pub last_failure: Option<String>,
-    /// Tables that compaction leaves alone, because it failed on them.
+    /// Tables excluded from compaction after a failure.
     pub tables_set_aside: Vec<TableSetAside>,
     /// The levels that hold tables.
     pub levels: Vec<LevelStatistics>,
@@ -109,31 +109,31 @@ pub struct Statistics {
     pub gets: u64,
     /// Point reads that found a value.
     pub gets_found: u64,
-    /// Ordered reads, and keys that they gave.
+    /// Range scans.
     pub scans: u64,
-    /// Keys that ordered reads gave.
+    /// Keys returned by range scans.
     pub scan_entries: u64,
-    /// What all reads touched.
+    /// The total cost of all reads.
     pub reads: ReadCost,
-    /// How long point reads took.
+    /// Point read latency.
     pub get_latency: LatencyStatistics,
-    /// How long writes took, back-pressure included.
+    /// Write latency, including back-pressure delays.
     pub write_latency: LatencyStatistics,
-    /// How long ordered reads lived, their callers' own time included.
+    /// Iterator lifetime, including time spent in the caller.
     pub scan_latency: LatencyStatistics,
     /// The block cache.
     pub cache: CacheStatistics,
     /// Memory for the indexes of open tables, in bytes.
     pub pinned_bytes: u64,
-    /// Writes that had to wait for back-pressure, and for how long in all and at the most, in microseconds.
+    /// Writes delayed by back-pressure.
     pub delayed_writes: u64,
-    /// All their waits together, in microseconds.
+    /// Their total delay, in microseconds.
     pub delayed_micros: u64,
-    /// The longest of their waits, in microseconds.
+    /// Their longest delay, in microseconds.
     pub delay_micros_max: u64,
-    /// Why the engine accepts no writes, if it does not.
+    /// The failure that poisoned the engine, if any.
     pub poisoned: Option<String>,
-    /// What there is no room for on the disk. Writes are refused, or soon will be, until there is.
+    /// The operation that ran out of disk space, if any. Writes are rejected, or soon will be, until space is freed.
     pub out_of_space: Option<String>,
 }
 
@@ -162,7 +162,7 @@ pub(super) fn statistics<W: World>(core: &Core<W>) -> Statistics {
         let schedule = core.schedule();
         (schedule.recent.iter().cloned().collect(), schedule.set_aside.report())
     };
-    // Not while the schedule is held: who chooses a compaction takes them the other way round.
+    // Release the schedule lock first, to avoid a lock order inversion with the compaction picker.
     let trouble = core.trouble();
     let counters = &core.counters;
     let load = |counter: &std::sync::atomic::AtomicU64| counter.load(Ordering::Relaxed);

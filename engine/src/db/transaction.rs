@@ -1,14 +1,14 @@
-//! Optimistic transactions: read a snapshot, write into a batch, and let the commit find out whether anybody was faster.
+//! Optimistic transactions: read from a snapshot, buffer the writes, and detect conflicts at commit.
 //!
 //! ```text
-//!   begin ─▶ snapshot at 7      get, scan: the snapshot, and the transaction's own writes over it
+//!   begin ─▶ snapshot at 7      get, scan: the snapshot, overlaid with the transaction's own writes
 //!   commit ─▶ one batch, if no written key has changed since 7               snapshot isolation
 //!                           and no key or range that was read has either     serializable
-//!          ─▶ Conflict: begin again
+//!          ─▶ Conflict: retry
 //! ```
 //!
-//! Nothing is locked, and a transaction that is dropped leaves no trace. Snapshot isolation lets two transactions that
-//! read each other's keys and write their own both commit (write skew); serializable refuses the second.
+//! Transactions take no locks, and dropping one has no effect. Snapshot isolation permits write skew: two transactions that each read
+//! the key that the other writes can both commit. Serializable isolation rejects the second.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -23,17 +23,17 @@ use crate::error::Error;
 use crate::format::Sequence;
 use crate::world::World;
 
-/// What a transaction's commit makes sure of.
+/// A transaction's isolation level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Isolation {
-    /// No key that it writes was written by anybody since it began.
+    /// The commit fails if a key that the transaction writes has changed since it began.
     #[default]
     Snapshot,
-    /// Nor was any key or range that it read: the result is that of the transactions one after the other.
+    /// The commit also fails if a key or range that it read has changed, so the result equals a serial execution.
     Serializable,
 }
 
-/// A transaction under way, on one keyspace.
+/// An open transaction on one keyspace.
 pub struct Transaction<W: World> {
     db: Db<W>,
     snapshot: Snapshot,
@@ -50,7 +50,7 @@ impl<W: World> Transaction<W> {
         Self { db, snapshot, isolation, writes, keys_read, ranges_read }
     }
 
-    /// The value of `key`: the transaction's own write, or what the snapshot saw.
+    /// The value of `key`: the transaction's own write if there is one, otherwise the snapshot's.
     ///
     /// # Errors
     ///
@@ -65,7 +65,7 @@ impl<W: World> Transaction<W> {
         Ok(self.db.get_at(key, &self.snapshot).await?.map(|entry| entry.value))
     }
 
-    /// Up to `limit` keys of a range with their values, in order: the transaction's own writes over what the snapshot saw.
+    /// Up to `limit` keys of a range and their values, in order, from the snapshot overlaid with the transaction's own writes.
     ///
     /// # Errors
     ///
@@ -87,7 +87,7 @@ impl<W: World> Transaction<W> {
                 found.insert(key, value);
             }
         }
-        // Behind the last key of a full page the snapshot was not looked at: own writes there wait for the next page.
+        // The snapshot was not read past the last key of a full page, so own writes after it belong to the next page.
         let is_full = found.len() >= limit;
         let last = found.last_key_value().map(|(key, _)| key.clone()).filter(|_| is_full);
         for (key, value) in &self.writes {
@@ -105,27 +105,27 @@ impl<W: World> Transaction<W> {
         Ok(found.into_iter().collect())
     }
 
-    /// Writes `value` to `key`, for this transaction's eyes until it commits.
+    /// Writes `value` to `key`. Only this transaction sees the write until it commits.
     pub fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
         let value = Bytes::copy_from_slice(value.as_ref());
         self.writes.insert(Bytes::copy_from_slice(key.as_ref()), Some(value));
     }
 
-    /// Deletes `key`, for this transaction's eyes until it commits.
+    /// Deletes `key`. Only this transaction sees the deletion until it commits.
     pub fn delete(&mut self, key: impl AsRef<[u8]>) {
         self.writes.insert(Bytes::copy_from_slice(key.as_ref()), None);
     }
 
-    /// What the transaction reads at.
+    /// The sequence of the transaction's snapshot.
     pub fn sequence(&self) -> Sequence {
         self.snapshot.sequence()
     }
 
-    /// Makes the writes happen, all of them or none.
+    /// Applies the writes atomically.
     ///
     /// # Errors
     ///
-    /// `Conflict`: nothing was applied, begin again. Those of [`Db::write`], and `SnapshotTooOld`.
+    /// `Conflict`: nothing was applied; retry the transaction. Those of [`Db::write`], and `SnapshotTooOld`.
     pub async fn commit(self) -> Result<Sequence, Error> {
         let since = self.snapshot.sequence();
         self.snapshot.check(self.db.now())?;
@@ -142,8 +142,8 @@ impl<W: World> Transaction<W> {
                 None => batch.add_delete(key),
             }
         }
-        // The snapshot lives until the commit is decided: nothing that it must be held against is forgotten before. If it is
-        // given up meanwhile, or this future dropped, the commit finds out that it cannot be decided, and refuses.
+        // The snapshot stays live until the commit is decided, which retains the versions that validation needs. If it expires first,
+        // or this future is dropped, the committer rejects any precondition that it can no longer check.
         let written = self.db.write(batch).await;
         written.map_err(|error| match error {
             Error::PreconditionFailed { key } => {

@@ -1,11 +1,11 @@
-//! A task that panics stops writing with its reason, instead of leaving those who wait for it waiting.
+//! Turns a panic in an engine task into an error, so that callers waiting for the task do not hang.
 //!
 //! ```text
-//!   commit, flush, compaction ── panic ──▶ engine poisoned: the reason ──▶ waiters and later writes get it as an error
-//!                                     └──▶ goes on as the panic of a task of its own, for the runtime or the laboratory
+//!   commit, flush, compaction ── panic ──▶ engine poisoned with the message ──▶ waiters and later writes get an error
+//!                                     └──▶ resumed in a separate task, for the runtime or the simulator to report
 //! ```
 //!
-//! A panic is a bug, and what it left half done is unknown: as after a failed sync only reopening helps. Reads go on.
+//! A panic is a bug and leaves unknown partial state. As after a failed sync, reads continue but writing requires a reopen.
 
 use std::any::Any;
 use std::future::{Future, poll_fn};
@@ -16,11 +16,11 @@ use std::task::Poll;
 use super::core::Core;
 use crate::world::{DiskError, DiskErrorKind, Tasks, World};
 
-/// Does the work of `task`; false when it panicked.
+/// Runs `work` and returns false if it panicked.
 pub(super) async fn watched<W: World>(core: &Core<W>, task: &'static str, work: impl Future<Output = ()>) -> bool {
     let mut work = pin!(work);
     poll_fn(|context| {
-        // Nothing of the work is looked at again after a panic, and the engine takes no more writes.
+        // Unwind safety: `work` is never polled again after a panic, and the engine accepts no more writes.
         let panic = match catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(context))) {
             Ok(polled) => return polled.map(|()| true),
             Err(panic) => panic,
