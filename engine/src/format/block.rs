@@ -1,4 +1,4 @@
-//! The entries of a table, sorted, each key without the bytes that it shares with the key before it.
+//! Data blocks: sorted entries with prefix-compressed keys.
 //!
 //! ```text
 //!   ┌─────────┬─────────┬─────┬──────────────────────┬──────────────┬──────────────────┬───────────────────┐
@@ -7,15 +7,14 @@
 //!   entry     flags u8 │ shared varint │ suffix length varint │ value length varint │ sequence varint │
 //!             [expiry varint] │ suffix │ value
 //!   flags     bit 0: a value (otherwise a tombstone)   bit 1: an expiry       the others are zero
-//!   restart   every 8th entry shares nothing, so that a search can begin there
-//!   bucket    of the keys with this hash: the number of the restart that leads to them │ 254 no key │ 255 several
+//!   restart   every 8th entry stores its full key, so that a search can start there
+//!   bucket    hash index: the restart point for the keys with this hash │ 254 empty │ 255 collision
 //! ```
 //!
-//! A lookup asks the bucket of its key's hash for the restart, and goes on from there entry by entry. Where a bucket
-//! cannot tell (several restarts, or a block with too many of them for buckets), the last restart before the target is
-//! found by binary search. No key is put together: how much the key at hand shares with the target, and how much the next
-//! key shares with the one at hand, mostly decide alone. LevelDB's block, but for the sequence, which stands beside the key
-//! and not in it; the buckets are RocksDB's `kDataBlockBinaryAndHash`.
+//! A lookup gets a restart point from its key's hash bucket and scans forward from there. On a collision, or if the block has too
+//! many restart points for a hash index, it binary-searches for the last restart point before the target. The scan reconstructs no
+//! keys: the shared prefix lengths (current key with target, next key with current) decide most comparisons. The format is LevelDB's,
+//! except that the sequence is stored separately from the key. The hash index is RocksDB's `kDataBlockBinaryAndHash`.
 
 use std::cmp::Ordering;
 
@@ -26,17 +25,16 @@ use super::index::shared_bytes;
 use super::operation::Sequence;
 use super::{Fault, varint};
 
-/// Entries from one restart to the next. Measured on 4 KiB of 16-byte keys and 100-byte values, a lookup takes 92 ns with
-/// 16 (124 without buckets), 71 with 8 (84), 57 with 4 (78); the file grows by 0.7% and 1.6% more.
+/// Entries between restart points. Measured on 4 KiB of 16-byte keys and 100-byte values, a lookup takes 92 ns with an interval of
+/// 16 (124 without buckets), 71 with 8 (84) and 57 with 4 (78). The two halvings grow the file by 0.7% and a further 1.6%.
 const RESTART_INTERVAL: usize = 8;
 
-/// A bucket of no key.
+/// Marks an empty bucket.
 const NO_KEY: u8 = 254;
 
-/// A bucket of keys behind several restarts.
+/// Marks a bucket whose keys belong to more than one restart point.
 const SEVERAL: u8 = 255;
 
-/// Buckets a hundred keys.
 const BUCKETS_PER_100_KEYS: usize = 133;
 
 /// Bucket count and restart count.
@@ -45,15 +43,15 @@ const FOOTER_BYTES: usize = 6;
 const HAS_VALUE: u8 = 1;
 const HAS_EXPIRY: u8 = 2;
 
-/// Bytes of an entry beside key and value, at most, while lengths are those of ordinary entries.
+/// An upper bound on an entry's header size, for typical key and value lengths.
 const ENTRY_OVERHEAD_BYTES: usize = 12;
 
-/// Gathers one block after the other.
+/// Builds data blocks, reusing its buffers.
 #[derive(Debug, Default)]
 pub(crate) struct BlockBuilder {
     entries: BytesMut,
     restarts: Vec<u32>,
-    /// The hash of each key, once, and the restart that leads to it; `SEVERAL` when its versions go on behind another.
+    /// Each distinct key's hash and restart point; `SEVERAL` if its versions span restart points.
     hashes: Vec<(u64, u8)>,
     since_restart: usize,
     count: usize,
@@ -62,7 +60,7 @@ pub(crate) struct BlockBuilder {
 }
 
 impl BlockBuilder {
-    /// Adds the next entry; `hash` is that of its key (`entry::key_hash`). The order is the caller's business.
+    /// Adds an entry. `hash` is its key's `entry::key_hash`. The caller must add entries in order.
     pub(crate) fn add(&mut self, entry: &EntryRef<'_>, hash: u64) {
         let restarts = self.count == 0 || self.since_restart == RESTART_INTERVAL;
         let shared = if restarts { 0 } else { shared_bytes(&self.last_key, entry.key) };
@@ -94,7 +92,7 @@ impl BlockBuilder {
     fn add_hash(&mut self, hash: u64) {
         let restart = u8::try_from(self.restarts.len() - 1).unwrap_or(SEVERAL);
         match self.hashes.last_mut() {
-            // Versions of one key follow each other, and so do equal hashes.
+            // Versions of a key are adjacent, so their hashes are too.
             Some((last, known)) if *last == hash => {
                 if *known != restart {
                     *known = SEVERAL;
@@ -119,7 +117,7 @@ impl BlockBuilder {
         self.entries.len() + 4 * self.restarts.len() + self.bucket_count() + FOOTER_BYTES
     }
 
-    /// About how long the block would be with this entry too.
+    /// The approximate size of the block if `entry` were added.
     pub(crate) fn bytes_with(&self, entry: &EntryRef<'_>) -> usize {
         let shared = shared_bytes(&self.last_key, entry.key);
         self.bytes() + ENTRY_OVERHEAD_BYTES + entry.key.len() - shared + entry.value.map_or(0, <[u8]>::len)
@@ -142,7 +140,7 @@ impl BlockBuilder {
         &self.entries
     }
 
-    /// None when there are more restarts than a bucket can name.
+    /// Zero if there are too many restart points to index with one byte.
     fn bucket_count(&self) -> usize {
         if self.restarts.len() > usize::from(NO_KEY) {
             0
@@ -160,13 +158,13 @@ impl BlockBuilder {
     }
 }
 
-/// The bucket of a hash: by other bits than the filter takes.
+/// Maps a hash to a bucket, using a different bit range than the filter does.
 #[inline]
 fn bucket_of(hash: u64, count: usize) -> usize {
     ((((hash >> 16) & 0xffff_ffff) * count as u64) >> 32) as usize
 }
 
-/// Where the parts of a block are.
+/// The sizes of a block's sections.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Layout {
     entries_bytes: usize,
@@ -175,20 +173,20 @@ pub(crate) struct Layout {
 }
 
 impl Layout {
-    /// Finds the parts of a block.
+    /// Parses the block footer.
     pub(crate) fn of(bytes: &[u8]) -> Result<Self, Fault> {
         let find = || {
             let (body, mut footer) = bytes.split_at_checked(bytes.len().checked_sub(FOOTER_BYTES)?)?;
             let buckets = usize::from(footer.get_u16_le());
             let restarts_bytes = (footer.get_u32_le() as usize).checked_mul(4)?;
             let entries_bytes = body.len().checked_sub(buckets)?.checked_sub(restarts_bytes)?;
-            // Entries without a restart could not be found; a restart without an entry leads nowhere.
+            // A block has either both entries and restart points, or neither.
             ((entries_bytes == 0) == (restarts_bytes == 0)).then_some(Self { entries_bytes, restarts_bytes, buckets })
         };
         find().ok_or(Fault::MalformedBlock { what: "its restarts" })
     }
 
-    /// The parts, of the very bytes that the layout was found in.
+    /// Splits `bytes`, which must be the block that this layout was parsed from.
     #[inline]
     pub(crate) fn view(self, bytes: &[u8]) -> Block<'_> {
         let (entries, rest) = bytes.split_at(self.entries_bytes);
@@ -197,7 +195,7 @@ impl Layout {
     }
 }
 
-/// A block, in place.
+/// A zero-copy view of a block.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Block<'a> {
     entries: &'a [u8],
@@ -205,21 +203,21 @@ pub(crate) struct Block<'a> {
     buckets: &'a [u8],
 }
 
-/// One entry as it stands in the block: everything but the front of its key.
+/// A decoded entry without the shared prefix of its key.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct RawEntry {
-    /// Bytes it shares with the key before it.
+    /// Length of the prefix shared with the previous key.
     shared: usize,
     suffix_begin: usize,
     /// Where the value begins, in the block.
     pub(crate) value_begin: usize,
     /// Where the value ends, and the next entry begins.
     pub(crate) end: usize,
-    /// When it was written.
+    /// The sequence number of the write.
     pub(crate) sequence: Sequence,
     /// 0 for never.
     pub(crate) expires_micros: u64,
-    /// Otherwise it is a tombstone.
+    /// False for a tombstone.
     pub(crate) has_value: bool,
 }
 
@@ -230,7 +228,7 @@ pub(crate) struct Lookup {
     pub(crate) entry: Option<RawEntry>,
     /// Whether any version of the key is in the block.
     pub(crate) key_seen: bool,
-    /// Whether entries from the key on are all before the target, so that the next block may hold it.
+    /// Whether the scan reached the end of the block, so that the next block may contain the target.
     pub(crate) ended: bool,
 }
 
@@ -247,10 +245,10 @@ impl<'a> Block<'a> {
         self.scan(offset, key, at)
     }
 
-    /// The same, from a restart on that is at or before the target.
+    /// Scans for the target, starting from a restart point at or before it.
     fn scan(&self, mut offset: usize, key: &[u8], at: Sequence) -> Result<Lookup, Fault> {
         let mut lookup = Lookup::default();
-        // The entry at hand is before the target and shares this much with it.
+        // Invariant: the current entry sorts before the target and shares `matched` bytes with it.
         let mut matched = 0;
         let mut key_bytes = 0;
         while offset < self.entries.len() {
@@ -261,14 +259,14 @@ impl<'a> Block<'a> {
             key_bytes = raw.shared + (raw.value_begin - raw.suffix_begin);
             offset = raw.end;
             if raw.shared > matched {
-                // It differs from the target where the entry before it did: it is before the target, too.
+                // It differs from the target at the same byte as the previous entry, so it also sorts before the target.
                 continue;
             }
             if raw.shared < matched && raw.shared > 0 {
-                // It leaves the target's path upwards, where the entry before it still followed it.
+                // It is greater at a byte where the previous entry still matched the target, so it sorts after the target.
                 return Ok(lookup);
             }
-            // A restart shares nothing by decree: it is compared as a whole.
+            // A restart point always has `shared == 0`, so its whole key is compared.
             let suffix = &self.entries[raw.suffix_begin..raw.value_begin];
             let wanted = &key[raw.shared..];
             let common = shared_bytes(suffix, wanted);
@@ -294,8 +292,8 @@ impl<'a> Block<'a> {
         Ok(lookup)
     }
 
-    /// Where a search for the newest version of `key` at or before `at` begins: at the last restart that is before it, or
-    /// at the first.
+    /// The offset of the last restart point before the newest version of `key` at or before `at`, or of the first restart point
+    /// if there is none.
     fn begin_for(&self, key: &[u8], at: Sequence) -> Result<usize, Fault> {
         let (mut low, mut high) = (0, self.restarts.len() / 4);
         // Restarts below `low` are before the target, those from `high` on are not.
@@ -325,7 +323,7 @@ impl<'a> Block<'a> {
         raw.filter(|raw| raw.shared == 0).ok_or(Fault::MalformedBlock { what: "a restart" })
     }
 
-    /// The entry at `offset`, all of it within the block.
+    /// Decodes the entry at `offset`; `None` if it is malformed or extends past the entries.
     #[inline]
     fn raw(&self, offset: usize) -> Option<RawEntry> {
         let entries = self.entries;
@@ -349,7 +347,7 @@ impl<'a> Block<'a> {
     }
 }
 
-/// A place in a block: an entry with its key put together. It keeps its key's buffer from one place to the next.
+/// A position in a block, with the reconstructed key. The key buffer is reused between moves.
 #[derive(Debug, Default)]
 pub(crate) struct Position {
     key: Vec<u8>,
@@ -358,7 +356,7 @@ pub(crate) struct Position {
 }
 
 impl Position {
-    /// The entry here, of the block in `bytes`.
+    /// The current entry of the block in `bytes`.
     #[inline]
     pub(crate) fn entry<'a>(&'a self, bytes: &'a [u8]) -> EntryRef<'a> {
         let RawEntry { value_begin, end, sequence, expires_micros, has_value, .. } = self.raw;
@@ -375,18 +373,18 @@ impl Position {
         self.last_before(block, block.entries.len())
     }
 
-    /// Goes to the next entry; false when there is none, and then stays.
+    /// Moves to the next entry. Returns false, without moving, if there is none.
     #[inline]
     pub(crate) fn next(&mut self, block: Block<'_>) -> Result<bool, Fault> {
         self.decode(block, self.raw.end)
     }
 
-    /// Goes to the previous entry; false when there is none, and then stays.
+    /// Moves to the previous entry. Returns false, without moving, if there is none.
     pub(crate) fn previous(&mut self, block: Block<'_>) -> Result<bool, Fault> {
         self.last_before(block, self.begin)
     }
 
-    /// Goes to the newest version of the first key at or behind `key`; false when all keys are before it.
+    /// Moves to the newest version of the first key at or after `key`; false if there is none.
     pub(crate) fn seek(&mut self, block: Block<'_>, key: &[u8]) -> Result<bool, Fault> {
         let begin = block.begin_for(key, Sequence(u64::MAX))?;
         let mut found = self.restart_at(block, begin)?;
@@ -396,7 +394,7 @@ impl Position {
         Ok(found)
     }
 
-    /// Goes to the entry that ends where an entry begins at `offset`.
+    /// Moves to the entry that ends at `offset`.
     fn last_before(&mut self, block: Block<'_>, offset: usize) -> Result<bool, Fault> {
         if offset == 0 {
             return Ok(false);

@@ -1,15 +1,15 @@
-//! The checksum of everything the engine writes: crc32, seeded with where the bytes belong, and masked.
+//! The checksum for all engine files: a masked CRC32, seeded with the file number and offset.
 //!
 //! ```text
 //!   mask( crc32( log number u32   | offset u64 | bytes ) )      logs
 //!   mask( crc32( table number u64 | offset u64 | bytes ) )      tables
 //! ```
 //!
-//! The seed makes a checksum valid in one place only: a block that the disk wrote to the wrong offset, a record of an
-//! older file, or the image of a record inside a user's value never counts. The mask (LevelDB's) keeps the crc of data
-//! that itself contains crcs from degenerating. All numbers on the disk are little-endian.
+//! The seed makes a checksum valid at one location only. This rejects misdirected writes, stale records from an older file, and
+//! record images embedded in user values. The mask (from LevelDB) keeps the CRC of data that itself contains CRCs from
+//! degenerating. Integers on disk are little-endian.
 //!
-//! It detects accidents. It does not authenticate: whoever can write the file can write a valid checksum.
+//! The checksum detects accidental corruption. It does not authenticate: anyone who can write the file can compute it.
 
 /// LevelDB's constant: any number that makes the mask differ from a plain rotation.
 const MASK_DELTA: u32 = 0xa282_ead8;
@@ -18,7 +18,7 @@ const MASK_DELTA: u32 = 0xa282_ead8;
 pub(crate) struct Checksum(crc32fast::Hasher);
 
 impl Checksum {
-    /// The checksum of bytes that stand at `offset` of the log file `log_number`.
+    /// Starts a checksum for bytes at `offset` in log file `log_number`.
     pub(crate) fn seeded(log_number: u32, offset: u64) -> Self {
         let mut hasher = crc32fast::Hasher::new();
         hasher.update(&log_number.to_le_bytes());
@@ -26,7 +26,7 @@ impl Checksum {
         Self(hasher)
     }
 
-    /// The checksum of bytes that stand at `offset` of the table file `table_number`.
+    /// Starts a checksum for bytes at `offset` in table `table_number`.
     pub(crate) fn of_table(table_number: u64, offset: u64) -> Self {
         let mut hasher = crc32fast::Hasher::new();
         hasher.update(&table_number.to_le_bytes());

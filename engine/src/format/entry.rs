@@ -1,12 +1,12 @@
-//! One version of one key, as memtables, tables and cursors hand it on.
+//! Entries: the key versions that memtables, tables and cursors exchange.
 //!
 //! ```text
 //!   order      key ascending, then sequence descending: the newest version of a key comes first
 //!   key        keyspace u16 big-endian │ user key           an internal key; a keyspace is one contiguous range
-//!   value      Some: a put, perhaps with an expiry          None: a tombstone
+//!   value      Some: a put, with an optional expiry         None: a tombstone
 //! ```
 //!
-//! Range tombstones are no entries: they cover keys, and travel beside the entries (`RangeTombstone`).
+//! Range tombstones are not entries. They are stored and passed separately (`RangeTombstone`).
 
 use std::cmp::Ordering;
 
@@ -20,11 +20,11 @@ use super::operation::Sequence;
 pub(crate) struct EntryRef<'a> {
     /// The internal key.
     pub(crate) key: &'a [u8],
-    /// When it was written.
+    /// The sequence number of the write.
     pub(crate) sequence: Sequence,
     /// The value; `None` is a tombstone.
     pub(crate) value: Option<&'a [u8]>,
-    /// Wall time in microseconds from which the value counts as deleted; 0 for never.
+    /// Expiry time in wall-clock microseconds; 0 for never.
     pub(crate) expires_micros: u64,
 }
 
@@ -34,8 +34,8 @@ impl EntryRef<'_> {
         self.key.cmp(other.key).then_with(|| other.sequence.cmp(&self.sequence))
     }
 
-    /// What the entry adds to the set-hash of the table, or merge, that it is in. The set-hash of a set is the wrapping
-    /// sum over its entries, so it does not depend on their order.
+    /// The entry's contribution to the set hash of a table or a merge. The set hash is the wrapping sum over all entries, so it is
+    /// independent of their order.
     pub(crate) fn set_hash(&self) -> u64 {
         let seed = xxh3_64_with_seed(self.key, self.sequence.0);
         let kind = if self.value.is_some() { self.expires_micros.rotate_left(17) } else { u64::MAX };
@@ -46,26 +46,26 @@ impl EntryRef<'_> {
 /// The newest version of a key that a lookup found.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Version {
-    /// When it was written.
+    /// The sequence number of the write.
     pub(crate) sequence: Sequence,
     /// The value; `None` is a tombstone.
     pub(crate) value: Option<Bytes>,
-    /// Wall time in microseconds from which the value counts as deleted; 0 for never.
+    /// Expiry time in wall-clock microseconds; 0 for never.
     pub(crate) expires_micros: u64,
 }
 
-/// A deletion of every key in `start..end` that was written before it.
+/// Deletes all older versions of the keys in `start..end`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct RangeTombstone {
     /// The first internal key it covers.
     pub(crate) start: Bytes,
-    /// The first internal key behind it.
+    /// The exclusive end, as an internal key.
     pub(crate) end: Bytes,
-    /// When it was written: versions with smaller sequences are deleted.
+    /// Versions with smaller sequences are deleted.
     pub(crate) sequence: Sequence,
 }
 
-/// The hash of an internal key that memtables and filters ask for: computed once a lookup.
+/// The hash of an internal key for memtables and filters, computed once per lookup.
 pub(crate) fn key_hash(key: &[u8]) -> u64 {
     xxh3_64(key)
 }

@@ -1,47 +1,47 @@
-//! Every way in which the bytes of a log or a table can be wrong, in words that an operator can act on.
+//! Decoding errors for logs and tables, with messages written for operators.
 //!
 //! ```text
-//!   unreadable   the bytes are not a record: a torn write or a damaged one; which of them, the log decides (`wal`). A
-//!                table is synced before anything names it, so there it is always damage
-//!   impossible   the checksum holds, so the bytes are what was written, yet they contradict the format, the log so far or
+//!   unreadable   the bytes do not form a record. In a log this is a torn write or corruption, and `wal` decides which.
+//!                A table is synced before it is referenced, so there it is always corruption
+//!   impossible   the checksum is valid, so the bytes are as written, but they contradict the format, the preceding log or
 //!                the rest of the table
 //! ```
 //!
-//! A fault says what is wrong, not whose fault it is nor what to do: that takes the evidence around it.
+//! A fault only describes what is wrong. Determining the cause and the remedy needs the surrounding evidence.
 
 use super::operation::Sequence;
 
-/// What is wrong with the bytes at some place of a log or a table.
+/// A defect in the bytes of a log or a table.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// The file is shorter than its preamble.
     #[error("the file ends inside its preamble, after {available} of {needed} bytes")]
     ShortPreamble {
-        /// Bytes there are.
+        /// Bytes in the file.
         available: u64,
-        /// Bytes a preamble has.
+        /// The size of a preamble.
         needed: u64,
     },
-    /// The file does not begin like a log.
+    /// The file does not start with the expected magic number.
     #[error("the preamble is not that of a log")]
     WrongMagic,
-    /// Fewer bytes are left than a header has.
+    /// The file ends inside a record header.
     #[error("the log ends inside a record header, after {available} of {needed} bytes")]
     ShortHeader {
-        /// Bytes that are left.
+        /// Bytes remaining.
         available: u64,
-        /// Bytes a header has.
+        /// The size of a header.
         needed: u64,
     },
     /// A header of zeros: space that was allocated and never written.
     #[error("zeros where a record header should be")]
     ZeroHeader,
-    /// The payload would end behind the end of the file, or is longer than any record.
+    /// The payload length extends past the end of the file or exceeds the maximum record size.
     #[error("impossible length: the header says {length} bytes of payload, {available} are left")]
     ImpossibleLength {
-        /// What the header says.
+        /// The payload length in the header.
         length: u32,
-        /// Bytes left behind the header.
+        /// Bytes remaining after the header.
         available: u64,
     },
     /// The checksum does not match.
@@ -52,44 +52,44 @@ pub enum Fault {
         /// The checksum of the bytes.
         computed: u32,
     },
-    /// The checksum holds, the type is none of ours.
+    /// The checksum is valid, but the record type is unknown.
     #[error("a record of unknown type {kind}")]
     UnknownType {
         /// The type byte.
         kind: u8,
     },
-    /// The checksum holds, fields of the header contradict each other or the file.
+    /// The checksum is valid, but header fields contradict each other or the file.
     #[error("a header that contradicts its place: {what}")]
     ImpossibleHeader {
         /// Which field.
         what: &'static str,
     },
-    /// The checksum holds, the payload cannot be decoded.
+    /// The checksum is valid, but the payload cannot be decoded.
     #[error("a payload that cannot be decoded")]
     MalformedPayload,
-    /// The sequence numbers do not go on where the log so far ended.
+    /// The record's sequence number does not continue the preceding log.
     #[error("the record begins with sequence {found}, the log so far calls for {expected}")]
     SequenceBreak {
-        /// The sequence that had to come.
+        /// The expected sequence.
         expected: Sequence,
-        /// The sequence that came.
+        /// The record's sequence.
         found: Sequence,
     },
-    /// A later segment names this one as its predecessor, and it is not there.
+    /// A segment is missing, although a later segment or the manifest refers to it.
     #[error("the segment is missing; what refers to it says it had {length_bytes} bytes")]
     SegmentMissing {
-        /// Its length, as its successor says.
+        /// Its length, as recorded by its successor.
         length_bytes: u64,
     },
-    /// A later segment says that this one had another length.
+    /// The segment's length differs from the length that its successor records.
     #[error("the segment ends at {found_bytes}, the next one says it had {expected_bytes} bytes")]
     SegmentLength {
-        /// What the successor says.
+        /// The recorded length.
         expected_bytes: u64,
-        /// Where it ends.
+        /// The actual length.
         found_bytes: u64,
     },
-    /// Something refers to a file that is not there.
+    /// A referenced file is missing.
     #[error("the file is missing")]
     FileMissing,
     /// The manifest and a table contradict each other.
@@ -98,60 +98,60 @@ pub enum Fault {
         /// What differs.
         what: &'static str,
     },
-    /// A block or the footer of a table would end behind the end of the file.
+    /// A table block or footer extends past the end of the file.
     #[error("the file ends inside a block, after {available} of {needed} bytes")]
     ShortBlock {
-        /// Bytes there are.
+        /// Bytes available.
         available: u64,
-        /// Bytes the block has.
+        /// The size of the block.
         needed: u64,
     },
-    /// The file does not end like a table.
+    /// The file does not end with a table footer.
     #[error("the end of the file is not the footer of a table")]
     WrongFooter,
-    /// The footer is whole, and belongs to another table.
+    /// The footer is valid but belongs to another table.
     #[error("the footer is that of table {found}, not of table {expected}")]
     WrongTable {
         /// The number in the footer.
         found: u64,
-        /// The number that the file goes by.
+        /// The number in the file name.
         expected: u64,
     },
-    /// The checksum holds, the block is compressed in a way that this program does not know.
+    /// The checksum is valid, but the compression type is unknown.
     #[error("a block with unknown compression {kind}")]
     UnknownCompression {
         /// The compression byte.
         kind: u8,
     },
-    /// The checksum holds, the block claims to be longer than any block when decompressed.
+    /// The checksum is valid, but the uncompressed length exceeds the maximum block size.
     #[error("impossible length: a block of {length} bytes when decompressed")]
     ImpossibleBlock {
-        /// What the block says.
+        /// The declared length.
         length: u64,
     },
-    /// The checksum holds, the block cannot be decoded.
+    /// The checksum is valid, but the block cannot be decoded.
     #[error("a block that cannot be decoded: {what}")]
     MalformedBlock {
         /// Which part of it.
         what: &'static str,
     },
-    /// The properties of a table lack one that every table has.
+    /// A required table property is missing.
     #[error("the properties lack {what}")]
     MissingProperty {
-        /// Which.
+        /// The missing property.
         what: &'static str,
     },
-    /// What a table holds is not what the rest of it says.
+    /// The table's contents are inconsistent with its metadata.
     #[error("the table contradicts itself: {what}")]
     TableContradiction {
-        /// What is contradicted.
+        /// The inconsistent part.
         what: &'static str,
     },
 }
 
 impl Fault {
-    /// True when the bytes are unreadable, which a write torn by a crash would explain. Otherwise they are as they were
-    /// written, or a neighbour's are, and no crash explains them.
+    /// True if the bytes are unreadable, which a torn write could explain. A crash cannot explain the other faults, in which
+    /// intact bytes are inconsistent.
     pub(crate) fn may_be_a_torn_write(&self) -> bool {
         match self {
             Self::ShortPreamble { .. }

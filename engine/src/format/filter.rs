@@ -1,14 +1,14 @@
-//! "Perhaps" or "certainly not": a Bloom filter in blocks of one cache line, so that a question costs one miss.
+//! A blocked Bloom filter. Each block is one cache line, so a query costs one cache miss.
 //!
 //! ```text
 //!   ┌──────────┬──────────┬─────┬───────────┐      block   upper half of the hash x blocks >> 32
 //!   │ 64 bytes │ 64 bytes │ ... │ probes u8 │      probe   top 9 bits of (lower half x 0x9e3779b9 ^ n): a bit of the block
-//!   └──────────┴──────────┴─────┴───────────┘      a filter of no bytes says "perhaps" of everything
+//!   └──────────┴──────────┴─────┴───────────┘      an empty filter matches every key
 //! ```
 //!
-//! Bits a key come in thousandths, so that levels can share memory by Monkey's rule (Dayan, Athanassoulis, Idreos 2017).
-//! Blocked Bloom filters: Putze, Sanders, Singler 2007; number of probes and the multiplication follow RocksDB's
-//! `FastLocalBloom`, which measured them. At 10 bits a key about 1% of the absent keys are let through.
+//! Bits per key are given in thousandths, so that levels can share memory as in Monkey (Dayan, Athanassoulis, Idreos 2017).
+//! Blocked Bloom filters: Putze, Sanders, Singler 2007. The probe counts and the multiplier follow the measurements behind RocksDB's
+//! `FastLocalBloom`. At 10 bits per key the false positive rate is about 1%.
 
 use bytes::{BufMut, BytesMut};
 
@@ -37,7 +37,7 @@ pub(crate) fn may_contain(filter: &[u8], hash: u64) -> bool {
     true
 }
 
-/// Whether the bytes have the form of a filter.
+/// Validates the filter's length and probe count.
 pub(crate) fn check(filter: &[u8]) -> Result<(), Fault> {
     match filter.split_last() {
         None => Ok(()),
@@ -50,7 +50,7 @@ pub(crate) fn check(filter: &[u8]) -> Result<(), Fault> {
     }
 }
 
-/// Appends the filter of the keys with these hashes; nothing when a key gets no bits, or there is none.
+/// Appends a filter for these key hashes. Appends nothing if there are no keys or `millibits_per_key` is 0.
 pub(crate) fn build(hashes: &[u64], millibits_per_key: u32, buffer: &mut BytesMut) {
     if hashes.is_empty() || millibits_per_key == 0 {
         return;
@@ -77,7 +77,7 @@ fn block_of(hash: u64, count: usize) -> usize {
     (((hash >> 32) * count as u64) >> 32) as usize
 }
 
-/// The number of probes that lets the fewest absent keys through, in blocks of 512 bits.
+/// The probe count that minimizes false positives with 512-bit blocks.
 fn probes(millibits_per_key: u32) -> u8 {
     const UP_TO: [u32; 12] =
         [2_080, 3_580, 5_100, 6_640, 8_300, 10_070, 11_720, 14_001, 16_050, 18_300, 22_001, 25_501];

@@ -1,4 +1,4 @@
-//! Which block holds a key: separators and handles, in order, searched in place.
+//! Index blocks: sorted separator keys and block handles, searched in place.
 //!
 //! ```text
 //!   ┌────────┬─────────┬─────────┬─────┬────────────────┬───────────────┬────────────┬───────────┐
@@ -10,9 +10,9 @@
 //!   last key of a block  <=  separator = prefix + suffix  <  first key of the next block
 //! ```
 //!
-//! The block of a key is the first one whose separator is not before it. When two neighbours hold versions of the same
-//! key, that key is the separator, and the right side of the rule is an equality. A partition holds the index of its data
-//! blocks; the top index, which stays in memory, has the same form and names the partitions.
+//! A key belongs to the first block whose separator is greater than or equal to it. If adjacent blocks contain versions of the same
+//! key, that key is the separator and the right-hand inequality becomes an equality. Each partition indexes its data blocks. The top
+//! index has the same format, indexes the partitions and stays in memory.
 
 use std::ops::Range;
 
@@ -24,12 +24,12 @@ use super::varint;
 
 const FOOTER_BYTES: usize = 16;
 
-/// Gathers separators and handles.
+/// Builds an index from separators and handles.
 #[derive(Debug, Default)]
 pub(crate) struct IndexBuilder {
-    /// All separators, one behind the other.
+    /// All separators, concatenated.
     separators: Vec<u8>,
-    /// Where each ends, and its block.
+    /// Each separator's end offset and block handle.
     entries: Vec<(usize, Handle)>,
 }
 
@@ -45,7 +45,7 @@ impl IndexBuilder {
         self.entries.len()
     }
 
-    /// About how long it will be, with the shared prefix counted each time.
+    /// The approximate encoded size, ignoring prefix compression.
     pub(crate) fn estimated_bytes(&self) -> usize {
         self.separators.len() + 10 * self.entries.len() + FOOTER_BYTES
     }
@@ -89,7 +89,7 @@ impl IndexBuilder {
     }
 }
 
-/// Bytes that both begin with: eight at a time, for searches ask this of every key that they pass.
+/// The length of the common prefix. Compares eight bytes at a time, because searches call this for every key they visit.
 #[inline]
 pub(crate) fn shared_bytes(left: &[u8], right: &[u8]) -> usize {
     let (left_words, left_rest) = left.as_chunks::<8>();
@@ -102,20 +102,20 @@ pub(crate) fn shared_bytes(left: &[u8], right: &[u8]) -> usize {
         }
         shared += 8;
     }
-    // One of them has no words left: what both still have is short.
+    // One side has no full words left, so fewer than eight bytes remain to compare.
     let left_rest = if left_words.len() > right_words.len() { &left[shared..] } else { left_rest };
     let right_rest = if right_words.len() > left_words.len() { &right[shared..] } else { right_rest };
     shared + left_rest.iter().zip(right_rest).take_while(|(left, right)| left == right).count()
 }
 
-/// The shortest separator this finds: at or behind `last`, before `next`. Equal keys are their own.
+/// A short separator that is at or after `last` and before `next`. If the keys are equal, returns that key.
 pub(crate) fn separator<'a>(last: &'a [u8], next: &'a [u8]) -> &'a [u8] {
-    // A prefix of `next` that is longer than what both share lies behind `last`, and before `next` unless it is all of it.
+    // A prefix of `next` longer than the common prefix sorts after `last`, and before `next` unless it equals `next`.
     let shorter = &next[..(shared_bytes(last, next) + 1).min(next.len())];
     if shorter.len() < last.len() && shorter > last && shorter < next { shorter } else { last }
 }
 
-/// An index, in place.
+/// A zero-copy view of an index.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Index<'a> {
     prefix: &'a [u8],
@@ -126,7 +126,6 @@ pub(crate) struct Index<'a> {
 }
 
 impl<'a> Index<'a> {
-    /// Takes an index apart.
     pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, Fault> {
         const WHAT: Fault = Fault::MalformedBlock { what: "its index" };
         let (body, mut footer) =
@@ -140,12 +139,12 @@ impl<'a> Index<'a> {
         Ok(Self { prefix, entries, begins, base })
     }
 
-    /// Blocks it names.
+    /// The number of indexed blocks.
     pub(crate) fn count(&self) -> usize {
         self.begins.len() / 4
     }
 
-    /// The number of the first block whose separator is not before `key`; the count when all are.
+    /// The number of the first block whose separator is at or after `key`; the block count if there is none.
     pub(crate) fn find(&self, key: &[u8]) -> Result<usize, Fault> {
         let (head, rest) = key.split_at(key.len().min(self.prefix.len()));
         match head.cmp(self.prefix) {
@@ -156,7 +155,7 @@ impl<'a> Index<'a> {
         self.find_between(0..self.count(), rest)
     }
 
-    /// The same among some blocks, for what a key has behind the shared prefix; the end when all are before it.
+    /// Like `find` within `blocks`, for a key with the shared prefix stripped. Returns `blocks.end` if there is no match.
     pub(crate) fn find_between(&self, blocks: Range<usize>, rest: &[u8]) -> Result<usize, Fault> {
         let (mut low, mut high) = (blocks.start, blocks.end);
         while low < high {
@@ -166,17 +165,17 @@ impl<'a> Index<'a> {
         Ok(low)
     }
 
-    /// What all separators begin with.
+    /// The prefix shared by all separators.
     pub(crate) fn prefix(&self) -> &'a [u8] {
         self.prefix
     }
 
-    /// What the separator of block `number` has behind the prefix.
+    /// The separator of block `number` without the shared prefix.
     pub(crate) fn suffix(&self, number: usize) -> Result<&'a [u8], Fault> {
         Ok(self.suffix_and_end(number)?.0)
     }
 
-    /// Where block `number` stands. Its end is a number.
+    /// The handle of block `number`. Its end offset is checked for overflow.
     pub(crate) fn handle(&self, number: usize) -> Result<Handle, Fault> {
         let mut position = self.suffix_and_end(number)?.1;
         let relative = varint::read_u64(self.entries, &mut position);
@@ -186,17 +185,17 @@ impl<'a> Index<'a> {
         handle.filter(|handle| handle.end().is_some()).ok_or(Fault::MalformedBlock { what: "a handle of its index" })
     }
 
-    /// Whether `key` is the separator of block `number`: then versions of it may go on in the next block.
+    /// Whether `key` is the separator of block `number`, in which case its versions may continue in the next block.
     pub(crate) fn separator_is(&self, number: usize, key: &[u8]) -> Result<bool, Fault> {
         Ok(key.strip_prefix(self.prefix) == Some(self.suffix(number)?))
     }
 
-    /// The separator of block `number`, in one piece.
+    /// The full separator of block `number`.
     pub(crate) fn separator(&self, number: usize) -> Result<Vec<u8>, Fault> {
         Ok([self.prefix, self.suffix(number)?].concat())
     }
 
-    /// The suffix of a separator, and where the handle behind it begins.
+    /// A separator's suffix and the offset of the handle that follows it.
     fn suffix_and_end(&self, number: usize) -> Result<(&'a [u8], usize), Fault> {
         let read = || {
             let mut begin = self.begins.get(4 * number..)?;

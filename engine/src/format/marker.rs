@@ -1,26 +1,26 @@
-//! The marker file, `STORMGLASS`: three lines that say whose folder this is and in which format.
+//! The marker file, `STORMGLASS`: three lines that identify a data directory and its format version.
 //!
 //! ```text
 //!   stormglass data directory
 //!   format 2
-//!   checksum 1c2d3e4f          of the lines above, so that a damaged version is not taken for a newer one
+//!   checksum 1c2d3e4f          of the lines above, so that a corrupt version is not mistaken for a newer one
 //! ```
 //!
 //! It is text because the first program to read it is often `cat`.
 
 use super::checksum::Checksum;
 
-/// The format of the data directory that this program writes, and the newest that it reads.
-/// Format 1 had a log and no tables; such a directory becomes one of format 2 when it is opened.
+/// The data directory format that this program writes, and the newest that it reads.
+/// Format 1 had a WAL and no tables; such a directory is upgraded to format 2 when it is opened.
 pub(crate) const FORMAT_VERSION: u32 = 2;
 
 /// The first line of a data directory's marker.
 pub(crate) const DATA: &str = "stormglass data directory";
 
-/// The first line of the marker of a folder of backups.
+/// The first line of a backup directory's marker.
 pub(crate) const BACKUPS: &str = "stormglass backup directory";
 
-/// The marker is not one that any Stormglass wrote.
+/// The marker is malformed or fails its checksum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Damaged;
 
@@ -36,12 +36,12 @@ pub(crate) fn encode_of(whose: &str, version: u32) -> String {
     format!("{lines}checksum {checksum:08x}\n")
 }
 
-/// The format version that the marker of a data directory says.
+/// Parses a data directory's marker and returns its format version.
 pub(crate) fn decode(content: &[u8]) -> Result<u32, Damaged> {
     decode_of(DATA, content)
 }
 
-/// The format version that a marker says whose first line must be `whose`.
+/// Parses a marker whose first line must be `whose` and returns its format version.
 pub(crate) fn decode_of(whose: &str, content: &[u8]) -> Result<u32, Damaged> {
     let content = std::str::from_utf8(content).map_err(|_| Damaged)?;
     let version = content.lines().nth(1).and_then(|line| line.strip_prefix("format ")).ok_or(Damaged)?;

@@ -1,21 +1,21 @@
-//! Bytes: how everything on the disk is laid out. Pure and synchronous: no I/O, no decisions about what to do.
+//! On-disk encodings. Pure and synchronous: no I/O and no policy.
 //!
 //! ```text
-//!   operation   sequence numbers, one write, a batch's payload
-//!   record      the 32-byte header in front of every payload of a log
-//!   segment     the preamble of a log file, and the record that ties it to its predecessor
-//!   entry       one version of one key; range tombstones
-//!   block       the entries of a table, sorted, prefixes shared;  seal: what stands around each block of a table
-//!   filter      "is this key perhaps here?";  index: which block holds it;  partition: both, in one block
-//!   properties  what a table says of itself;  table: its footer;  tombstones: its range tombstones
-//!   marker      the file that says "this folder is a Stormglass data directory"
-//!   checksum    masked crc32, seeded with the place the bytes belong to
-//!   varint      lengths
-//!   fault       every way in which bytes can be wrong
+//!   operation   sequence numbers, write operations, batch payloads
+//!   record      the 32-byte header of every log record
+//!   segment     a log file's preamble, and the record that links it to its predecessor
+//!   entry       key versions and range tombstones
+//!   block       prefix-compressed data blocks;  seal: block compression and checksums
+//!   filter      Bloom filters;  index: block indexes;  partition: both in one block
+//!   properties  table metadata;  table: the footer;  tombstones: the range tombstone block
+//!   marker      the file that identifies a Stormglass data directory
+//!   checksum    masked CRC32, seeded with the file number and offset
+//!   varint      variable-length integers
+//!   fault       decoding errors
 //! ```
 //!
-//! Decoders take bytes from anywhere: they return a [`Fault`], never panic and never allocate what a length only
-//! claims.
+//! Decoders accept untrusted input: they return a [`Fault`] instead of panicking, and never allocate based on an unchecked
+//! length.
 
 pub(crate) mod block;
 pub(crate) mod checksum;

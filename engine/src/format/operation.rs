@@ -1,4 +1,4 @@
-//! One write, and the payload of an atomic batch of writes.
+//! Write operations, and the WAL payload of an atomic batch.
 //!
 //! ```text
 //!   payload      count varint | operation ...
@@ -8,13 +8,12 @@
 //!   delete range 0x04 | start length varint | start | end length varint | end
 //! ```
 //!
-//! Keys are internal: two bytes of keyspace, then the user's key. Logs of format 1 know only the first two operations,
-//! and keys of the default keyspace without its prefix; they are read by [`Operations::decode`] all the same. The
-//! operations of a batch have consecutive sequence numbers; the first stands in the record's header. Preconditions are
-//! not written: what they allowed is.
+//! Keys are internal: a two-byte keyspace number, then the user key. Format 1 logs have only the first two operations, with
+//! unprefixed keys in the default keyspace; [`Operations::decode`] reads both formats. The operations of a batch have
+//! consecutive sequence numbers, and the record header holds the first. Preconditions are not logged, only the writes they admitted.
 //!
-//! Bounds of a deleted range that are longer than the limit were logged by versions that did not check them. Their longer
-//! part distinguishes no keys, which are all shorter, so such a bound is read as its beginning: the range is the same.
+//! Logs from older versions may contain range bounds that exceed the limit. The decoder truncates such a bound. This does not
+//! change the range, because every key is shorter than the truncated bound.
 
 use std::fmt;
 
@@ -29,7 +28,7 @@ const DELETE: u8 = 2;
 const PUT_EXPIRING: u8 = 3;
 const DELETE_RANGE: u8 = 4;
 
-/// The place of a write in the order of all writes of one engine. The first write has sequence 1; 0 is before all.
+/// A write's position in the total order of one engine's writes. The first write has sequence 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize)]
 #[serde(transparent)]
 pub struct Sequence(pub u64);
@@ -38,12 +37,12 @@ impl Sequence {
     /// Before every write.
     pub const ZERO: Sequence = Sequence(0);
 
-    /// The sequence `count` writes later; `None` beyond the last number, which only invented bytes can claim.
+    /// The sequence `count` writes later; `None` on overflow, which only malformed input can cause.
     pub(crate) fn checked_plus(self, count: u64) -> Option<Sequence> {
         self.0.checked_add(count).map(Sequence)
     }
 
-    /// The sequence `count` writes later, of a sequence that this engine counted up to itself.
+    /// The sequence `count` writes later, for sequences assigned by this engine. Panics on overflow.
     pub(crate) fn plus(self, count: u64) -> Sequence {
         self.checked_plus(count).expect("2^64 writes take longer than the hardware lasts")
     }
@@ -55,7 +54,7 @@ impl fmt::Display for Sequence {
     }
 }
 
-/// One write, borrowed from the payload that it stands in. Keys are internal.
+/// One write, borrowed from its payload. Keys are internal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum OperationRef<'a> {
     /// A value.
@@ -64,7 +63,7 @@ pub(crate) enum OperationRef<'a> {
         key: &'a [u8],
         /// Its value.
         value: &'a [u8],
-        /// From when on it counts as deleted, in wall microseconds; 0 for never.
+        /// Expiry time in wall-clock microseconds; 0 for never.
         expires_micros: u64,
     },
     /// A tombstone.
@@ -76,7 +75,7 @@ pub(crate) enum OperationRef<'a> {
     DeleteRange {
         /// The first key.
         start: &'a [u8],
-        /// The first key behind the range.
+        /// The exclusive end.
         end: &'a [u8],
     },
 }
@@ -114,7 +113,7 @@ fn put_parts(buffer: &mut Vec<u8>, kind: u8, first: &[u8], second: Option<&[u8]>
     }
 }
 
-/// The operations of a batch, as they stand in a payload behind their count.
+/// The encoded operations of a batch, without the leading count.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Operations {
     encoded: Bytes,
@@ -122,12 +121,11 @@ pub(crate) struct Operations {
 }
 
 impl Operations {
-    /// The operations of a payload in a log of format `version`. What cannot be read in full is refused here, so that
-    /// iterating cannot fail.
+    /// Decodes a payload from a log in format `version`. Validates every operation, so that iteration cannot fail.
     pub(crate) fn decode(payload: &Bytes, version: u32) -> Result<Self, Fault> {
         let mut rest: &[u8] = payload;
         let count = varint::take(&mut rest)?;
-        // An operation takes at least three bytes, so a count beyond that is a lie.
+        // An operation takes at least three bytes, so a larger count is invalid.
         if count == 0 || count as usize > rest.len() / 3 {
             return Err(Fault::MalformedPayload);
         }
@@ -145,7 +143,7 @@ impl Operations {
         }
     }
 
-    /// How many there are.
+    /// The number of operations.
     pub(crate) fn len(&self) -> u64 {
         u64::from(self.count)
     }
@@ -156,7 +154,7 @@ impl Operations {
     }
 }
 
-/// The operations that `encoded` was made of by [`OperationRef::encode`].
+/// Iterates over operations encoded by [`OperationRef::encode`].
 pub(crate) fn iterate(encoded: &[u8]) -> impl Iterator<Item = OperationRef<'_>> {
     let mut rest = encoded;
     std::iter::from_fn(move || {
@@ -233,7 +231,7 @@ fn with_default_keyspace(encoded: &[u8], count: u32) -> Result<Bytes, Fault> {
     Ok(Bytes::from(converted))
 }
 
-/// Takes the bounds of a deleted range, each cut to the limit.
+/// Decodes the bounds of a range deletion, truncating each to the limit.
 fn take_range<'a>(rest: &mut &'a [u8]) -> Result<OperationRef<'a>, Fault> {
     let (start, end) = (take_sized(rest, usize::MAX)?, take_sized(rest, usize::MAX)?);
     if start.len() < KEYSPACE_BYTES || end <= start {

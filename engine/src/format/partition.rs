@@ -7,8 +7,8 @@
 //!   └────────────────────────────────┴────────────────────────────────┴──────────────────┘
 //! ```
 //!
-//! A read asks the filter first and touches the index only when it says "perhaps". A partition follows its data blocks in
-//! the file, and is never compressed: a filter does not shrink.
+//! A read checks the filter first and searches the index only on a match. A partition follows its data blocks in the file, and is
+//! never compressed because filters are incompressible.
 
 use bytes::{Buf, BufMut, BytesMut};
 
@@ -22,7 +22,7 @@ const BLOCKS_MAX: usize = 128;
 /// Bytes of index after which a partition is full.
 const INDEX_BYTES_MAX: usize = 4096;
 
-/// Gathers one partition after the other.
+/// Builds partitions, reusing its buffers.
 #[derive(Debug, Default)]
 pub(crate) struct PartitionBuilder {
     /// The hashes of its keys.
@@ -49,7 +49,7 @@ impl PartitionBuilder {
     }
 }
 
-/// A partition, in place.
+/// A zero-copy view of a partition.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Partition<'a> {
     /// The filter of its keys; empty when there is none.
@@ -59,7 +59,6 @@ pub(crate) struct Partition<'a> {
 }
 
 impl<'a> Partition<'a> {
-    /// Takes a partition apart.
     pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, Fault> {
         const WHAT: Fault = Fault::MalformedBlock { what: "its filter" };
         let (body, footer) = bytes.split_last_chunk::<4>().ok_or(WHAT)?;

@@ -1,16 +1,15 @@
-//! What a table says of itself: enough to place it, to choose it for compaction and to check it, without reading it.
+//! Table properties: the metadata needed to place a table, pick it for compaction and validate it without reading its data.
 //!
 //! ```text
 //!   tag varint │ length varint │ u64, eight bytes, or bytes of that length      ... one after the other
 //! ```
 //!
-//! Each property has a tag for ever. A later format may add some: a tag that this program does not know is skipped. One
-//! that every table has and that is missing is a fault. Where a table has nothing to say (no expiry), the number is that
-//! of an empty set, so that merging two tables' properties needs no special case.
+//! Tags are permanent. Later formats may add properties, so unknown tags are skipped; a missing required property is a fault.
+//! A minimum or maximum over an empty set (for example, no expiries) is stored as its identity value, so that merging two tables'
+//! properties needs no special case.
 //!
-//! Deletions are counted by windows of 128 consecutive entries, by the share of tombstones in each: a table whose deletes
-//! lie together is worth compacting when one with as many, spread out, is not (after RocksDB's
-//! `CompactOnDeletionCollector`).
+//! Tombstone density is recorded as a histogram over windows of 128 consecutive entries. Clustered deletes make a table worth
+//! compacting when the same number of scattered deletes would not (as in RocksDB's `CompactOnDeletionCollector`).
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -19,36 +18,35 @@ use super::operation::Sequence;
 use super::seal::Compression;
 use super::{Fault, varint};
 
-/// Entries of one window.
 const WINDOW_ENTRIES: u64 = 128;
 
-/// What the entries of a table add up to. Builder and verifier count with the same code.
+/// Aggregates over a table's entries, computed by both the builder and the verifier.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Tally {
-    /// Entries, tombstones included, range tombstones not.
+    /// Entries, including tombstones but not range tombstones.
     pub(crate) entries: u64,
-    /// Of them, tombstones.
+    /// Point tombstones.
     pub(crate) tombstones: u64,
-    /// Of them, values that expire.
+    /// Values with an expiry.
     pub(crate) expiring: u64,
     /// Range tombstones.
     pub(crate) range_tombstones: u64,
-    /// Bytes of all keys, before prefixes are shared.
+    /// Bytes of all keys, before prefix compression.
     pub(crate) raw_key_bytes: u64,
     /// Bytes of all values.
     pub(crate) raw_value_bytes: u64,
-    /// The smallest sequence, range tombstones included; the largest number when there is nothing.
+    /// The smallest sequence, including range tombstones; `u64::MAX` if empty.
     pub(crate) min_sequence: Sequence,
-    /// The largest sequence, range tombstones included; zero when there is nothing.
+    /// The largest sequence, including range tombstones; zero if empty.
     pub(crate) max_sequence: Sequence,
-    /// The earliest expiry of an expiring value; the largest number when nothing expires.
+    /// The earliest expiry; `u64::MAX` if nothing expires.
     pub(crate) min_expires_micros: u64,
     /// The latest expiry of an expiring value; zero when nothing expires.
     pub(crate) max_expires_micros: u64,
     /// The wrapping sum of `EntryRef::set_hash` over the entries.
     pub(crate) set_hash: u64,
-    /// Windows of 128 entries with up to a quarter, half, three quarters and all of them tombstones; those without
-    /// any are not counted, nor is a window that the end of the table cut short.
+    /// The number of 128-entry windows in which tombstones make up at most 25%, 50%, 75% and 100%. Windows without tombstones
+    /// and a final partial window are not counted.
     pub(crate) tombstone_windows: [u64; 4],
     window_tombstones: u64,
 }
@@ -104,7 +102,7 @@ impl Tally {
         self.add_sequence(tombstone.sequence);
     }
 
-    /// Forgets what only the counting needed, as the properties of a finished table do.
+    /// Clears the running window state, which is not stored in a table's properties.
     pub(crate) fn finished(mut self) -> Self {
         self.window_tombstones = 0;
         self
@@ -116,14 +114,14 @@ impl Tally {
     }
 }
 
-/// What a table says of itself.
+/// A table's metadata.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Properties {
     /// The table's number.
     pub(crate) number: u64,
     /// Bytes of the whole file.
     pub(crate) file_bytes: u64,
-    /// What its entries add up to.
+    /// Aggregates over its entries.
     pub(crate) tally: Tally,
     /// Bytes of its data blocks in the file.
     pub(crate) data_bytes: u64,
@@ -137,19 +135,19 @@ pub(crate) struct Properties {
     pub(crate) partitions: u64,
     /// The first key that it holds or covers.
     pub(crate) smallest: Bytes,
-    /// The first key behind all that it holds or covers.
+    /// The exclusive upper bound of the keys that it holds or covers.
     pub(crate) end: Bytes,
-    /// Wall time at which it was begun, in microseconds.
+    /// Creation time in wall-clock microseconds.
     pub(crate) created_micros: u64,
-    /// How its data blocks were to be compressed.
+    /// The configured compression for its data blocks.
     pub(crate) compression: Compression,
-    /// How large its data blocks were to be.
+    /// The configured data block size.
     pub(crate) block_bytes: u64,
-    /// Bits of filter a key, in thousandths.
+    /// Filter bits per key, in thousandths of a bit.
     pub(crate) filter_millibits_per_key: u64,
 }
 
-/// A property that is a number.
+/// A numeric property.
 struct Number {
     tag: u64,
     name: &'static str,
@@ -160,7 +158,7 @@ const fn number(tag: u64, name: &'static str, field: fn(&mut Properties) -> &mut
     Number { tag, name, field }
 }
 
-/// All numbers but the compression. Tags are for ever.
+/// All numeric properties except the compression. Tags must never change.
 const NUMBERS: [Number; 25] = [
     number(1, "the table number", |properties| &mut properties.number),
     number(2, "the file length", |properties| &mut properties.file_bytes),
@@ -194,7 +192,7 @@ const SMALLEST: u64 = 41;
 const END: u64 = 42;
 
 impl Properties {
-    /// Appends the properties. Their length does not depend on the numbers.
+    /// Appends the properties. The encoded length does not depend on the numeric values.
     pub(crate) fn encode(&self, buffer: &mut BytesMut) {
         let mut copy = self.clone();
         for number in &NUMBERS {

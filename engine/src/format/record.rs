@@ -9,10 +9,9 @@
 //!               └─────────────── checksummed, seeded with log number and the record's offset ─────────┘
 //! ```
 //!
-//! The synced offset says how many bytes of this file were known to be synced when the record was written. A valid
-//! record is therefore a witness: what lies before its synced offset had reached the disk, so damage there is
-//! corruption and not a torn write. The first sequence is that of the payload's first operation; a record without
-//! operations carries the sequence that comes next.
+//! The synced offset is the length of this file that was known to be synced when the record was written. A valid record therefore
+//! proves that everything before its synced offset reached the disk, so damage there is corruption and not a torn write. The first
+//! sequence is that of the payload's first operation; a record without operations carries the next unused sequence.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -24,20 +23,20 @@ use crate::limits::MAX_BATCH_BYTES;
 /// Bytes of a header.
 pub(crate) const HEADER_BYTES: usize = 32;
 
-/// What a record's payload is.
+/// The record type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     /// The first record of every file: [`segment::Start`].
     SegmentStart = 1,
     /// An atomic batch of writes.
     Batch = 2,
-    /// The last record of a file that was ended on purpose: everything before it is synced. No payload.
+    /// The last record of a cleanly ended file: everything before it is synced. No payload.
     Seal = 3,
-    /// A change of the manifest; only in manifests. Its payload is `format::edit`'s.
+    /// A manifest edit, with an encoded `VersionEdit` as its payload. Only valid in manifests.
     Edit = 4,
 }
 
-/// Where a record stands.
+/// A record's location.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Place {
     /// The number of its file.
@@ -46,11 +45,11 @@ pub(crate) struct Place {
     pub(crate) offset: u64,
 }
 
-/// A header whose fields were read and not yet believed.
+/// A parsed but unvalidated record header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Header {
     checksum: u32,
-    /// Bytes of payload behind the header.
+    /// The payload length.
     pub(crate) payload_bytes: u32,
     kind: u8,
     reserved: [u8; 3],
@@ -61,16 +60,16 @@ pub(crate) struct Header {
     pub(crate) synced_offset: u64,
 }
 
-/// The meaning of a valid record.
+/// The decoded payload of a valid record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Body {
-    /// The file's tie to its predecessor.
+    /// The link to the previous file.
     SegmentStart(segment::Start),
     /// An atomic batch.
     Batch(operation::Operations),
-    /// The end of the file, on purpose.
+    /// The clean end of the file.
     Seal,
-    /// A change of the manifest, still encoded.
+    /// A manifest edit, still encoded.
     Edit(Bytes),
 }
 
@@ -93,7 +92,7 @@ impl Header {
         HEADER_BYTES as u64 + u64::from(self.payload_bytes)
     }
 
-    /// Refuses a header whose payload cannot be there; `available` bytes follow the header in the file.
+    /// Rejects an all-zero header or an impossible payload length. `available` bytes follow the header in the file.
     pub(crate) fn check_length(&self, bytes: &[u8; HEADER_BYTES], available: u64) -> Result<(), Fault> {
         if bytes.iter().all(|byte| *byte == 0) {
             return Err(Fault::ZeroHeader);
@@ -104,7 +103,7 @@ impl Header {
         Ok(())
     }
 
-    /// Refuses a record whose checksum does not hold at `place`.
+    /// Verifies the checksum of a record at `place`.
     pub(crate) fn check_sum(&self, bytes: &[u8; HEADER_BYTES], payload: &[u8], place: Place) -> Result<(), Fault> {
         let mut checksum = Checksum::seeded(place.log_number, place.offset);
         checksum.update(&bytes[4..]);
@@ -113,7 +112,7 @@ impl Header {
         if computed == self.checksum { Ok(()) } else { Err(Fault::BadChecksum { stored: self.checksum, computed }) }
     }
 
-    /// Decodes the payload of a record whose checksum holds, in a file of format `version`. What is wrong here was written wrongly.
+    /// Decodes the payload of a record with a valid checksum, in a file of format `version`. A fault here was written that way.
     pub(crate) fn body(&self, payload: &Bytes, place: Place, version: u32) -> Result<Body, Fault> {
         if self.reserved != [0; 3] {
             return Err(Fault::ImpossibleHeader { what: "reserved bytes are not zero" });
@@ -137,8 +136,8 @@ impl Header {
         }
     }
 
-    /// A cheap test that nearly every place which is not a record's fails: whether the fields could be those of a
-    /// record at `place` with `available` bytes behind its header.
+    /// A cheap pre-check that rejects nearly all offsets that are not record boundaries: whether the fields could belong to a
+    /// record at `place` with `available` bytes after its header.
     pub(crate) fn is_plausible(&self, place: Place, available: u64) -> bool {
         self.log_number == place.log_number
             && self.reserved == [0; 3]

@@ -1,4 +1,4 @@
-//! What stands around every block of a table: compression, and a checksum that holds at one place of one file only.
+//! The envelope of every table block: optional compression, and a checksum bound to the block's file and offset.
 //!
 //! ```text
 //!   ┌──────────────────────────────────────────────┬─────────────┬──────────────┐
@@ -8,18 +8,18 @@
 //!   0 none      1 LZ4 (block format)      2 zstd, level 3      the checksum covers all before it (`checksum`)
 //! ```
 //!
-//! A block that compression makes less than an eighth smaller is stored as it is: reading it costs nothing then.
-//! The checksum is looked at before anything else, so that only bytes which were once written are ever decompressed.
+//! A block that compression shrinks by less than an eighth is stored uncompressed, which makes it cheaper to read.
+//! The checksum is verified first, so corrupt bytes never reach the decompressor.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 use super::Fault;
 use super::checksum::Checksum;
 
-/// Bytes behind the payload of every block.
+/// The size of the trailer after every block's payload.
 pub(crate) const TRAILER_BYTES: usize = 5;
 
-/// The longest block, uncompressed; the longest key and value stay far below.
+/// The maximum uncompressed block size, well above the largest key and value.
 pub(crate) const BLOCK_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 const LENGTH_BYTES: usize = 4;
@@ -28,7 +28,7 @@ const ZSTD_LEVEL: i32 = 3;
 /// How the data blocks of a table are compressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     None,
     /// LZ4: fast, and about half the size for text.
     #[default]
@@ -38,7 +38,7 @@ pub enum Compression {
 }
 
 impl Compression {
-    /// The number that stands for it on the disk.
+    /// The on-disk type code.
     pub(crate) fn kind(self) -> u8 {
         match self {
             Self::None => 0,
@@ -47,7 +47,7 @@ impl Compression {
         }
     }
 
-    /// The compression that a number stands for.
+    /// Parses an on-disk type code.
     pub(crate) fn of_kind(kind: u8) -> Result<Self, Fault> {
         match kind {
             0 => Ok(Self::None),
@@ -58,7 +58,7 @@ impl Compression {
     }
 }
 
-/// Where a block stands in its table.
+/// A block's location in its table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct Handle {
     /// Where it begins.
@@ -68,13 +68,13 @@ pub(crate) struct Handle {
 }
 
 impl Handle {
-    /// Where it ends; `None` beyond all numbers, which only invented bytes can claim.
+    /// The end offset; `None` on overflow, which only malformed input can cause.
     pub(crate) fn end(self) -> Option<u64> {
         self.offset.checked_add(u64::from(self.length_bytes))
     }
 }
 
-/// Seals blocks. It keeps what a compressor needs from one block to the next.
+/// Compresses and checksums blocks, reusing the compressor state.
 pub(crate) struct Sealer {
     table_number: u64,
     zstd: Option<zstd::bulk::Compressor<'static>>,
@@ -87,7 +87,7 @@ impl Sealer {
         Self { table_number, zstd: None, scratch: Vec::new() }
     }
 
-    /// Appends `payload` as the block at `offset`; returns where it stands.
+    /// Appends `payload` as the block at `offset` and returns its handle.
     pub(crate) fn seal(
         &mut self,
         payload: &[u8],
@@ -140,7 +140,7 @@ impl Sealer {
     }
 }
 
-/// The payload of a sealed block, whose bytes are `sealed`. An uncompressed one shares their buffer.
+/// Verifies and decompresses a block. An uncompressed payload shares the buffer of `sealed`.
 pub(crate) fn open(table_number: u64, offset: u64, sealed: &Bytes) -> Result<Bytes, Fault> {
     let (body, kind) = check(table_number, offset, sealed)?;
     let body = sealed.slice_ref(body);
@@ -150,7 +150,7 @@ pub(crate) fn open(table_number: u64, offset: u64, sealed: &Bytes) -> Result<Byt
     }
 }
 
-/// What the checksum covers, taken apart, if it holds.
+/// Verifies the checksum and returns the body and its compression type.
 fn check(table_number: u64, offset: u64, sealed: &[u8]) -> Result<(&[u8], u8), Fault> {
     let Some(body_bytes) = sealed.len().checked_sub(TRAILER_BYTES) else {
         return Err(Fault::ShortBlock { available: sealed.len() as u64, needed: TRAILER_BYTES as u64 });

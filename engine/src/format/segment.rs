@@ -1,5 +1,5 @@
-//! The beginning of a log file: a preamble, and the record that ties the file to its predecessor. Manifests and backups
-//! begin with the same preamble, each under a magic of its own.
+//! The start of a log file: a preamble, and the record that links the file to its predecessor. Manifests and backups use the
+//! same preamble, each with its own magic number.
 //!
 //! ```text
 //!    0           8           12          16                        48                       60
@@ -9,9 +9,9 @@
 //!   └───────────┴───────────┴───────────┴─────────────────────────┴────────────────────────┴───────────────
 //! ```
 //!
-//! A file is created only after its predecessor was synced, so the predecessor's exact length is proven from then on:
-//! a file that is shorter, longer or missing is corruption, never a torn write. The first file of an engine names
-//! predecessor 0, which does not exist.
+//! A file is created only after its predecessor is synced, so its existence proves the predecessor's exact length. A predecessor that
+//! is shorter, longer or missing indicates corruption, never a torn write. An engine's first file records predecessor 0, which does
+//! not exist.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -20,7 +20,7 @@ use super::checksum::Checksum;
 use super::operation::Sequence;
 use super::record::{self, Kind, Place};
 
-/// What the first eight bytes of a file say it is.
+/// The first eight bytes of a file, which identify its type.
 pub(crate) type Magic = [u8; 8];
 
 /// A segment of the write-ahead log.
@@ -29,11 +29,10 @@ pub(crate) const WAL_MAGIC: Magic = *b"STORMWAL";
 /// A manifest.
 pub(crate) const MANIFEST_MAGIC: Magic = *b"STORMMAN";
 
-/// What one backup consists of: a manifest that is written once.
+/// A backup's manifest, which is written once.
 pub(crate) const BACKUP_MAGIC: Magic = *b"STORMBAK";
 
-/// The format of the segments that this program writes. Format 1 knew neither keyspaces nor expiries nor range
-/// tombstones.
+/// The segment format that this program writes. Format 1 had no keyspaces, expiry or range tombstones.
 pub(crate) const FORMAT_VERSION: u32 = 2;
 
 /// Bytes of the preamble.
@@ -41,10 +40,10 @@ pub(crate) const PREAMBLE_BYTES: usize = 16;
 
 const START_PAYLOAD_BYTES: usize = 12;
 
-/// Bytes of a file that has begun and holds nothing yet: preamble and first record.
+/// The size of an empty segment: the preamble and the start record.
 pub(crate) const BEGINNING_BYTES: u64 = (PREAMBLE_BYTES + record::HEADER_BYTES + START_PAYLOAD_BYTES) as u64;
 
-/// What a file says of its predecessor.
+/// A file's link to its predecessor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Start {
     /// The predecessor's number; 0 when there is none.
@@ -86,12 +85,12 @@ pub(crate) fn put_preamble(buffer: &mut BytesMut, magic: Magic, log_number: u32,
     buffer.put_u32_le(checksum);
 }
 
-/// Whether a file that begins like this may be a segment, whatever its name: a damaged one still begins as one.
+/// Whether a file starts with the WAL magic number. This identifies a segment regardless of its name or of later damage.
 pub(crate) fn is_segment(beginning: &[u8]) -> bool {
     beginning.starts_with(&WAL_MAGIC)
 }
 
-/// The format version that a file's first bytes say. `bytes` are its first [`PREAMBLE_BYTES`], or all it has.
+/// Validates a preamble and returns its format version. `bytes` are the file's first [`PREAMBLE_BYTES`], or all of a shorter file.
 pub(crate) fn decode_preamble(magic: Magic, log_number: u32, bytes: &[u8]) -> Result<u32, Fault> {
     if bytes.len() < PREAMBLE_BYTES {
         return Err(Fault::ShortPreamble { available: bytes.len() as u64, needed: PREAMBLE_BYTES as u64 });

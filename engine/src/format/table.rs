@@ -1,19 +1,19 @@
-//! A table file: where its parts are.
+//! The layout of a table file (SSTable), and its footer.
 //!
 //! ```text
 //!   ┌──────────────┬───────────┬──────────────┬───────────┬─────┬────────────┬───────────┬────────────┬────────┐
 //!   │ data block.. │ partition │ data block.. │ partition │ ... │ range      │ top index │ properties │ footer │
 //!   │ (`block`)    │           │              │           │     │ tombstones │ (`index`) │            │        │
 //!   └──────────────┴───────────┴──────────────┴───────────┴─────┴────────────┴───────────┴────────────┴────────┘
-//!   everything but the footer is sealed (`seal`): compression byte and checksum behind each block
+//!   everything but the footer is sealed (`seal`): a compression byte and a checksum follow each block
 //!
 //!   footer   top index u64+u32 │ properties u64+u32 │ range tombstones u64+u32 │ table number u64 │
 //!            format version u32 │ checksum u32 │ "STORMSST"                                         60 bytes
 //! ```
 //!
-//! A file is read from its end: the footer names the parts, the top index names the partitions, a partition names its data
-//! blocks. Length, version, checksum and magic of the footer stay where they are in every later format, so that an older
-//! program can tell a newer table from a damaged one.
+//! A table is read from its end: the footer points to the metadata blocks, the top index to the partitions, and each partition to its
+//! data blocks. The footer's length and the positions of its version, checksum and magic number are fixed for all future formats, so
+//! that an older program can distinguish a newer table from a corrupt one.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -24,7 +24,7 @@ use super::seal::Handle;
 /// The last bytes of every table.
 pub(crate) const MAGIC: [u8; 8] = *b"STORMSST";
 
-/// The only format there is so far.
+/// The table format version.
 pub(crate) const FORMAT_VERSION: u32 = 1;
 
 /// Bytes of the footer.
@@ -32,14 +32,14 @@ pub(crate) const FOOTER_BYTES: usize = 60;
 
 const CHECKED_BYTES: usize = FOOTER_BYTES - 12;
 
-/// What the end of the file says.
+/// A table's footer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Footer {
-    /// The separators and places of the partitions.
+    /// The top index, which lists the partitions.
     pub(crate) top: Handle,
-    /// What the table says of itself.
+    /// The properties block.
     pub(crate) properties: Handle,
-    /// The range tombstones; without length when there are none.
+    /// The range tombstone block; its length is 0 if there are none.
     pub(crate) tombstones: Handle,
     /// The table's number.
     pub(crate) number: u64,
@@ -48,7 +48,7 @@ pub(crate) struct Footer {
 }
 
 impl Footer {
-    /// The bytes that the file ends with; `offset` is where they will stand.
+    /// Encodes the footer for writing at `offset`.
     pub(crate) fn encode(&self, offset: u64) -> Bytes {
         let mut buffer = BytesMut::with_capacity(FOOTER_BYTES);
         for handle in [self.top, self.properties, self.tombstones] {
@@ -63,7 +63,7 @@ impl Footer {
         buffer.freeze()
     }
 
-    /// The footer of table `number`, which stands at `offset`.
+    /// Decodes and validates the footer of table `number`, read from `offset`.
     pub(crate) fn decode(number: u64, offset: u64, bytes: &[u8]) -> Result<Self, Fault> {
         let footer = Self::claimed(bytes)?;
         if !bytes.ends_with(&MAGIC) {
@@ -80,7 +80,7 @@ impl Footer {
         Ok(footer)
     }
 
-    /// What these bytes say when they are taken for a footer: for those who look at damaged files.
+    /// Parses a footer without validating it, for inspecting damaged files.
     pub(crate) fn claimed(mut bytes: &[u8]) -> Result<Self, Fault> {
         if bytes.len() != FOOTER_BYTES {
             return Err(Fault::ShortBlock { available: bytes.len() as u64, needed: FOOTER_BYTES as u64 });

@@ -1,4 +1,4 @@
-//! The range tombstones of a table, in one block: few, and read when the table is opened.
+//! A table's range tombstone block. It is small and is read when the table is opened.
 //!
 //! ```text
 //!   count varint │ tombstone ...        ordered by start, end, sequence
@@ -26,7 +26,7 @@ pub(crate) fn encode(tombstones: &[RangeTombstone], buffer: &mut BytesMut) {
     }
 }
 
-/// The tombstones of a block. They own their keys: the block can go.
+/// Decodes a block. The keys are copied, so the result does not pin the block.
 pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<RangeTombstone>, Fault> {
     let mut position = 0;
     let decoded = take_all(bytes, &mut position).filter(|_| position == bytes.len());

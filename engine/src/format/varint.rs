@@ -1,13 +1,13 @@
-//! Lengths as variable-length integers (LEB128, as in protobuf): seven bits a byte, lowest first, the top bit says
-//! "more".
+//! Variable-length integers (LEB128, as in protobuf): seven bits per byte, least significant first, with the top bit set on all
+//! but the last byte.
 //!
 //! ```text
 //!   0 .. 127          0xxxxxxx
 //!   128 .. 16383      1xxxxxxx 0xxxxxxx          and so on, at most 5 bytes for a u32, 10 for a u64
 //! ```
 //!
-//! Logs hold numbers of 32 bits; tables hold numbers of 64, read at a position rather than off the front: that is what
-//! searching a block does most.
+//! Logs use 32-bit varints, consumed from the front of a slice. Tables use 64-bit varints, read at an offset, which is the hot path
+//! of a block search.
 
 use bytes::BufMut;
 
@@ -28,7 +28,7 @@ pub(crate) fn put(buffer: &mut impl BufMut, mut number: u32) {
     buffer.put_u8(number as u8);
 }
 
-/// Reads a number off the front of `bytes`. A number that does not fit a u32, or ends in the middle, is a fault.
+/// Consumes a varint from the front of `bytes`. Fails if it is truncated or overflows a u32.
 pub(crate) fn take(bytes: &mut &[u8]) -> Result<u32, Fault> {
     let mut number = 0_u64;
     for (index, &byte) in bytes.iter().take(5).enumerate() {
@@ -50,7 +50,7 @@ pub(crate) fn put_u64(buffer: &mut impl BufMut, mut number: u64) {
     buffer.put_u8(number as u8);
 }
 
-/// Reads the number at `position` and moves it behind; `None` when there is no whole number that fits a u64.
+/// Reads the varint at `position` and advances past it; `None` if it is truncated or overflows a u64.
 #[inline]
 pub(crate) fn read_u64(bytes: &[u8], position: &mut usize) -> Option<u64> {
     let first = *bytes.get(*position)?;
@@ -61,7 +61,7 @@ pub(crate) fn read_u64(bytes: &[u8], position: &mut usize) -> Option<u64> {
     read_long_u64(bytes, position)
 }
 
-/// The same for a number of 32 bits.
+/// Like `read_u64`, for a u32.
 #[inline]
 pub(crate) fn read_u32(bytes: &[u8], position: &mut usize) -> Option<u32> {
     u32::try_from(read_u64(bytes, position)?).ok()
@@ -72,7 +72,7 @@ fn read_long_u64(bytes: &[u8], position: &mut usize) -> Option<u64> {
     let mut number = 0_u64;
     for (index, &byte) in bytes.get(*position..)?.iter().take(10).enumerate() {
         let low = u64::from(byte & 0x7f);
-        // The tenth byte has room for one bit.
+        // The tenth byte can contribute only one bit.
         if index == 9 && low > 1 {
             return None;
         }

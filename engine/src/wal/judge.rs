@@ -1,22 +1,22 @@
-//! Torn tail or proven corruption? The one decision that recovery must not get wrong, as a pure function.
+//! Classifies unreadable WAL bytes as a torn tail or as corruption. A pure function, and the critical decision in recovery.
 //!
 //! ```text
-//!   the first bytes that are no record                     a valid record whose synced offset is behind X,
-//!        │                                                 or a later file: X had reached the disk
+//!   X: the first unreadable byte                           a valid record whose synced offset is past X,
+//!        │                                                 or a later segment: X had reached the disk
 //!        ▼                                                        │
-//!   ─────X━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━▼──────    proven: refuse, touch nothing
-//!   ─────X━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━┤    no proof: nothing here was ever acknowledged
-//!                                                                             as durable (or nothing can tell): cut
+//!   ─────X━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━▼──────    corruption: fail, modify nothing
+//!   ─────X━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━┤    no evidence that these bytes were ever
+//!                                                                             synced: torn tail, truncate
 //! ```
 //!
-//! Taking corruption for a torn tail loses acknowledged writes without a word (RocksDB's history, ALICE); taking a torn
-//! tail for corruption keeps a sound database shut. A record behind X that does *not* prove X synced changes nothing:
-//! the disk may write later bytes first, and a log is recovered as a prefix, without holes.
+//! Mistaking corruption for a torn tail silently loses acknowledged writes (see RocksDB's history, and ALICE). Mistaking a torn tail
+//! for corruption keeps a healthy database from opening. A record after X that does *not* prove X synced changes nothing: the disk may
+//! reorder writes, and recovery keeps only a contiguous prefix of the log.
 
 use crate::format::Fault;
 use crate::format::segment::BEGINNING_BYTES;
 
-/// What was found at and behind the first place that is not a record.
+/// What the reader found at and after the first unreadable position.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Evidence {
     /// Where the valid part ends.
@@ -25,36 +25,36 @@ pub(crate) struct Evidence {
     pub(crate) file_bytes: u64,
     /// What is wrong there.
     pub(crate) fault: Fault,
-    /// Whether a later segment exists: it was created after this one was synced whole.
+    /// Whether a later segment exists, which implies that this one was fully synced.
     pub(crate) has_successor: bool,
-    /// Whether a valid record behind `offset` has a synced offset behind `offset`.
+    /// Whether a later valid record has a synced offset greater than `offset`.
     pub(crate) proven_by_record: bool,
-    /// The first valid record behind `offset`.
+    /// The offset of the first valid record after `offset`.
     pub(crate) next_record: Option<u64>,
-    /// Whether all bytes from `offset` on are zero; all of the file's, if it never began.
+    /// Whether all bytes from `offset` on are zero. Covers the whole file if its start record is incomplete.
     pub(crate) zeros: bool,
 }
 
 /// How a segment ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Ending {
-    /// With its last record.
+    /// The segment ends after a valid record.
     Whole {
-        /// Whether that record is a seal, so that the end was meant.
+        /// Whether that record is a seal, which marks a clean end.
         sealed: bool,
     },
-    /// In bytes that nothing proves to have been synced.
+    /// The segment ends in unreadable bytes that are not known to have been synced.
     Torn {
-        /// Where the valid part ends; 0 when the segment never began.
+        /// The end of the valid part; 0 if the start record is incomplete.
         offset: u64,
-        /// Bytes behind it.
+        /// The length of the torn tail.
         length: u64,
         /// Whether they are all zero, so that there is nothing to keep.
         zeros: bool,
         /// What is wrong with them.
         fault: Fault,
     },
-    /// In bytes that were synced, and are damaged.
+    /// The segment contains damage that a torn write cannot explain.
     Corrupt(Damage),
 }
 
@@ -65,13 +65,13 @@ pub(crate) struct Damage {
     pub(crate) number: u32,
     /// Where it begins.
     pub(crate) offset: u64,
-    /// Bytes up to the next whole record, or the end of the file.
+    /// Bytes up to the next valid record, or the end of the file.
     pub(crate) length: u64,
     /// What is wrong.
     pub(crate) fault: Fault,
 }
 
-/// What an operator does about a damaged range.
+/// The remedy shown for a corrupt WAL.
 pub(crate) const ADVICE: &str = "nothing was changed; restore this file from a backup, or move the data directory away and \
                                  let the other replicas fill a new one (`stormglass inspect wal` shows what is readable)";
 
@@ -83,7 +83,7 @@ pub(crate) fn judge(number: u32, evidence: Evidence) -> Ending {
         let end = next_record.unwrap_or(file_bytes);
         return Ending::Corrupt(Damage { number, offset, length: end - offset, fault });
     }
-    // A segment that never began has no part worth keeping.
+    // A segment without a complete start record has nothing worth keeping.
     let offset = if offset < BEGINNING_BYTES { 0 } else { offset };
     Ending::Torn { offset, length: file_bytes - offset, zeros, fault }
 }

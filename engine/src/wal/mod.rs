@@ -1,22 +1,22 @@
-//! The write-ahead log: what is acknowledged is here first.
+//! The write-ahead log (WAL). Every write is appended here before it is acknowledged.
 //!
 //! ```text
 //!   wal-00000000000000000001.log   start | batch | batch | ... | seal
 //!   wal-00000000000000000002.log   start | batch | batch | torn
 //!        │                           │
-//!        │                           └─ says how long file 1 was, to the byte
-//!        └─ one writer appends; nothing but recovery cuts a file, and never one that has a successor
+//!        │                           └─ records the exact length of file 1
+//!        └─ one writer appends; a file that has a successor is never truncated
 //!
-//!   names      file names, and numbers that are never used twice
+//!   names      file names, and segment numbers that are never reused
 //!   writer     appends records, syncs, rotates
-//!   reader     reads records in bounded memory; says what is wrong with the first that it cannot read
-//!   judge      torn tail or proven corruption? a pure decision over the evidence
-//!   walk       reads one file against the log so far; recovery and `inspect` stand on it
-//!   recovery   reads the whole log, then, and only then, sets the torn tail aside
+//!   reader     reads records in bounded memory, and diagnoses the first unreadable one
+//!   judge      classifies unreadable bytes as a torn tail or as corruption; pure
+//!   walk       validates one segment against the preceding log; shared by recovery and `inspect`
+//!   recovery   reads the whole log, and only then sets the torn tail aside
 //! ```
 //!
-//! A record proves what lay before it synced when it was written, a file proves its predecessor (`format`). Behind the
-//! last proof damage cannot be told from a torn write: such a tail is kept aside, cut off and reported.
+//! Each record states how much of its file was synced, and each segment proves that its predecessor was (`format`). Past the last such
+//! proof, damage is indistinguishable from a torn write: recovery saves a copy of that tail, truncates it and reports it.
 
 mod judge;
 mod names;

@@ -1,14 +1,14 @@
-//! Names of the log's files.
+//! WAL file names.
 //!
 //! ```text
 //!   wal-00000000000000000042.log               a segment
-//!   wal-00000000000000000042.log.copy          the same, written anew by a recovery, until it takes the segment's place
-//!   wal-00000000000000000042.log.tail-1337     what recovery cut off segment 42 at offset 1337
-//!   wal-00000000000000000042.log.copy.tmp      either of them, half copied
+//!   wal-00000000000000000042.log.copy          a copy written by recovery, until it replaces the segment
+//!   wal-00000000000000000042.log.tail-1337     the tail that recovery truncated from segment 42 at offset 1337
+//!   wal-00000000000000000042.log.copy.tmp      an incomplete copy (likewise for a tail)
 //! ```
 //!
-//! A number is used once. A segment that never began is removed or set aside whole; its tail then keeps the number
-//! taken.
+//! Segment numbers are not reused. A segment without a complete start record is removed, or renamed to a tail file, which keeps its
+//! number reserved.
 
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -46,12 +46,12 @@ pub(crate) fn temporary_path(file: &Path) -> PathBuf {
     PathBuf::from(path)
 }
 
-/// The number of the segment that `name` names, if it names one.
+/// Parses the segment number from a file name; `None` if it is not a segment's name.
 pub(crate) fn segment_number(name: &str) -> Option<u32> {
     split(name).filter(|(_, rest)| rest.is_empty()).map(|(number, _)| number)
 }
 
-/// Whether `name` is a file of the log, of whatever kind.
+/// Whether `name` is any kind of WAL file.
 pub(crate) fn is_ours(name: &str) -> bool {
     split(name).is_some_and(|(_, rest)| rest.is_empty() || rest.starts_with(COPY) || rest.starts_with(".tail-"))
 }
@@ -61,7 +61,7 @@ pub(crate) fn is_temporary(name: &str) -> bool {
     is_ours(name) && name.ends_with(TEMPORARY)
 }
 
-/// The first number that no segment and no tail has had; `None` when they are used up.
+/// One more than the highest number of any WAL file; `None` on overflow.
 pub(crate) fn next_number(entries: &[DirectoryEntry]) -> Option<u32> {
     let last = entries.iter().filter_map(|entry| split(&entry.name)).map(|(number, _)| number).max();
     last.map_or(Some(1), |last| last.checked_add(1))

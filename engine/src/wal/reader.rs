@@ -1,4 +1,4 @@
-//! Reads one log file, record after record, in bounded memory, and gathers evidence where it cannot go on.
+//! Reads the records of one log file in bounded memory, and gathers evidence about unreadable bytes.
 //!
 //! ```text
 //!   file     ═══════════════════════════════════════════
@@ -6,9 +6,8 @@
 //!   position            ▲
 //! ```
 //!
-//! The length is taken once, when the file is opened: on a file in use, reading ends there. The end of the log is where
-//! the bytes end, never where reading fails: a failed read is an error (RocksDB once took one for the end, and lost
-//! what followed).
+//! The file length is sampled once, at open, so a reader does not see later appends. Only the end of the file ends the log: a failed
+//! read is always an error. (RocksDB once treated one as the end of the log and lost the writes that followed.)
 
 use std::path::{Path, PathBuf};
 
@@ -31,18 +30,18 @@ pub(crate) struct Record {
     pub(crate) offset: u64,
     /// Its header.
     pub(crate) header: Header,
-    /// What it says. The operations share the buffer of the whole record.
+    /// The decoded payload. Its operations share the read buffer.
     pub(crate) body: Body,
 }
 
 /// What is found at the reader's position.
 #[derive(Debug)]
 pub(crate) enum Step {
-    /// A record; the position is now behind it.
+    /// A record. The reader has advanced past it.
     Record(Record),
     /// The end of the file.
     End,
-    /// Bytes that are no valid record; the position stays in front of them.
+    /// Bytes that are not a valid record. The reader has not advanced.
     Unreadable(Fault),
 }
 
@@ -52,7 +51,7 @@ pub(crate) struct Reader<F> {
     file: F,
     path: PathBuf,
     number: u32,
-    /// The format that the preamble says.
+    /// The format version from the preamble.
     version: u32,
     file_bytes: u64,
     position: u64,
@@ -94,7 +93,7 @@ impl<F: File> Reader<F> {
         self.position
     }
 
-    /// Goes on behind a damaged range; false when nothing is left there.
+    /// Skips forward to `offset`, for example past a damaged range. Returns false at the end of the file.
     pub(crate) fn skip_to(&mut self, offset: u64) -> bool {
         self.position = self.position.max(offset);
         self.position < self.file_bytes
@@ -134,10 +133,10 @@ impl<F: File> Reader<F> {
         }
     }
 
-    /// Gathers what the file itself says about the unreadable bytes at the position.
+    /// Scans the rest of the file for evidence about the unreadable bytes at the current position.
     pub(crate) async fn evidence(&mut self, fault: Fault, has_successor: bool) -> Result<Evidence, Error> {
         let offset = self.position;
-        // A segment that never began is judged as a whole.
+        // A segment without a complete start record is classified as a whole.
         let zeros = self.is_zero_from(if offset < BEGINNING_BYTES { 0 } else { offset }).await?;
         let mut evidence = Evidence {
             offset,
@@ -177,8 +176,8 @@ impl<F: File> Reader<F> {
         Ok(true)
     }
 
-    /// Header and payload of the record at `offset`, if its length is possible and its checksum holds. At least a
-    /// header's bytes must be there.
+    /// The header and payload of the record at `offset`, if its length and checksum are valid. The file must contain at least
+    /// a full header there.
     async fn record_at(&mut self, offset: u64) -> Result<Result<(Header, Bytes), Fault>, DiskError> {
         let head = header_bytes(&self.read(offset, HEADER_BYTES).await?);
         let header = Header::read(&head);
@@ -230,7 +229,7 @@ impl<F: File> Reader<F> {
     }
 }
 
-/// The places in `chunk`, which begins at `start`, where a header of this file could stand.
+/// The offsets in `chunk`, which begins at `start`, that could hold a record header of this file.
 fn plausible_headers(chunk: &Bytes, start: Place, file_bytes: u64) -> impl Iterator<Item = u64> + Send + '_ {
     chunk.windows(HEADER_BYTES).enumerate().filter_map(move |(index, window)| {
         let place = Place { offset: start.offset + index as u64, ..start };

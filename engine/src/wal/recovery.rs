@@ -1,24 +1,24 @@
-//! Recovery: what of the log holds after a crash, and how the log is made fit for new writes.
+//! WAL recovery: replays the log after a crash and prepares it for new writes.
 //!
 //! ```text
-//!   read     all segments in order, changing nothing; corruption ends it here, with every byte where it was
-//!   repair   1 copy the torn tail to `wal-N.log.tail-X.tmp`, sync, rename to `wal-N.log.tail-X`, sync the folder
-//!            2 cut the segment at X, sync: everything recovered is durable before anything new is written
-//!            3 copy what was read of the last segment to `wal-N.log.copy`
-//!   then     a new segment begins, which says how long this one is: from now on that is proven
-//!   replace  the copy takes the place of the segment
+//!   read     all segments in order, modifying nothing; corruption aborts recovery here
+//!   repair   1 copy the torn tail to `wal-N.log.tail-X.tmp`, sync, rename to `wal-N.log.tail-X`, sync the directory
+//!            2 truncate the segment at X, sync: everything recovered is durable before anything new is written
+//!            3 copy the last segment to `wal-N.log.copy`
+//!   then     start a new segment, which records this one's length
+//!   replace  rename the copy over the segment
 //! ```
 //!
-//! Every step may be the last before the next crash: the tail is complete before it is cut, an existing copy is never
-//! replaced, and a repeated recovery finds either the state before a step or after it. A segment that tore before it
-//! had begun holds nothing and is set aside whole.
+//! Every step is crash-safe: the tail is fully saved before it is truncated, a saved tail is never overwritten, and a repeated
+//! recovery sees the state either before or after each step. A segment with a torn start record contains no writes and is set aside
+//! as a whole.
 //!
-//! The last segment is written anew because the page cache cannot be trusted: after a failed sync and a restart of the process
-//! alone, the kernel shows bytes that never reached the disk, counts them as clean, and no sync will write them any more
-//! (Rebello and others, ATC 2020). Only the last segment can have such bytes: after a failed sync no segment begins. The copy
-//! waits until the next segment proves its length: damage to it is then noticed, where that of a last segment might pass for
-//! a torn tail, and take along what had been durable. On a full disk there may be no room for the copy. Then the segment
-//! stays as it is, and whoever opened the log has what it holds written to a table first of all.
+//! The last segment is rewritten because the page cache cannot be trusted. After a failed sync and a process restart without a reboot,
+//! the kernel serves bytes that never reached the disk and marks them clean, so no later sync writes them (Rebello et al., ATC 2020).
+//! Only the last segment can be affected, because no segment is created after a failed sync. The copy replaces the segment only once
+//! the next segment records its length. Damage to the copy is then detected as corruption; in a last segment it could pass for a torn
+//! tail and discard durable writes. If a full disk leaves no space for the copy, the segment stays as it is and the caller must flush
+//! its contents to a table first.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -40,7 +40,7 @@ use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
 
 const COPY_BYTES: usize = 1024 * 1024;
 
-/// What opening a data directory found.
+/// The result of recovering a data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recovery {
     /// The last write that was recovered; [`Sequence::ZERO`] when there is none.
@@ -51,10 +51,10 @@ pub struct Recovery {
     pub log_bytes: u64,
     /// Tables that were opened.
     pub tables: u64,
-    /// Whether the engine had been closed (or never used): then every write ever acknowledged is there, at any
-    /// durability. Otherwise writes behind `sequence` may be missing that had been acknowledged without being durable.
+    /// Whether the engine was closed cleanly or never used, in which case every acknowledged write is present at any durability
+    /// level. Otherwise, acknowledged but unsynced writes after `sequence` may be missing.
     pub closed_cleanly: bool,
-    /// The torn end of the log, if it had one: the usual trace of a crash in the middle of a write.
+    /// The WAL's torn tail, if any: the usual result of a crash during a write.
     pub torn_tail: Option<TornTail>,
 }
 
@@ -63,55 +63,55 @@ pub struct Recovery {
 pub struct TornTail {
     /// The segment.
     pub file: PathBuf,
-    /// Where its readable part ends, in bytes; it was cut here. 0: the segment held nothing and was set aside whole.
+    /// The offset at which the segment was truncated; 0 if it contained no writes and was set aside as a whole.
     pub offset: u64,
     /// Bytes that were cut off.
     pub length: u64,
     /// What was wrong with them.
     pub fault: Fault,
-    /// Where they are kept; `None` when they were all zero or there were none.
+    /// The file in which they were saved; `None` if they were all zero or there were none.
     pub kept_in: Option<PathBuf>,
-    /// Writes from this sequence on may be missing. None of them had been acknowledged as durable, unless the disk
-    /// lied.
+    /// Writes from this sequence on may be missing. None of them was acknowledged as durable, unless the disk lost synced
+    /// data.
     pub missing_from: Sequence,
 }
 
-/// Where the log begins that recovery must read: everything before it is in tables.
+/// The WAL position at which recovery starts. Everything before it is in tables.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LogStart {
     /// The first segment.
     pub(crate) number: u32,
-    /// What it says of its predecessor.
+    /// Its expected link to its predecessor.
     pub(crate) previous: Start,
     /// The sequence of its first write.
     pub(crate) next_sequence: Sequence,
 }
 
-/// A log that was read whole.
+/// The result of reading the whole WAL.
 #[derive(Debug)]
 pub(crate) struct Log {
     /// The sequence of the next write.
     pub(crate) next_sequence: Sequence,
     /// The number of the next segment.
     pub(crate) next_number: u32,
-    /// What the next segment says of its predecessor, once the log was repaired.
+    /// The predecessor link for the next segment, valid after repair.
     pub(crate) start: Start,
-    /// Segments that will be left, without the next.
+    /// Segments that remain after repair, excluding the next one.
     pub(crate) segments: u64,
     /// Their bytes.
     pub(crate) bytes: u64,
     segments_read: u64,
     bytes_read: u64,
     last: Option<(u32, Ending)>,
-    /// The last segment that holds anything: the one that is written anew.
+    /// The last segment with a valid start record, which repair rewrites.
     last_begun: Option<u32>,
     temporaries: Vec<String>,
-    /// Segments of which a copy is left, and whether the next segment had begun, so that it was to take their place.
+    /// Segments with a leftover copy, and whether their successor had started, which makes the replacement due.
     copies: Vec<(u32, bool)>,
 }
 
-/// Reads the log of `directory`, whose content is `entries`, from `from` on (from its beginning without), and hands
-/// every write to `visit`, in order. Changes nothing.
+/// Reads the WAL in `directory`, whose listing is `entries`, starting at `from` (or at the beginning), and passes every write to
+/// `visit` in order. Modifies nothing.
 pub(crate) async fn read_log<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -142,7 +142,7 @@ pub(crate) async fn read_log<D: Disk>(
         bytes_read += reader.file_bytes();
         bytes += match &ending {
             Ending::Whole { .. } => reader.file_bytes(),
-            // The manifest was told of this segment after its beginning was synced.
+            // The manifest references this segment only after its start record was synced, so this is corruption.
             Ending::Torn { offset: 0, length, fault, .. } if from.is_some_and(|from| from.number == *number) => {
                 let (length, fault) = ((*length).max(1), fault.clone());
                 return Err(corrupt(directory, Damage { number: *number, offset: 0, length, fault }));
@@ -182,27 +182,27 @@ pub(crate) async fn read_log<D: Disk>(
 /// What a repair did.
 pub(crate) struct Repaired {
     pub(crate) recovery: Recovery,
-    /// The segment of which there is a copy that is to take its place.
+    /// The segment that is to be replaced by its copy.
     copied: Option<u32>,
-    /// There was no room for a copy of the last segment.
+    /// There was no space to copy the last segment.
     pub(crate) is_uncopied: bool,
 }
 
-/// Makes everything that was recovered durable, and cuts off what was not. Nothing happens to a log without a last
-/// segment. `is_full`: the disk is, so that a copy may be left out.
+/// Makes the recovered writes durable and truncates the torn tail. A log without segments is left unchanged. If `is_full`, the
+/// copy of the last segment is skipped when it does not fit.
 pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_full: bool) -> Result<Repaired, Error> {
     for name in &log.temporaries {
         disk.remove(&directory.join(name)).await?;
     }
     if !log.temporaries.is_empty() {
-        // Gone for good before another copy takes its name: else a power loss may keep the renaming alone, and half a copy
-        // would pass for a whole one.
+        // Make the removals durable before reusing the names. Otherwise a power loss could preserve only the rename, and a partial
+        // copy would pass for a complete one.
         disk.sync_dir(directory).await?;
     }
     for (number, was_to_replace) in &log.copies {
         disk.remove(&directory.join(copy_name(*number))).await?;
         if *was_to_replace {
-            // What was read of the segment just now is right; of an old copy nobody knows.
+            // The segment was just validated but the old copy was not, so copy it again.
             write_anew(disk, directory, *number).await?;
             replace(disk, directory, *number).await?;
         }
@@ -247,7 +247,7 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
     Ok(Repaired { recovery, copied, is_uncopied: copied != log.last_begun })
 }
 
-/// Lets the copy of the last segment take its place, once the next one has begun.
+/// Replaces the last segment with its copy. The next segment must already exist.
 pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: &Repaired) -> Result<(), DiskError> {
     match repaired.copied {
         Some(number) => replace(disk, directory, number).await,
@@ -268,7 +268,7 @@ async fn replace<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(),
 }
 
 impl Log {
-    /// What reading the log found, before anything was done about its end.
+    /// The recovery report before any repair.
     pub(crate) fn recovery(&self) -> Recovery {
         Recovery {
             sequence: Sequence(self.next_sequence.0 - 1),
@@ -281,14 +281,14 @@ impl Log {
     }
 }
 
-/// Takes a segment that never began out of the log: it becomes its own tail, or goes when there is nothing in it.
+/// Removes a segment with a torn start record from the log: renames it to `tail`, or deletes it if it holds no data.
 async fn set_aside_whole<D: Disk>(disk: &D, file: &Path, tail: Option<&Path>) -> Result<(), DiskError> {
     let Some(tail) = tail else { return disk.remove(file).await };
     disk.open(file, Access::Append).await?.sync().await?;
     disk.rename(file, tail).await
 }
 
-/// Copies what is behind `offset` to `tail`, unless an earlier recovery has, and cuts it off.
+/// Copies the bytes from `offset` on to `tail`, unless an earlier recovery already did, and truncates the segment.
 async fn set_aside_tail<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -303,13 +303,13 @@ async fn set_aside_tail<D: Disk>(
         let end = segment.len().await?;
         copy(disk, file, offset..end, tail).await?;
     }
-    // The copy's name must be durable before the original goes.
+    // The copy's name must be durable before the original is truncated.
     disk.sync_dir(directory).await?;
     segment.truncate(offset).await?;
     segment.sync().await
 }
 
-/// Copies a range of a file to `to`, which gets its name when the copy is whole and durable.
+/// Copies a range of a file to a temporary file, syncs it and renames it to `to`.
 async fn copy<D: Disk>(disk: &D, file: &Path, range: Range<u64>, to: &Path) -> Result<(), DiskError> {
     let original = disk.open(file, Access::Read).await?;
     let temporary = temporary_path(to);

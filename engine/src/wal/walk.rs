@@ -1,14 +1,14 @@
-//! Reads one segment against the log so far. Recovery and `inspect` see the same log because both see it through here.
+//! Validates one segment against the preceding log. Recovery and `inspect` share this code, so they see the same records.
 //!
 //! ```text
-//!   chain before ──▶ start: names its predecessor, and its exact length
-//!                    batch: begins with the sequence that comes next     ──▶ each handed to the visitor
+//!   chain before ──▶ start: must match the predecessor and its exact length
+//!                    batch: must start at the next sequence              ──▶ each is passed to the visitor
 //!                    seal:  ends the file
-//!                    ?      judged: torn, or corrupt                     ──▶ chain after, Ending
+//!                    ?      classified as torn or corrupt                ──▶ chain after, Ending
 //! ```
 //!
-//! Checksums catch bytes that changed. The chain catches what checksums cannot: a file that is missing, cut at a
-//! record's boundary or put back from a backup, and records that are skipped or come twice.
+//! Checksums detect changed bytes. The chain detects what checksums cannot: a file that is missing, truncated at a record boundary
+//! or restored from a backup, and skipped or duplicated records.
 
 use super::judge::{Damage, Ending, judge};
 use super::reader::{Reader, Record, Step};
@@ -18,24 +18,24 @@ use crate::format::segment::Start;
 use crate::format::{Fault, Sequence};
 use crate::world::File;
 
-/// What the log so far says about what must come next.
+/// What the next segment and record must contain, given the log read so far.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Chain {
-    /// What the next segment must say of its predecessor; `None` when it was not read.
+    /// The expected predecessor link; `None` if the predecessor was not read.
     previous: Option<Start>,
     /// The sequence that must come next; `None` when what came before was not read.
     next_sequence: Option<Sequence>,
 }
 
 impl Chain {
-    /// In front of an engine's first segment.
+    /// The state before an engine's first segment.
     pub(crate) const BEGINNING: Chain = Chain { previous: Some(Start::FIRST), next_sequence: Some(Sequence(1)) };
-    /// In front of a segment whose predecessors are gone, because all they held is in tables.
+    /// The state before a segment whose predecessors were flushed and removed.
     pub(crate) fn at(previous: Start, next_sequence: Sequence) -> Self {
         Self { previous: Some(previous), next_sequence: Some(next_sequence) }
     }
 
-    /// In front of a segment that is read on its own.
+    /// The state before a segment that is read on its own.
     pub(crate) const UNKNOWN: Chain = Chain { previous: None, next_sequence: None };
 
     /// The sequence of the next write; 1 while nothing is known.
@@ -43,7 +43,7 @@ impl Chain {
         self.next_sequence.unwrap_or(Sequence(1))
     }
 
-    /// What the next segment must say of its predecessor, as far as segments were read whole.
+    /// The expected predecessor link, based on the last fully read segment.
     pub(crate) fn previous(&self) -> Start {
         self.previous.unwrap_or(Start::FIRST)
     }
@@ -71,8 +71,8 @@ impl Chain {
         Ok(())
     }
 
-    /// Compares a segment's start with its predecessor. The damage may be to the predecessor; what is impossible about
-    /// the start itself is only named.
+    /// Checks a start record against the predecessor. The error is either a `Damage` to the predecessor, or a description of what
+    /// is wrong with the start record itself.
     fn accept_start(&self, number: u32, start: Start) -> Result<(), Result<Damage, &'static str>> {
         let Some(previous) = self.previous.filter(|previous| *previous != start) else { return Ok(()) };
         let (expected_bytes, found_bytes) = (start.previous_bytes, previous.previous_bytes);
@@ -89,9 +89,8 @@ impl Chain {
     }
 }
 
-/// Reads a segment from the reader's position to its end, hands every record that fits the chain to `visit`, and says
-/// how it ends. After [`Ending::Whole`] the chain calls for the next segment; otherwise it stands where the valid part
-/// ends.
+/// Reads a segment from the reader's position, passes each record that fits the chain to `visit`, and returns how the segment ends.
+/// After [`Ending::Whole`] the chain expects the next segment; otherwise it is at the end of the valid part.
 pub(crate) async fn walk<F: File>(
     reader: &mut Reader<F>,
     has_successor: bool,

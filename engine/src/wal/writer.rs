@@ -1,16 +1,16 @@
-//! Appends to the log. The committer owns the writer (`db::commit`); nothing but a crash cancels it.
+//! The WAL writer. The committer owns it (`db::commit`), and only a crash cancels its operations.
 //!
 //! ```text
-//!   append(group)   [rotate when the group does not fit]  encode all batches into one buffer ─▶ one append
-//!   sync            what was appended is durable, and the next record says so
-//!   rotate          sync ─▶ seal ─▶ sync ─▶ create next, its start says how long this one is ─▶ sync ─▶ sync_dir
+//!   append(group)   [rotate if the group does not fit]  encode all batches into one buffer ─▶ one append
+//!   sync            makes the appended records durable; the next record carries the new synced offset
+//!   rotate          sync ─▶ seal ─▶ sync ─▶ create the next segment, recording this one's length ─▶ sync ─▶ sync_dir
 //! ```
 //!
-//! After an error the writer is done for: what reached the disk is unknown, and the next sync might say "fine" about
-//! bytes that are gone. It is dropped, and recovery decides.
+//! After an error the writer must not be used: the state on disk is unknown, and a later sync could report success for lost data.
+//! Recovery determines what was written.
 //!
-//! One error is survived: an append for which there was no room. Whatever part of it was written is cut off again, durably,
-//! so that the log is what it was before; [`Writer::is_intact`] says so. A sync that fails for want of space is not survived.
+//! The exception is an append that runs out of space. The writer durably truncates the partial append, and
+//! [`Writer::is_intact`] reports that the log is unchanged. A sync that runs out of space is fatal.
 
 use std::path::{Path, PathBuf};
 
@@ -35,10 +35,10 @@ pub(crate) struct Append<'a> {
     pub(crate) encoded: &'a [u8],
 }
 
-/// What a log has done since it was opened, and how large it is.
+/// The WAL's size, and its activity since it was opened.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Counters {
-    /// Segments there are.
+    /// Existing segments.
     pub(crate) segments: u64,
     /// Bytes in them.
     pub(crate) bytes: u64,
@@ -50,7 +50,7 @@ pub(crate) struct Counters {
     pub(crate) syncs: u64,
 }
 
-/// The end of the log.
+/// Appends to the last segment of the WAL.
 #[derive(Debug)]
 pub(crate) struct Writer<D: Disk> {
     disk: D,
@@ -61,15 +61,14 @@ pub(crate) struct Writer<D: Disk> {
     length: u64,
     synced: u64,
     began: LogStart,
-    /// The segment has ended, and there was no room for the next.
+    /// The segment is sealed and has no successor yet, for example for lack of space.
     is_sealed: bool,
     is_intact: bool,
     counters: Counters,
 }
 
 impl<D: Disk> Writer<D> {
-    /// Begins the next segment of `log`, which was repaired: it is durable whole. Segments are about `segment_bytes`
-    /// long.
+    /// Starts the next segment of `log`, which must be repaired and fully durable. Segments rotate at about `segment_bytes`.
     pub(crate) async fn begin(disk: D, directory: PathBuf, segment_bytes: u64, log: &Log) -> Result<Self, DiskError> {
         let number = log.next_number;
         let (file, length) = create_segment(&disk, &directory, number, log.start, log.next_sequence).await?;
@@ -108,7 +107,7 @@ impl<D: Disk> Writer<D> {
         Ok(())
     }
 
-    /// Makes everything appended durable. Does nothing when it is.
+    /// Makes all appended records durable, unless they already are.
     pub(crate) async fn sync(&mut self) -> Result<(), DiskError> {
         if self.is_synced() {
             return Ok(());
@@ -127,7 +126,7 @@ impl<D: Disk> Writer<D> {
         self.synced == self.length
     }
 
-    /// Ends the segment: everything in it is durable, and its last record says so.
+    /// Syncs the segment and ends it with a durable seal record.
     pub(crate) async fn seal(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
         if self.is_sealed {
             return Ok(());
@@ -141,23 +140,21 @@ impl<D: Disk> Writer<D> {
         Ok(())
     }
 
-    /// Whether the log is what it was before the last call, although that failed: there was no room, and nothing of what was
-    /// to be written is left.
+    /// Whether the writer is still usable after a failed call: it ran out of space and its partial write was rolled back.
     pub(crate) fn is_intact(&self) -> bool {
         self.is_intact
     }
 
-    /// How the present segment began: a log that is read from here on goes on where its predecessors ended.
+    /// The position of the current segment's start, from which recovery can begin.
     pub(crate) fn began(&self) -> LogStart {
         self.began
     }
 
-    /// What was done so far.
     pub(crate) fn counters(&self) -> Counters {
         self.counters
     }
 
-    /// Ends the segment and begins the next, which the caller's next write will be in.
+    /// Seals the segment and starts the next, which receives the caller's next write.
     pub(crate) async fn rotate(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
         self.seal(next_sequence).await?;
         let number = self.number.checked_add(1).ok_or_else(|| self.error("create", "all log numbers are used up"))?;
@@ -165,7 +162,7 @@ impl<D: Disk> Writer<D> {
         self.is_intact = false;
         let (file, length) = match begin_segment(&self.disk, &self.directory, number, start, next_sequence).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
-                // Nothing relies on it yet, and the next try needs the name.
+                // Nothing references the new segment yet, and a retry needs its name.
                 self.is_intact = match self.disk.remove(&self.directory.join(segment_name(number))).await {
                     Ok(()) => true,
                     Err(error) => error.kind == DiskErrorKind::NotFound,
@@ -206,8 +203,8 @@ impl<D: Disk> Writer<D> {
         Ok(())
     }
 
-    /// Cuts off what an append wrote before there was no room for the rest: records at its beginning may be whole, and
-    /// recovery would find them. The handle is poisoned, so another one goes on.
+    /// Truncates a partial append after running out of space, because recovery would replay any complete records in it.
+    /// The old file handle is poisoned, so the writer continues with a new one.
     async fn take_back(&mut self) -> Result<(), DiskError> {
         let file = self.disk.open(&self.directory.join(segment_name(self.number)), Access::Append).await?;
         file.truncate(self.length).await?;
@@ -230,18 +227,18 @@ impl<D: Disk> Writer<D> {
 }
 
 impl Append<'_> {
-    /// Bytes that its record takes.
+    /// The size of its record, including the header.
     fn record_bytes(&self) -> usize {
         HEADER_BYTES + operation::payload_bytes(self.count, self.encoded.len())
     }
 }
 
-/// Makes a log that holds nothing and goes on where another one ended.
+/// Creates an empty WAL that starts at `log`.
 pub(crate) async fn begin_empty<D: Disk>(disk: &D, directory: &Path, log: LogStart) -> Result<(), DiskError> {
     create_segment(disk, directory, log.number, log.previous, log.next_sequence).await.map(|_segment| ())
 }
 
-/// Creates a segment that is durable with its name and its beginning. Its predecessor must be durable whole.
+/// Creates a segment and makes its name and start record durable. Its predecessor must be fully durable.
 async fn create_segment<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -254,7 +251,7 @@ async fn create_segment<D: Disk>(
     Ok((file, length))
 }
 
-/// Creates a segment with its beginning; neither is durable.
+/// Creates a segment and writes its start record, without syncing.
 async fn begin_segment<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -269,7 +266,7 @@ async fn begin_segment<D: Disk>(
     Ok((file, length))
 }
 
-/// Makes a segment that was begun durable, with its name.
+/// Syncs a new segment and its directory entry.
 async fn settle_segment<D: Disk>(disk: &D, directory: &Path, file: &D::File) -> Result<(), DiskError> {
     file.sync().await?;
     disk.sync_dir(directory).await
