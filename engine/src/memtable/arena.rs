@@ -1,4 +1,4 @@
-//! The memtable's memory, and the only file with `unsafe` in it.
+//! The memtable's arena allocator, and the engine's only `unsafe` code.
 //!
 //! ```text
 //!   arena     chunk 16 KiB │ chunk 32 KiB │ ... │ chunk 1 MiB │ a large entry's own chunk │ ...
@@ -8,19 +8,19 @@
 //!   order     first ─▶ node ─▶ node ─▶ ... ─▶ the node inserted last
 //! ```
 //!
-//! A new key's first version lies right behind its node, so that a lookup of a key that was never overwritten reads one
-//! stretch of memory.
+//! A new key's first version directly follows its node, so a lookup of a key that was never overwritten reads contiguous
+//! memory.
 //!
 //! # Why it is sound
 //!
 //! 1. *Nothing moves and nothing is freed* before the arena is dropped. [`NodeRef`] and [`VersionRef`] carry the
-//!    lifetime of a borrow of the arena, so none outlives it. [`NodePointer`] and [`VersionPointer`] carry none: they
-//!    are kept beside the arena they came from, and are only turned into references by naming it.
+//!    lifetime of a borrow of the arena, so none outlives it. [`NodePointer`] and [`VersionPointer`] have no lifetime: they
+//!    are stored alongside their arena, and can be turned into references only by passing that arena.
 //! 2. *Bytes are written once, before they are published.* A node or version is complete before its address is stored
 //!    with `Release` into a place that readers load with `Acquire`: `first`, a node's `next`, a node's `newest`, a slot
 //!    of the table, or a lock. Afterwards only the atomics in the node change.
-//! 3. *One writer.* Whatever is written is written through [`Writer`], which holds the arena's lock.
-//! 4. *Pointers keep the provenance of their chunk*, so reading a key behind its node stays within one allocation.
+//! 3. *One writer.* All writes go through [`Writer`], which holds the arena's lock.
+//! 4. *Pointers keep the provenance of their chunk*, so reading the key that follows a node stays within one allocation.
 
 #![allow(unsafe_code, reason = "entries are reached through published pointers: see `Why it is sound` above")]
 
@@ -36,16 +36,16 @@ use crate::format::entry::EntryRef;
 
 use super::atomics::{AtomicPtr, Mutex, MutexGuard, Ordering, Witness};
 
-/// The largest chunk that entries share, and the smallest.
+/// The maximum and minimum size of a shared chunk.
 const CHUNK_BYTES_MAX: usize = 1 << 20;
 const CHUNK_BYTES_MIN: usize = 1 << 14;
 /// Entries from this size on get a chunk of their own, so that no more than a quarter of a chunk is ever left unused.
 const LARGE_BYTES: usize = CHUNK_BYTES_MAX / 4;
-/// Where nodes and versions begin.
+/// The alignment of nodes and versions.
 const ALIGNMENT: usize = 8;
-/// The length of a value that is none.
+/// The value length that marks a tombstone.
 const TOMBSTONE: u32 = u32::MAX;
-/// Addresses of user memory are smaller on every 64-bit system this runs on; the bits above carry a tag.
+/// User-space addresses fit in this many bits on all supported 64-bit systems. The upper bits carry a tag.
 const ADDRESS_BITS: u32 = 48;
 
 #[repr(C)]
@@ -68,7 +68,7 @@ struct Stored {
 
 const _: () = assert!(align_of::<Node>() <= ALIGNMENT && align_of::<Stored>() <= ALIGNMENT && size_of::<usize>() == 8);
 
-/// Memory that only grows, and the nodes in it in the order in which they were inserted.
+/// An append-only allocator that also links its nodes in insertion order.
 #[derive(Debug)]
 pub(super) struct Arena {
     first: AtomicPtr<Node>,
@@ -86,17 +86,17 @@ struct Inner {
     last: *mut Node,
 }
 
-// SAFETY: the pointers lead into chunks that the arena owns and that no thread-local state knows of.
+// SAFETY: the pointers refer to chunks that the arena owns, and no thread-local state refers to them.
 unsafe impl Send for Inner {}
 
-/// The right to write, held by one thread at a time.
+/// Exclusive write access to an arena.
 pub(super) struct Writer<'a> {
     arena: &'a Arena,
     inner: MutexGuard<'a, Inner>,
 }
 
 impl Arena {
-    /// An empty arena for about this many bytes; any number may follow.
+    /// An empty arena. `capacity_bytes` is a sizing hint, not a limit.
     pub(super) fn new(capacity_bytes: usize) -> Self {
         let chunk_bytes_next = (capacity_bytes / 64).next_power_of_two().clamp(CHUNK_BYTES_MIN, CHUNK_BYTES_MAX);
         let inner =
@@ -104,9 +104,9 @@ impl Arena {
         Self { first: AtomicPtr::new(ptr::null_mut()), inner: Mutex::new(inner), allocated_bytes: AtomicUsize::new(0) }
     }
 
-    /// Waits until no other thread writes.
+    /// Acquires the write lock.
     pub(super) fn writer(&self) -> Writer<'_> {
-        // A panic while it was held left the arena whole: nothing is published before it is complete.
+        // A panic under the lock leaves the arena consistent, because nothing is published before it is complete.
         Writer { arena: self, inner: self.inner.lock().unwrap_or_else(PoisonError::into_inner) }
     }
 
@@ -125,8 +125,7 @@ impl Drop for Arena {
     fn drop(&mut self) {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         for (chunk, layout) in inner.chunks.drain(..) {
-            // SAFETY: it was allocated with this layout, and by 1 no reference into it is left. What lies in it has
-            // nothing to drop.
+            // SAFETY: the chunk was allocated with this layout, and no reference into it remains (1). Its contents need no drop.
             unsafe { dealloc(chunk.as_ptr(), layout) };
         }
     }
@@ -145,7 +144,7 @@ impl<'a> Writer<'a> {
             key_bytes: u32::try_from(entry.key.len()).expect("a key is far shorter than 4 GiB"),
             witness: Witness::new(),
         };
-        // SAFETY: `place` is aligned, has room for node, key and version, and nobody else knows of it (2, 3).
+        // SAFETY: `place` is aligned, large enough for the node, key and version, and not yet shared (2, 3).
         let version = unsafe {
             node.write(header);
             place.add(size_of::<Node>()).copy_from_nonoverlapping(NonNull::from(entry.key).cast(), entry.key.len());
@@ -162,19 +161,19 @@ impl<'a> Writer<'a> {
         node
     }
 
-    /// Writes a newer version of a key that is there. Its sequence must be greater than that of the newest.
+    /// Adds a version to an existing key. Its sequence must be greater than that of the key's newest version.
     pub(super) fn insert_version(&mut self, node: NodeRef<'a>, entry: EntryRef<'_>) {
         let newest = node.newest();
         assert!(entry.sequence > newest.sequence(), "versions of a key must come in order");
         let place = self.inner.allocate(version_bytes(&entry), self.arena);
-        // SAFETY: `place` is aligned, has room for the version, and nobody else knows of it (2, 3).
+        // SAFETY: `place` is aligned, large enough for the version, and not yet shared (2, 3).
         let version = unsafe { write_version(place, &entry, newest.version.as_ptr()) };
         node.header().newest.store(version, Ordering::Release);
     }
 }
 
 impl Inner {
-    /// Room for this many bytes, aligned. Nobody else knows of it.
+    /// Allocates `bytes` of aligned, unshared memory.
     fn allocate(&mut self, bytes: usize, arena: &Arena) -> NonNull<u8> {
         let bytes = bytes.next_multiple_of(ALIGNMENT);
         if bytes >= LARGE_BYTES {
@@ -187,7 +186,7 @@ impl Inner {
             self.chunk_bytes_next = (chunk_bytes * 2).min(CHUNK_BYTES_MAX);
         }
         let place = NonNull::new(self.free).expect("there is a chunk by now");
-        // SAFETY: `bytes <= free_bytes`, so the result lies in the chunk or right behind it.
+        // SAFETY: `bytes <= free_bytes`, so the result is within the chunk or one past its end.
         self.free = unsafe { self.free.add(bytes) };
         self.free_bytes -= bytes;
         place
@@ -204,7 +203,7 @@ impl Inner {
     }
 }
 
-/// What a version occupies.
+/// The size of a version, including its value.
 fn version_bytes(entry: &EntryRef<'_>) -> usize {
     size_of::<Stored>() + entry.value.map_or(0, <[u8]>::len)
 }
@@ -212,7 +211,7 @@ fn version_bytes(entry: &EntryRef<'_>) -> usize {
 /// Writes a version.
 ///
 /// # Safety
-/// `place` must be aligned, have room for `version_bytes(entry)`, and be known to nobody else.
+/// `place` must be aligned, valid for writes of `version_bytes(entry)` bytes, and not shared.
 unsafe fn write_version(place: NonNull<u8>, entry: &EntryRef<'_>, older: *const Stored) -> *mut Stored {
     let value = entry.value.unwrap_or_default();
     let value_bytes = u32::try_from(value.len()).ok().filter(|bytes| *bytes != TOMBSTONE);
@@ -224,7 +223,7 @@ unsafe fn write_version(place: NonNull<u8>, entry: &EntryRef<'_>, older: *const 
         witness: Witness::new(),
     };
     let stored = place.cast::<Stored>();
-    // SAFETY: the caller promises room and alignment; the value lies elsewhere, as nobody knows of `place`.
+    // SAFETY: the caller guarantees size and alignment. `place` is not shared, so it cannot overlap the value.
     unsafe {
         stored.write(header);
         place.add(size_of::<Stored>()).copy_from_nonoverlapping(NonNull::from(value).cast(), value.len());
@@ -233,7 +232,7 @@ unsafe fn write_version(place: NonNull<u8>, entry: &EntryRef<'_>, older: *const 
     stored.as_ptr()
 }
 
-/// A key in an arena that is borrowed.
+/// A reference to a key's node in a borrowed arena.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct NodeRef<'a> {
     node: NonNull<Node>,
@@ -241,7 +240,7 @@ pub(super) struct NodeRef<'a> {
 }
 
 impl<'a> NodeRef<'a> {
-    /// The lifetime is the caller's promise, kept within this file: the node lies in an arena that is borrowed for it.
+    /// The caller, always within this file, must ensure that the node's arena is borrowed for `'a`.
     fn new(node: NonNull<Node>) -> Self {
         Self { node, arena: PhantomData }
     }
@@ -256,7 +255,7 @@ impl<'a> NodeRef<'a> {
     pub(super) fn key(self) -> &'a [u8] {
         let header = self.header();
         header.witness.read();
-        // SAFETY: the key was written behind the header, `key_bytes` long (2), and lies in the same chunk (4).
+        // SAFETY: `key_bytes` bytes of key were written after the header (2), in the same chunk (4).
         unsafe {
             slice::from_raw_parts(self.node.as_ptr().cast::<u8>().add(size_of::<Node>()), header.key_bytes as usize)
         }
@@ -281,7 +280,7 @@ impl<'a> NodeRef<'a> {
     }
 }
 
-/// A version in an arena that is borrowed.
+/// A reference to a version in a borrowed arena.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct VersionRef<'a> {
     version: NonNull<Stored>,
@@ -296,7 +295,6 @@ impl<'a> VersionRef<'a> {
         header
     }
 
-    /// When it was written.
     #[inline]
     pub(super) fn sequence(self) -> Sequence {
         Sequence(self.header().sequence)
@@ -309,14 +307,14 @@ impl<'a> VersionRef<'a> {
         if value_bytes == TOMBSTONE {
             return None;
         }
-        // SAFETY: the value was written behind the header, `value_bytes` long (2), and lies in the same chunk (4).
+        // SAFETY: `value_bytes` bytes of value were written after the header (2), in the same chunk (4).
         unsafe {
             let value = self.version.as_ptr().cast::<u8>().add(size_of::<Stored>());
             Some(slice::from_raw_parts(value, value_bytes as usize))
         }
     }
 
-    /// When it counts as deleted; 0 for never.
+    /// Expiry time in wall-clock microseconds; 0 for never.
     pub(super) fn expires_micros(self) -> u64 {
         self.header().expires_micros
     }
@@ -326,17 +324,17 @@ impl<'a> VersionRef<'a> {
         NonNull::new(self.header().older.cast_mut()).map(|version| VersionRef { version, arena: PhantomData })
     }
 
-    /// Its place, to be kept beside the arena.
+    /// A pointer without a lifetime, to be stored alongside the arena.
     pub(super) fn pointer(self) -> VersionPointer {
         VersionPointer(self.version)
     }
 }
 
-/// Where a version lies, without a borrow of its arena.
+/// A pointer to a version that does not borrow its arena.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct VersionPointer(NonNull<Stored>);
 
-// SAFETY: it is a place; what lies there is only read, through the arena, which is shared between threads by design.
+// SAFETY: the pointee is only read, and only through the arena, which is designed to be shared between threads.
 unsafe impl Send for VersionPointer {}
 // SAFETY: as above.
 unsafe impl Sync for VersionPointer {}
@@ -348,19 +346,18 @@ impl VersionPointer {
     }
 }
 
-/// Where a node lies, without a borrow of its arena, with 16 bits for whoever keeps it.
+/// A pointer to a node that does not borrow its arena, with a 16-bit tag for the holder's use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct NodePointer(NonNull<Node>);
 
-// SAFETY: it is a place; what lies there is only read, through the arena, which is shared between threads by design.
+// SAFETY: the pointee is only read, and only through the arena, which is designed to be shared between threads.
 unsafe impl Send for NodePointer {}
 // SAFETY: as above.
 unsafe impl Sync for NodePointer {}
 
 impl NodePointer {
-    /// The place of a node, and a tag.
     pub(super) fn new(node: NodeRef<'_>, tag: u16) -> Self {
-        // The address has no bits where the tag goes: `add_chunk` made sure.
+        // `add_chunk` has checked that the tag bits of the address are zero.
         Self(node.node.map_addr(|address| address | (usize::from(tag) << ADDRESS_BITS)))
     }
 
@@ -378,7 +375,7 @@ impl NodePointer {
     }
 }
 
-/// A place for a node that the writer fills once and readers look at.
+/// A write-once atomic node pointer.
 #[derive(Debug)]
 pub(super) struct Slot(AtomicPtr<Node>);
 
@@ -401,7 +398,7 @@ impl Slot {
     }
 }
 
-/// The newest of several values that replaced each other; the replaced ones stay, as readers may still look at them.
+/// An atomically replaceable value. Replaced values are kept until drop, because readers may still hold references to them.
 #[derive(Debug)]
 pub(super) struct Published<T> {
     newest: AtomicPtr<T>,
@@ -410,7 +407,7 @@ pub(super) struct Published<T> {
 
 // SAFETY: it owns its values as a `Vec<T>` would, and hands out shared references only.
 unsafe impl<T: Send> Send for Published<T> {}
-// SAFETY: as above; values come in from any thread, so they must be `Send` as well.
+// SAFETY: as above. Any thread may publish a value, so values must also be `Send`.
 unsafe impl<T: Send + Sync> Sync for Published<T> {}
 
 impl<T> Published<T> {
@@ -438,7 +435,7 @@ impl<T> Published<T> {
 impl<T> Drop for Published<T> {
     fn drop(&mut self) {
         for value in self.all.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
-            // SAFETY: it came out of a box, is in the list once, and nobody borrows `self` any more.
+            // SAFETY: the pointer came from a `Box`, appears in the list once, and `self` is no longer borrowed.
             drop(unsafe { Box::from_raw(value.as_ptr()) });
         }
     }

@@ -1,13 +1,13 @@
-//! What the memtable shares between threads, in one place, so that a model checker can take its place.
+//! The memtable's synchronization primitives, in one place so that the loom model checker can replace them.
 //!
 //! ```text
 //!   feature     AtomicPtr, Mutex      Witness
-//!   (none)      std                   nothing: no bytes, no instructions
-//!   loom        loom                  a cell whose every unordered access the model reports
+//!   (none)      std                   zero-sized no-op
+//!   loom        loom                  a cell on which the model reports every data race
 //! ```
 //!
-//! The switch below is the only one. A [`Witness`] stands beside plain bytes that one thread writes and others read after
-//! they saw a published pointer: loom knows nothing of raw bytes, so the witness is read and written along with them.
+//! This is the only feature switch. A [`Witness`] accompanies plain bytes that one thread writes and others read through a published
+//! pointer. Loom cannot track raw memory, so every access to those bytes also accesses the witness.
 
 #[cfg(feature = "loom")]
 use modelled as chosen;
@@ -21,7 +21,7 @@ mod real {
     pub(crate) use std::sync::atomic::{AtomicPtr, Ordering};
     pub(crate) use std::sync::{Mutex, MutexGuard};
 
-    /// Stands for bytes beside it.
+    /// A stand-in for the adjacent raw bytes.
     #[derive(Debug, Default)]
     pub(crate) struct Witness;
 
@@ -30,11 +30,11 @@ mod real {
             Self
         }
 
-        /// The bytes beside it were written.
+        /// Records a write of the bytes.
         #[inline(always)]
         pub(crate) fn written(&self) {}
 
-        /// The bytes beside it are read.
+        /// Records a read of the bytes.
         #[inline(always)]
         pub(crate) fn read(&self) {}
     }
@@ -45,7 +45,7 @@ mod modelled {
     pub(crate) use loom::sync::atomic::{AtomicPtr, Ordering};
     pub(crate) use loom::sync::{Mutex, MutexGuard};
 
-    /// Stands for bytes beside it.
+    /// A stand-in for the adjacent raw bytes.
     #[derive(Debug, Default)]
     pub(crate) struct Witness(loom::cell::UnsafeCell<()>);
 
@@ -54,12 +54,12 @@ mod modelled {
             Self::default()
         }
 
-        /// The bytes beside it were written.
+        /// Records a write of the bytes.
         pub(crate) fn written(&self) {
             self.0.with_mut(|_| ());
         }
 
-        /// The bytes beside it are read.
+        /// Records a read of the bytes.
         pub(crate) fn read(&self) {
             self.0.with(|_| ());
         }

@@ -1,10 +1,10 @@
-//! How much there is in a memtable, counted as it comes.
+//! Memtable usage counters, updated on every insert.
 //!
 //! ```text
-//!   writer ─▶ one number each, under the writer's lock        usage() ─▶ reads them one after the other
+//!   writer ─▶ updates each counter under the write lock        usage() ─▶ reads them one at a time
 //! ```
 //!
-//! While somebody writes, the numbers of one `usage()` may be an entry apart.
+//! During a concurrent write, the counters in one `usage()` may differ by an entry.
 
 use std::sync::atomic::AtomicU64;
 
@@ -14,10 +14,10 @@ use crate::format::entry::EntryRef;
 use super::arena::Writer;
 use super::atomics::Ordering::Relaxed;
 
-/// What an entry costs besides its key and value, about: its nodes, its slot, its share of the ordered view.
+/// Approximate overhead per entry: its node, its hash slot and its share of the ordered view.
 const ENTRY_BYTES: u64 = 80;
 
-/// How much there is in a memtable.
+/// A memtable's entry counts and sizes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Usage {
     /// Keys, deleted ones included.
@@ -98,13 +98,13 @@ impl Counters {
     }
 }
 
-/// Adds to a number that only the writer changes, so that no locked instruction is needed.
+/// Only the writer updates the counters, so no atomic read-modify-write is needed.
 fn add(_writer: &mut Writer<'_>, number: &AtomicU64, amount: u64) {
     number.store(number.load(Relaxed) + amount, Relaxed);
 }
 
 impl Usage {
-    /// About the memory that what was written needs, however coarse the chunks that hold it.
+    /// The approximate memory needed for the contents, independent of the chunk size.
     pub(crate) fn needed_bytes(&self) -> usize {
         (self.key_bytes + self.value_bytes + self.entries * ENTRY_BYTES) as usize
     }

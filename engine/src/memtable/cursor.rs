@@ -1,17 +1,17 @@
-//! Iteration over a memtable: all versions of all keys, in both directions, over bytes that stay where they are.
+//! Bidirectional, zero-copy iteration over all versions of all keys in a memtable.
 //!
 //! ```text
-//!   run 0     a   d │ k   m   n         │ the gap: what is before it is smaller than the present key, what is behind
-//!   run 1     c   f │ g                 │ it is not
-//!                     ▲ the present key: the smallest of those right behind a gap
-//!   forward   its run's gap moves behind it; then the smallest behind a gap
-//!   back      the largest before a gap; then that run's gap moves before it
-//!   versions  newest ─▶ older ─▶ oldest   chained one way: going back, those that are newer wait in a list
+//!   run 0     a   d │ k   m   n         │ the gap: keys before it are smaller than the current key,
+//!   run 1     c   f │ g                 │ keys after it are not
+//!                     ▲ the current key: the smallest key directly after a gap
+//!   forward   move this run's gap past the key, then take the smallest key after a gap
+//!   backward  take the largest key before a gap, then move that run's gap before it
+//!   versions  newest ─▶ older ─▶ oldest   singly linked, so backward iteration keeps the newer versions on a stack
 //! ```
 //!
-//! A cursor sees every key that was inserted before it was made, and of each key the versions that were there when it
-//! came to the key. Keys of later inserts it does not see. A cursor for a reader at one sequence shows of each key the
-//! newest version that the reader sees, and no other: however often a key was written, a scan passes it in one step.
+//! A cursor sees the keys inserted before it was created, and for each key the versions present when it reaches that key. A cursor
+//! bound to a sequence yields only the newest visible version of each key, so a scan passes a key in one step however often it was
+//! overwritten.
 
 use std::future::{Future, ready};
 use std::sync::Arc;
@@ -32,14 +32,14 @@ pub(crate) struct MemtableCursor {
     runs: Runs,
     /// One gap for each run.
     gaps: Vec<usize>,
-    /// The smallest key behind a gap, those of the present run aside: while the present run stays below it, moving forward
-    /// looks at no other run.
+    /// The other run with the smallest key after its gap. While the current run stays below that key, moving forward
+    /// skips the remaining runs.
     rival: Rival,
     place: Option<Place>,
-    /// While `newer_known`: the versions of the present key that are newer than the present one, newest first.
+    /// If `newer_known`: the current key's versions that are newer than the current one, newest first.
     newer: Vec<VersionPointer>,
     newer_known: bool,
-    /// Of each key only the newest version at or below this; `None` for all versions.
+    /// Yield only each key's newest version at or below this sequence; `None` for all versions.
     reader: Option<Sequence>,
 }
 
@@ -48,7 +48,7 @@ struct Place {
     run: usize,
     node: NodePointer,
     version: VersionPointer,
-    /// The newest version when the cursor came to the key.
+    /// The key's newest version when the cursor reached it.
     newest: VersionPointer,
 }
 
@@ -71,17 +71,17 @@ impl MemtableCursor {
         self.memtable.arena()
     }
 
-    /// The element right behind the gap of a run.
+    /// The element directly after a run's gap.
     fn behind(&self, run: usize) -> Option<Element> {
         self.runs[run].get(self.gaps[run]).copied()
     }
 
-    /// The element right before the gap of a run.
+    /// The element directly before a run's gap.
     fn before(&self, run: usize) -> Option<Element> {
         self.gaps[run].checked_sub(1).map(|index| self.runs[run][index])
     }
 
-    /// The run with the smallest element behind its gap, `except` one.
+    /// The run with the smallest element after its gap, ignoring `except`.
     fn smallest_behind(&self, except: Option<usize>) -> Option<usize> {
         let candidates = (0..self.gaps.len()).filter(|run| Some(*run) != except);
         let candidates = candidates.filter_map(|run| Some((run, self.behind(run)?)));
@@ -105,7 +105,7 @@ impl MemtableCursor {
         Some(Place { run, node: element.pointer(), version: version.pointer(), newest: newest.pointer() })
     }
 
-    /// Goes to the newest version of the smallest key behind the gaps, which is in this run.
+    /// Moves to the newest version of the smallest key after the gaps, which must be in `run`.
     fn enter_forward(&mut self, mut run: Option<usize>) {
         self.newer.clear();
         self.newer_known = false;
@@ -148,7 +148,7 @@ impl MemtableCursor {
         self.place = Some(Place { run, node: element.pointer(), version: version.pointer(), newest: newest.pointer() });
     }
 
-    /// Moves a run's gap behind its key; returns the run with the next key, if there is one.
+    /// Advances a run's gap past its key and returns the run with the next key, if there is one.
     fn pass(&mut self, run: usize) -> usize {
         self.gaps[run] += 1;
         if matches!(self.rival, Rival::Unknown) {
@@ -163,7 +163,7 @@ impl MemtableCursor {
         other
     }
 
-    /// Fills `newer` with what lies between the newest version and the present one.
+    /// Fills `newer` with the versions from the newest down to, but excluding, the current one.
     fn learn_newer(&mut self, place: Place) {
         self.newer.clear();
         let mut version = place.newest.of(self.memtable.arena());

@@ -1,16 +1,15 @@
-//! From a key to its node: a hash table that one thread fills while others look things up in it.
+//! A single-writer, lock-free-read hash table from keys to nodes.
 //!
 //! ```text
 //!   hash     tag u16 │ ... │ shard, 4 bits │ slot
 //!   slot     tag u16 │ node's address, 48 bits                                  all zero: empty
-//!   lookup   slot = hash mod slots, then the next, and so on, until the key is found or a slot is empty
-//!   growth   the writer fills a table of twice the size and publishes it; the old one stays as it was for those who
-//!            still look at it, until the memtable is dropped
+//!   lookup   linear probing from hash mod slots, until the key or an empty slot is found
+//!   growth   the writer fills a table of twice the size and publishes it; the old table stays unchanged for
+//!            concurrent readers until the memtable is dropped
 //! ```
 //!
-//! Slots are filled, never emptied and never changed, so a reader that comes to an empty slot knows that the key was not
-//! there when it began, or is being inserted right now. There are sixteen tables, each for a part of the hashes, so that
-//! the insert that makes one grow waits for a sixteenth of the keys only.
+//! Slots are written once, so a reader that reaches an empty slot knows that the key was absent when the lookup started, or is being
+//! inserted concurrently. The table has sixteen shards, so a resize rehashes only a sixteenth of the keys.
 
 use std::array;
 use std::sync::atomic::AtomicUsize;
@@ -18,7 +17,6 @@ use std::sync::atomic::AtomicUsize;
 use super::arena::{Arena, NodePointer, NodeRef, Published, Slot, Writer};
 use super::atomics::Ordering;
 
-/// How many tables there are.
 const SHARDS: usize = 16;
 
 /// The hash tables.
@@ -30,7 +28,7 @@ pub(super) struct Index {
 #[derive(Debug)]
 struct Shard {
     slots: Published<Box<[Slot]>>,
-    /// How many are filled: the writer's own number.
+    /// The number of filled slots. Only the writer uses it.
     filled: AtomicUsize,
     allocated_slots: AtomicUsize,
 }
@@ -85,7 +83,7 @@ impl Index {
         shard.slots.publish(larger);
     }
 
-    /// The bytes of these tables and of those that they replaced.
+    /// The size of the current and all replaced tables.
     pub(super) fn allocated_bytes(&self) -> usize {
         let slots: usize = self.shards.iter().map(|shard| shard.allocated_slots.load(Ordering::Relaxed)).sum();
         slots * size_of::<Slot>()
@@ -101,7 +99,7 @@ fn empty(slots: usize) -> Box<[Slot]> {
     (0..slots).map(|_| Slot::default()).collect()
 }
 
-/// Puts a node into the first empty slot. There is one: a quarter of them are, or half of two.
+/// Stores a node in the first empty slot. The load factor limit of 3/4 guarantees that there is one.
 fn place(slots: &[Slot], node: NodePointer, hash: u64) {
     let mask = slots.len() - 1;
     let mut index = hash as usize & mask;

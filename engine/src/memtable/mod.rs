@@ -1,12 +1,12 @@
-//! The newest writes, in memory and in order.
+//! The in-memory write buffer.
 //!
 //! ```text
-//!   arena      memory that is never moved nor freed before the memtable is       the only `unsafe` of the engine
-//!   index      key ─▶ its versions, newest first: an open-address hash table
-//!   ordered    keys in order, built when somebody scans
+//!   arena      memory that is neither moved nor freed until the memtable is dropped; the engine's only `unsafe`
+//!   index      key ─▶ its versions, newest first: an open-addressing hash table
+//!   ordered    the keys in sorted order, built lazily for scans
 //!   ranges     range tombstones
-//!   store      the memtable: one writer, readers who wait for nobody
-//!   cursor     all versions, in internal order
+//!   store      the memtable: one writer, lock-free point reads
+//!   cursor     all versions, in internal key order
 //! ```
 
 mod arena;

@@ -1,16 +1,16 @@
-//! The keys in order, made when somebody scans.
+//! A sorted view of the memtable's keys, built lazily for scans.
 //!
 //! ```text
-//!   inserted   n m d k x a │ c │ f                   the arena's insert order; `last` is where the previous scan got to
-//!   runs       a d k m n x │ c f                     sorted; each at least five times as long as the next
+//!   inserted   n m d k x a │ c │ f                   the arena's insertion order; `last` is the last key already sorted
+//!   runs       a d k m n x │ c f                     sorted; each more than four times as long as the next
 //!   element    keyspace u16 │ node's address, 48 bits │ the key's next 8 bytes u64 big-endian
 //! ```
 //!
-//! A scan first sorts what was inserted since the last one into a new run, and merges it with the runs before it that are
-//! not much longer, so a key is merged a logarithmic number of times and a scan looks at a logarithmic number of runs.
-//! Writers know nothing of this: its lock is taken by those who begin a scan.
+//! A scan first sorts the keys inserted since the previous scan into a new run, and merges it with earlier runs of similar length.
+//! Each key is therefore merged O(log n) times, and a scan reads O(log n) runs. Writers are not involved: only starting a scan takes
+//! the lock.
 //!
-//! Most comparisons are decided by the element alone. Only keys with the same first ten bytes touch the nodes.
+//! The element alone decides most comparisons. Nodes are dereferenced only for keys that share their first ten bytes.
 
 use std::cmp::Ordering as Comparison;
 use std::sync::atomic::AtomicUsize;
@@ -21,7 +21,7 @@ use super::atomics::{Mutex, Ordering};
 
 /// A run is merged with the next one unless it is more than this many times as long.
 const GROWTH: usize = 4;
-/// Groups of keys with equal words are sorted by whole keys when they are this small, or this much of them is equal.
+/// Keys with equal words are compared in full if the group is this small, or if they share `DEPTH_BYTES_MAX` bytes.
 const SMALL_GROUP: usize = 8;
 const DEPTH_BYTES_MAX: usize = 66;
 
@@ -47,12 +47,11 @@ impl Element {
         self.node.of(arena)
     }
 
-    /// Where the node lies.
     pub(super) fn pointer(self) -> NodePointer {
         self.node
     }
 
-    /// The order of the keys.
+    /// Compares the keys.
     #[inline]
     pub(super) fn order(self, other: Self, arena: &Arena) -> Comparison {
         self.words().cmp(&other.words()).then_with(|| self.node(arena).key().cmp(other.node(arena).key()))
@@ -61,7 +60,7 @@ impl Element {
 
 /// Keys in order.
 pub(super) type Run = Box<[Element]>;
-/// All keys, in runs that share none. Longest first.
+/// All keys, in disjoint runs, longest first.
 pub(super) type Runs = Arc<Vec<Arc<Run>>>;
 
 /// How many keys of a run are smaller than this one.
@@ -87,15 +86,14 @@ struct State {
 }
 
 impl Ordered {
-    /// A view of nothing.
     pub(super) fn new() -> Self {
         let state = State { runs: Arc::default(), last: None };
         Self { state: Mutex::new(state), allocated_bytes: AtomicUsize::new(0) }
     }
 
-    /// Every key that is in the arena now, and perhaps a few that come in meanwhile.
+    /// Returns runs that contain every key now in the arena, and possibly some that are inserted concurrently.
     pub(super) fn runs(&self, arena: &Arena) -> Runs {
-        // A panic while it was held left the last complete view.
+        // A panic under the lock leaves the last complete view in place.
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let mut next = match state.last {
             None => arena.first(),
@@ -124,13 +122,13 @@ impl Ordered {
         Arc::clone(&state.runs)
     }
 
-    /// The bytes of the present runs; older ones live as long as the cursors that use them.
+    /// The size of the current runs. Older runs, kept alive by cursors, are not counted.
     pub(super) fn allocated_bytes(&self) -> usize {
         self.allocated_bytes.load(Ordering::Relaxed)
     }
 }
 
-/// The first ten bytes of a key as two numbers, zeros behind a shorter one: keys in order have numbers in order.
+/// The first ten bytes of a key, zero-padded, as two integers that preserve key order.
 fn words(key: &[u8]) -> (u16, u64) {
     let keyspace = match key {
         [first, second, ..] => u16::from_be_bytes([*first, *second]),
@@ -140,7 +138,7 @@ fn words(key: &[u8]) -> (u16, u64) {
     (keyspace, word(key, 2))
 }
 
-/// The eight bytes of a key from here on, zeros behind its end.
+/// The eight bytes of a key at offset `from`, zero-padded.
 fn word(key: &[u8], from: usize) -> u64 {
     let rest = key.get(from..).unwrap_or_default();
     match rest.first_chunk::<8>() {
@@ -153,9 +151,9 @@ fn word(key: &[u8], from: usize) -> u64 {
     }
 }
 
-/// Sorts elements whose words are those at `depth_bytes` of their keys, and who are equal before that. Where many are
-/// equal there as well, their words are replaced by the next ones for a while, so that a key's node is touched once for
-/// every eight bytes it shares with others, not for every comparison.
+/// Sorts elements whose keys are equal up to `depth_bytes` and whose words hold the eight bytes at that offset. Large groups with
+/// equal words temporarily load their next words and recurse. A node is thus dereferenced once per eight shared bytes instead of
+/// once per comparison.
 fn sort(elements: &mut [Element], arena: &Arena, depth_bytes: usize) {
     elements.sort_unstable_by_key(|element| element.words());
     for group in elements.chunk_by_mut(|left, right| left.words() == right.words()) {

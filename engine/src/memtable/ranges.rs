@@ -1,4 +1,4 @@
-//! Range tombstones: rare, but a thousand of them must not make a lookup walk over a thousand.
+//! A memtable's range tombstones, indexed so that a lookup does not scan them all.
 //!
 //! ```text
 //!   trees       of 300 │ 70 │ 12 │ 1 tombstones     the newest is last; merged like the runs of the ordered view
@@ -6,7 +6,7 @@
 //! ```
 //!
 //! With n tombstones a lookup costs O(log² n) comparisons in each of O(log n) trees, an insert O(log² n) amortised, and
-//! memory is O(n log n), however the ranges overlap. A memtable without any costs a lookup one load of a flag.
+//! memory is O(n log n), however the ranges overlap. Without range tombstones, a lookup costs one atomic load.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -31,7 +31,7 @@ pub(super) struct Ranges {
 }
 
 impl Ranges {
-    /// Adds one. One whose end is not behind its start covers nothing.
+    /// Adds a tombstone. If its end is not after its start, it covers nothing.
     pub(super) fn insert(&self, _writer: &mut Writer<'_>, tombstone: RangeTombstone) {
         let mut trees = Vec::clone(&self.trees.load());
         let mut tombstones = vec![tombstone];
@@ -52,7 +52,7 @@ impl Ranges {
         self.trees.load().iter().filter_map(|tree| tree.tree.covering(key, at)).max()
     }
 
-    /// The wanted ones, by start, then end, then sequence.
+    /// The tombstones that satisfy `is_wanted`, sorted by start, end and sequence.
     pub(super) fn matching(&self, is_wanted: impl Fn(&RangeTombstone) -> bool) -> Vec<RangeTombstone> {
         let trees = self.trees.load();
         let wanted = trees.iter().flat_map(|tree| &tree.tombstones).filter(|tombstone| is_wanted(tombstone));

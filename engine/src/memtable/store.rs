@@ -1,18 +1,18 @@
-//! A memtable that is written by one thread at a time and read by any number, who wait for nobody.
+//! The memtable: one writer at a time, and any number of readers that never wait for it.
 //!
 //! ```text
 //!   insert ─▶ arena    the entry's bytes, written once ──┬─▶ index    a new key's slot, or the node's newest version
-//!                                                        └─▶ insert order ─▶ ordered view, when somebody scans
-//!   get    ─▶ index ─▶ node ─▶ newest version ─▶ older ...     until one is at or below the sequence asked for
+//!                                                        └─▶ insertion order ─▶ ordered view, built for scans
+//!   get    ─▶ index ─▶ node ─▶ newest version ─▶ older ...     until one is at or below the requested sequence
 //!   cursor ─▶ ordered view ─▶ nodes ─▶ their versions
 //! ```
 //!
-//! A lookup costs two cache misses: the slot, and the node with its newest version behind it. Every version stays until
-//! the memtable is dropped: overwriting a key a million times costs memory (a flush ends it), but a reader of the newest
-//! version nothing. A reader at an old sequence walks over the newer ones.
+//! A lookup costs two cache misses: the slot, and the node with its adjacent version. All versions are kept until the memtable is
+//! dropped. Repeated overwrites of a key use memory until the next flush, but do not slow down reads of the newest version. A read at
+//! an older sequence walks past the newer versions.
 //!
-//! Many of the ideas are RocksDB's (an arena, entries published through pointers), with a hash table in the place of the
-//! skip list and order made on demand.
+//! The design follows RocksDB (an arena, entries published through pointers), but uses a hash table with lazy sorting instead of a
+//! skip list.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ use super::ranges::Ranges;
 
 pub(crate) use super::counters::Usage;
 
-/// The slots that each hash table begins with.
+/// The initial number of slots per hash table shard.
 const SLOTS: usize = 16;
 
 /// The newest writes: all versions of all keys, and range tombstones.
@@ -44,12 +44,12 @@ pub(crate) struct Memtable {
 }
 
 impl Memtable {
-    /// An empty memtable that will hold about this many bytes; it may grow beyond.
+    /// An empty memtable. `capacity_bytes` is a sizing hint, not a limit.
     pub(crate) fn new(capacity_bytes: usize) -> Self {
         Self::with_slots(capacity_bytes, SLOTS)
     }
 
-    /// An empty memtable with this many slots, a power of two, in each of its first hash tables.
+    /// An empty memtable with `slots` initial slots, a power of two, per hash table shard.
     pub(super) fn with_slots(capacity_bytes: usize, slots: usize) -> Self {
         Self {
             index: Index::new(slots),
@@ -60,8 +60,8 @@ impl Memtable {
         }
     }
 
-    /// Inserts a version. The sequences of one key must ascend; `hash` is the key's `key_hash`. Readers see it as soon as
-    /// this returns, or a little before.
+    /// Inserts a version. A key's sequences must ascend, and `hash` must be its `key_hash`. The version is visible to readers
+    /// by the time this returns.
     pub(crate) fn insert(&self, entry: EntryRef<'_>, hash: u64) {
         let mut writer = self.arena.writer();
         let known = self.index.find(&self.arena, entry.key, hash);
@@ -82,7 +82,7 @@ impl Memtable {
         self.ranges.insert(&mut writer, tombstone);
     }
 
-    /// The newest version of a key at or below sequence `at`, range tombstones aside. Its value is a copy.
+    /// The newest version of a key at or below `at`, ignoring range tombstones. Copies the value.
     pub(crate) fn get(&self, key: &[u8], hash: u64, at: Sequence) -> Option<Version> {
         let mut version = self.newest(key, hash)?;
         while version.sequence() > at {
@@ -105,22 +105,22 @@ impl Memtable {
         self.ranges.matching(|_| true)
     }
 
-    /// Those of them that are wanted. The others are not copied.
+    /// The range tombstones that satisfy `is_wanted`. The others are not copied.
     pub(crate) fn range_tombstones_where(&self, is_wanted: impl Fn(&RangeTombstone) -> bool) -> Vec<RangeTombstone> {
         self.ranges.matching(is_wanted)
     }
 
-    /// A cursor over everything that is inserted by now.
+    /// A cursor over all versions inserted so far.
     pub(crate) fn cursor(self: &Arc<Self>) -> MemtableCursor {
         MemtableCursor::new(Arc::clone(self), None)
     }
 
-    /// The same, of each key only with the newest version at or below sequence `at`.
+    /// A cursor that yields only each key's newest version at or below `at`.
     pub(crate) fn cursor_at(self: &Arc<Self>, at: Sequence) -> MemtableCursor {
         MemtableCursor::new(Arc::clone(self), Some(at))
     }
 
-    /// How much there is.
+    /// Entry counts and sizes.
     pub(crate) fn usage(&self) -> Usage {
         self.counters.usage()
     }

@@ -1,4 +1,4 @@
-//! Overlapping range tombstones as one reader sees them: disjoint ranges, each with its newest tombstone.
+//! Splits overlapping range tombstones into disjoint fragments, each with the sequence of its newest tombstone.
 //!
 //! ```text
 //!   tombstones   a ═══════5═══════ g          fragments   a..c  5
@@ -6,7 +6,7 @@
 //!                                                         e..g  5
 //! ```
 //!
-//! A sweep over the bounds with a heap of the tombstones that have begun: n tombstones take O(n log n) time and make fewer
+//! A sweep over the bounds keeps the active tombstones in a heap. For n tombstones it takes O(n log n) time and produces fewer
 //! than 2n fragments, however they overlap.
 
 use std::collections::BinaryHeap;
@@ -24,7 +24,7 @@ pub(crate) struct Fragments {
 }
 
 impl Fragments {
-    /// The fragments of these tombstones. One whose end is not behind its start covers nothing.
+    /// Fragments these tombstones. One whose end is not after its start covers nothing.
     pub(crate) fn new(mut tombstones: Vec<RangeTombstone>) -> Self {
         tombstones.retain(|tombstone| tombstone.start < tombstone.end);
         tombstones.sort_unstable();
@@ -33,7 +33,7 @@ impl Fragments {
         bounds.dedup();
         let mut fragments: Vec<RangeTombstone> = Vec::new();
         let mut waiting = tombstones.iter().peekable();
-        // By sequence; those that have ended are taken out when they come to the top.
+        // Ordered by sequence. Tombstones that have ended are removed lazily, when they reach the top.
         let mut begun: BinaryHeap<(Sequence, &Bytes)> = BinaryHeap::new();
         for pair in bounds.windows(2) {
             while let Some(tombstone) = waiting.next_if(|tombstone| tombstone.start == *pair[0]) {
@@ -51,17 +51,16 @@ impl Fragments {
         Self { fragments }
     }
 
-    /// Whether there is none.
     pub(crate) fn is_empty(&self) -> bool {
         self.fragments.is_empty()
     }
 
-    /// All of them, in key order.
+    /// All fragments, in key order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &RangeTombstone> {
         self.fragments.iter()
     }
 
-    /// Those that overlap `start..end`, in key order.
+    /// The fragments that overlap `start..end`, in key order.
     pub(crate) fn overlapping<'a>(&'a self, start: &Bytes, end: &'a Bytes) -> impl Iterator<Item = &'a RangeTombstone> {
         let first = self.fragments.partition_point(|fragment| fragment.end <= *start);
         self.fragments[first..].iter().take_while(move |fragment| fragment.start < *end)

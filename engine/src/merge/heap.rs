@@ -1,4 +1,4 @@
-//! Several cursors as one: a heap of sources by the entry each stands at.
+//! A k-way merging cursor: a binary heap of sources, ordered by their current entries.
 //!
 //! ```text
 //!   memtable   a9      c4            ┐
@@ -6,9 +6,8 @@
 //!   run                c1            ┘             c1
 //! ```
 //!
-//! A source that must load is loaded before anything else is told: as long as one source cannot say where it stands, the
-//! merge cannot either. Moving on compares the top with its two children only, which is all it takes while one source
-//! gives many entries in a row. A merge walks the way of its last `seek` and does not turn round.
+//! While any source is `Unloaded`, so is the merge. Advancing compares the top source only with its two children as long as that
+//! source keeps supplying the next entry. A merge moves in the direction of its last `seek` and cannot reverse without another.
 
 use std::cmp::Ordering;
 
@@ -19,9 +18,9 @@ use crate::format::entry::EntryRef;
 /// A cursor over the union of its sources' entries. No entry may be in two sources.
 pub(crate) struct MergeCursor<C> {
     sources: Vec<C>,
-    /// Indexes of the sources that stand at an entry, as a binary heap: the first entry in the direction comes first.
+    /// Indexes of the sources positioned at an entry, as a binary heap with the next entry on top.
     heap: Vec<u32>,
-    /// Sources that wait to be loaded, the last one first.
+    /// A stack of the sources that need to load.
     unloaded: Vec<u32>,
     direction: Direction,
 }
@@ -37,7 +36,7 @@ impl<C: Cursor> MergeCursor<C> {
         Self { heap: Vec::with_capacity(sources.len()), sources, unloaded: Vec::new(), direction: Direction::Forward }
     }
 
-    /// The sources, to ask what they have read.
+    /// The sources, for example to collect their read costs.
     pub(crate) fn sources_mut(&mut self) -> &mut [C] {
         &mut self.sources
     }
@@ -50,7 +49,7 @@ impl<C: Cursor> MergeCursor<C> {
         }
     }
 
-    /// Puts a source that has moved where it belongs: into the heap, among the unloaded, or nowhere.
+    /// Adds a source to the heap or the unloaded stack according to its state. An exhausted source goes in neither.
     fn place(&mut self, source: u32) {
         match self.sources[source as usize].at() {
             At::Entry => {
@@ -91,7 +90,7 @@ impl<C: Cursor> MergeCursor<C> {
         }
     }
 
-    /// The top source has moved on.
+    /// Restores the heap after the top source has moved.
     fn settle_top(&mut self) {
         let top = self.heap[0];
         match self.sources[top as usize].at() {

@@ -1,11 +1,11 @@
-//! Many ordered sources as one.
+//! Merging of sorted sources, and version retention.
 //!
 //! ```text
-//!   heap           a cursor over the union of cursors
-//!   fragments      range tombstones as one reader sees them: disjoint ranges
-//!   stripes        range tombstones as the readers of a merge tell them apart
-//!   segment_tree   range tombstones for readers at any sequence
-//!   retain         which versions somebody can still read: what a flush or a compaction keeps
+//!   heap           k-way merging cursor
+//!   fragments      range tombstones as disjoint ranges, for one reader
+//!   stripes        range tombstones grouped by snapshot stripe, for flushes and compactions
+//!   segment_tree   range tombstone lookups at any sequence
+//!   retain         which versions a flush or a compaction must keep
 //! ```
 
 mod fragments;

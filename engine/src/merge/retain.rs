@@ -1,24 +1,24 @@
-//! Which versions somebody can still read. The one place where data is forgotten, as a pure decision per entry.
+//! Version retention: a pure, per-entry decision on whether a flush or compaction keeps a version.
 //!
 //! ```text
 //!   snapshots        4        8                  now
 //!   versions   2 ●   3 ●   6 ●   7 ●   9 ●
-//!   kept           ● 3 (for 4)   ● 7 (for 8)  ● 9 (for now)         2 and 6 nobody can read
+//!   kept           ● 3 (for 4)   ● 7 (for 8)  ● 9 (for now)         no reader can see 2 or 6
 //! ```
 //!
-//! A tombstone is an answer too: it goes only where nothing older can lie below, and when no snapshot older than it is
-//! alive. Entries come in cursor order: key ascending, newest version first.
+//! A tombstone is dropped only if no older version can exist below the output and no live snapshot is older than it. Entries must
+//! arrive in cursor order: key ascending, newest version first.
 
 use super::Stripes;
 use crate::format::Sequence;
 use crate::format::entry::EntryRef;
 
-/// Who reads, and what lies below.
+/// The snapshots and other conditions that determine which versions to keep.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Readers {
     /// The sequences at which snapshots read, ascending.
     pub(crate) snapshots: Vec<Sequence>,
-    /// Whether no older version of the keys at hand can lie anywhere else.
+    /// Whether the merge is bottommost: no older version of its keys can exist outside its inputs.
     pub(crate) is_bottom: bool,
     /// Entries that expire at or before this wall time have expired for every reader; 0 for none.
     pub(crate) expired_until_micros: u64,
@@ -38,30 +38,30 @@ pub(crate) enum Dropped {
 }
 
 impl Readers {
-    /// The first reader at or behind `sequence`: a snapshot's sequence, or the end of all sequences for those to come.
+    /// The oldest snapshot at or after `sequence`, or `u64::MAX` (future readers) if there is none.
     pub(crate) fn first_reader(&self, sequence: Sequence) -> Sequence {
         let index = self.snapshots.partition_point(|snapshot| *snapshot < sequence);
         self.snapshots.get(index).copied().unwrap_or(Sequence(u64::MAX))
     }
 
-    /// Whether everybody who reads `sequence` at all also reads `newer`.
+    /// Whether every reader that sees `sequence` also sees `newer`.
     fn is_hidden(&self, sequence: Sequence, newer: Sequence) -> bool {
         self.first_reader(sequence) >= newer
     }
 
-    /// Whether a tombstone of this sequence may go, with nothing below it.
+    /// Whether a tombstone with this sequence can be dropped.
     pub(crate) fn is_tombstone_done(&self, sequence: Sequence) -> bool {
         self.is_bottom && self.snapshots.first().is_none_or(|oldest| sequence <= *oldest)
     }
 }
 
-/// Decides entry after entry.
+/// Applies the retention rules to a stream of entries.
 #[derive(Debug)]
 pub(crate) struct Retain<'a> {
     readers: &'a Readers,
     tombstones: &'a Stripes,
     key: Vec<u8>,
-    /// The version of `key` that came last.
+    /// The sequence of the previous version of `key`.
     newer: Option<Sequence>,
 }
 
@@ -70,7 +70,7 @@ impl<'a> Retain<'a> {
         Self { readers, tombstones, key: Vec::new(), newer: None }
     }
 
-    /// Whether `entry`, the next in cursor order, is kept; if not, why.
+    /// Returns `None` to keep `entry`, the next in cursor order, or the reason to drop it.
     pub(crate) fn decide(&mut self, entry: &EntryRef<'_>) -> Option<Dropped> {
         let newer = if self.key == entry.key { self.newer } else { None };
         if newer.is_none() {

@@ -1,10 +1,10 @@
-//! Which of many overlapping range tombstones covers a key, for a reader at any sequence: a segment tree.
+//! A segment tree that finds the newest range tombstone covering a key at any sequence.
 //!
 //! ```text
 //!   bounds      a      c      f      k      z             every start and end, once
 //!   segments       [a,c)  [c,f)  [f,k)  [k,z)             a tombstone covers a range of them
-//!   nodes       1 ─ 2 ─ 4,5 ─ ...                         it is noted in the few nodes that make up that range
-//!   lookup      the key's segment, then up to the root: the highest sequence at or below the one asked for
+//!   nodes       1 ─ 2 ─ 4,5 ─ ...                         it is stored in the O(log n) nodes that span that range
+//!   lookup      from the key's segment up to the root: the highest sequence at or below the requested one
 //! ```
 //!
 //! With n tombstones a lookup costs O(log² n) comparisons, and memory is O(n log n), however the ranges overlap.
@@ -24,7 +24,7 @@ pub(crate) struct SegmentTree {
 }
 
 impl SegmentTree {
-    /// The tree of these tombstones, in any order. One whose end is not behind its start covers nothing.
+    /// Builds the tree from tombstones in any order. One whose end is not after its start covers nothing.
     pub(crate) fn new(tombstones: &[RangeTombstone]) -> Self {
         let mut bounds: Vec<Bytes> = tombstones.iter().flat_map(|it| [it.start.clone(), it.end.clone()]).collect();
         bounds.sort_unstable();
@@ -70,7 +70,7 @@ impl SegmentTree {
         highest
     }
 
-    /// Bytes that it takes, the keys aside: these it shares with the tombstones.
+    /// Its memory use, excluding the keys, which it shares with the tombstones.
     pub(crate) fn allocated_bytes(&self) -> usize {
         let lists: usize = self.nodes.iter().map(|list| list.capacity() * size_of::<Sequence>()).sum();
         lists + self.bounds.capacity() * size_of::<Bytes>() + self.nodes.capacity() * size_of::<Vec<Sequence>>()

@@ -1,13 +1,13 @@
-//! Range tombstones by snapshot stripe: a merge keeps no more of them than its readers can tell apart.
+//! Range tombstones grouped by snapshot stripe, so that a merge keeps only those that its readers can distinguish.
 //!
 //! ```text
 //!   snapshots             4            8                  now
-//!   stripes     1 2 3 4   │   5 6 7 8  │   9 10 ...        no reader sees the one half of a stripe and not the other,
-//!   fragments   newest of each          newest of each     so of each stripe the newest tombstone of a key suffices
+//!   stripes     1 2 3 4   │   5 6 7 8  │   9 10 ...        a reader sees all of a stripe or none of it, so the newest
+//!   fragments   newest of each          newest of each     tombstone per key in each stripe is enough
 //! ```
 //!
-//! Every tombstone is in one stripe, so all stripes together have fewer than two fragments a tombstone, however many
-//! snapshots live. (RocksDB's word: `range_del_aggregator.h`.)
+//! Each tombstone is in exactly one stripe, so there are fewer than two fragments per tombstone in total, however many snapshots
+//! are live. The term "stripe" comes from RocksDB's `range_del_aggregator.h`.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ impl Stripes {
         self.by_reader.get(&reader)?.covering(key)
     }
 
-    /// What somebody can still read, or needs to hide something: by start, then end, then sequence.
+    /// The fragments that are still visible or still hide data, sorted by start, end and sequence.
     pub(crate) fn kept(&self, readers: &Readers) -> Vec<RangeTombstone> {
         let fragments = self.by_reader.values().flat_map(Fragments::iter);
         let mut kept: Vec<RangeTombstone> =

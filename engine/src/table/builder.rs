@@ -1,13 +1,13 @@
-//! Builds a table from entries in order, without waiting for the disk at each.
+//! Builds a table from sorted entries. Output is buffered, so adding an entry does no I/O.
 //!
 //! ```text
-//!   add ──▶ data block ── full ──▶ sealed into the buffer ── the next key gives its separator ──▶ partition
-//!           partition  ── full ──▶ sealed into the buffer behind its data blocks ──▶ top index
-//!   write_buffered ──▶ one append of all that is sealed           finish ──▶ the rest, and a sync
+//!   add ──▶ data block ── full ──▶ sealed into the buffer ── the next key determines its separator ──▶ partition
+//!           partition  ── full ──▶ sealed into the buffer after its data blocks ──▶ top index
+//!   write_buffered ──▶ one append of all sealed blocks            finish ──▶ the rest, and a sync
 //! ```
 //!
-//! A block's separator lies between its last key and the first key of the next block, so a block waits for that key
-//! before it enters the index. The file's name becomes durable by its folder's sync, which is the caller's.
+//! A block's separator lies between its last key and the next block's first key, so the block is indexed only when that key arrives.
+//! The caller must sync the directory to make the file's name durable.
 
 use bytes::{Bytes, BytesMut};
 
@@ -27,11 +27,11 @@ pub(crate) struct Builder<F> {
     file: F,
     options: TableOptions,
     sealer: Sealer,
-    /// What is sealed and not written.
+    /// Sealed blocks that have not been written yet.
     buffer: BytesMut,
     written_bytes: u64,
     block: BlockBuilder,
-    /// The last data block, until the next key gives its separator.
+    /// The last data block, until the next key determines its separator.
     waiting: Option<Handle>,
     /// The hash of the key added last.
     last_hash: u64,
@@ -39,7 +39,7 @@ pub(crate) struct Builder<F> {
     top: IndexBuilder,
     tombstones: Vec<RangeTombstone>,
     properties: Properties,
-    /// A partition or another uncompressed block, while it is put together.
+    /// Scratch space for building a partition or another uncompressed block.
     scratch: BytesMut,
 }
 
@@ -105,7 +105,7 @@ impl<F: File> Builder<F> {
         self.properties.tally.add(&entry);
     }
 
-    /// Adds a range tombstone; their order does not matter. One that covers nothing is none.
+    /// Adds a range tombstone, in any order. Empty ranges are ignored.
     pub(crate) fn add_range_tombstone(&mut self, tombstone: RangeTombstone) {
         if tombstone.start < tombstone.end {
             self.tombstones.push(tombstone);
@@ -117,7 +117,7 @@ impl<F: File> Builder<F> {
         self.buffer.len()
     }
 
-    /// Bytes of the file so far, written or not: what a caller who cuts tables by size asks for.
+    /// The file size so far, including buffered data. Callers use it to split output by size.
     pub(crate) fn file_bytes(&self) -> u64 {
         self.offset() + self.block.bytes() as u64
     }
@@ -127,7 +127,7 @@ impl<F: File> Builder<F> {
         self.properties.tally.entries
     }
 
-    /// Appends what is sealed, in one call.
+    /// Writes the buffered blocks with one append.
     pub(crate) async fn write_buffered(&mut self) -> Result<(), DiskError> {
         if !self.buffer.is_empty() {
             let chunk = self.buffer.split().freeze();
@@ -139,8 +139,8 @@ impl<F: File> Builder<F> {
         Ok(())
     }
 
-    /// Writes the rest and syncs the file. There must have been an entry or a range tombstone: a table of nothing has no
-    /// place in any order.
+    /// Writes the rest and syncs the file. The table must contain an entry or a range tombstone, because an empty table has no
+    /// key range.
     pub(crate) async fn finish(mut self) -> Result<Properties, DiskError> {
         assert!(self.entries() > 0 || !self.tombstones.is_empty(), "a table holds something");
         let footer = self.close();
@@ -175,7 +175,7 @@ impl<F: File> Builder<F> {
         Footer { top, properties, tombstones, number, version: FORMAT_VERSION }.encode(self.offset())
     }
 
-    /// The key range, and the counts, with the range tombstones in them.
+    /// Computes the key range and the final counts, including range tombstones.
     fn add_up_keys(&mut self) {
         if self.entries() > 0 {
             self.properties.end = [self.block.last().0, &[0]].concat().into();
@@ -195,7 +195,7 @@ impl<F: File> Builder<F> {
         self.properties.tally = self.properties.tally.clone().finished();
     }
 
-    /// The properties hold the length of the file, which holds the properties: their own length does not depend on it.
+    /// The properties include the file length, which includes the properties. Encoding twice works because their size is fixed.
     fn seal_properties(&mut self) -> Handle {
         self.properties.encode(&mut self.scratch);
         let sealed_bytes = self.scratch.len() + crate::format::seal::TRAILER_BYTES;

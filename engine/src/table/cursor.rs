@@ -1,16 +1,16 @@
-//! Moves over a table in both directions, one data block in hand, and says when it needs another.
+//! A bidirectional table cursor. It holds one data block at a time and reports when it needs to load another.
 //!
 //! ```text
-//!   seek ──▶ route: (partition, block, place in the block) ──▶ settle: partition there? block there? ──▶ position
+//!   seek ──▶ route: (partition, block, place in the block) ──▶ settle: partition and block in memory? ──▶ position
 //!                          ▲                                      │ no: At::Unloaded, load() reads and settles again
 //!                          └── next / previous leave the block ───┘
 //!
-//!   reading ahead   one read of `readahead_bytes` from the block on (backwards: up to its end): the window
-//!                   [═ block ═ block ═ partition ═ block ═]    blocks are taken from it before the cache is asked
+//!   readahead   the window: one read of `readahead_bytes` that starts at the block (backward: ends with it)
+//!               [═ block ═ block ═ partition ═ block ═]    the window is checked before the cache
 //! ```
 //!
-//! A movement inside a block allocates nothing but what the key's buffer grows by. A fault that a synchronous movement
-//! meets is kept: the cursor stands at `Unloaded`, and `load` returns it.
+//! Moving within a block allocates only to grow the key buffer. If a synchronous move hits a fault, the cursor reports `Unloaded`
+//! and `load` returns the error.
 
 use std::sync::Arc;
 
@@ -27,20 +27,20 @@ use crate::format::partition::Partition;
 use crate::format::seal::Handle;
 use crate::world::File;
 
-/// The most that is read ahead, whatever was asked for.
+/// The upper limit on readahead.
 const READAHEAD_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// How a cursor reads.
+/// Cache and readahead settings for a cursor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct CursorSettings {
-    /// Whether blocks that it read stay in the cache.
+    /// Whether to add the blocks read to the block cache.
     pub(crate) fill_cache: bool,
-    /// Bytes that it reads at once; 0 for one block.
+    /// Bytes to read at once; 0 for one block.
     pub(crate) readahead_bytes: usize,
 }
 
 impl Default for CursorSettings {
-    /// Keeps what it reads, block by block.
+    /// Fills the cache, with no readahead.
     fn default() -> Self {
         Self { fill_cache: true, readahead_bytes: 0 }
     }
@@ -60,13 +60,13 @@ enum Choice {
 enum Place {
     First,
     Last,
-    /// The first entry at or behind the target.
+    /// The first entry at or after the target.
     AtOrBehind,
     /// The last entry before the target.
     Before,
 }
 
-/// Where a movement leads.
+/// The destination of a move.
 #[derive(Debug, Clone, Copy)]
 struct Route {
     partition: usize,
@@ -74,7 +74,7 @@ struct Route {
     place: Place,
 }
 
-/// The data block in hand.
+/// The current data block.
 #[derive(Debug, Default)]
 struct Held {
     partition: usize,
@@ -86,23 +86,23 @@ struct Held {
 enum State {
     Entry,
     End,
-    /// The movement goes on when this block is there.
+    /// The move continues once this block is loaded.
     Waiting(Route, Handle),
     Failed(Error),
 }
 
-/// A cursor over the entries of a table; range tombstones are none.
+/// A cursor over a table's entries, excluding range tombstones.
 pub(crate) struct TableCursor<F> {
     table: Arc<Table<F>>,
     settings: CursorSettings,
     state: State,
     held: Held,
     position: Position,
-    /// The partition in hand, and its number.
+    /// The current partition and its number.
     partition: Option<(usize, Bytes)>,
     /// The target of the last `seek`.
     target: Vec<u8>,
-    /// What was read ahead, and where it begins in the file.
+    /// The readahead buffer, which starts at `window_offset` in the file.
     window: Bytes,
     window_offset: u64,
     /// Offsets of the blocks that count as empty.
@@ -182,7 +182,7 @@ impl<F: File> Cursor for TableCursor<F> {
 }
 
 impl<F: File> TableCursor<F> {
-    /// What its movements touched since the last time this was asked.
+    /// Returns the read cost since the previous call.
     pub(crate) fn take_cost(&mut self) -> ReadCost {
         std::mem::take(&mut self.cost)
     }
@@ -212,7 +212,7 @@ impl<F: File> TableCursor<F> {
         Ok(Some(Route { partition, choice: Choice::Holding, place }))
     }
 
-    /// The block ended, or could not be read on.
+    /// Handles reaching the end of the block, or a fault in it.
     fn leave(&mut self, moved: Result<bool, Fault>, forward: bool) {
         let Held { partition, block, .. } = self.held;
         let route = match moved {
@@ -238,7 +238,7 @@ impl<F: File> TableCursor<F> {
         }
     }
 
-    /// Follows a route as far as it goes without waiting; `loaded` is the block that it waited for.
+    /// Follows a route as far as possible without I/O. `loaded` is the block that the route was waiting for.
     fn settle(&mut self, route: Route, loaded: Option<Bytes>) {
         self.state = self.try_settle(route, loaded).unwrap_or_else(State::Failed);
     }
@@ -263,7 +263,7 @@ impl<F: File> TableCursor<F> {
             }
             let chosen = self.choose(route).map_err(|fault| self.table.source.corrupt(partition_handle, fault))?;
             let Some((block, handle)) = chosen else {
-                // Behind the last block of the partition.
+                // Past the last block of the partition.
                 route = Route { partition: route.partition + 1, choice: Choice::Number(0), place: Place::First };
                 continue;
             };
@@ -293,7 +293,7 @@ impl<F: File> TableCursor<F> {
         }
     }
 
-    /// The data block that a route leads to; `None` behind the last of the partition.
+    /// The data block that a route leads to; `None` past the partition's last block.
     fn choose(&self, route: Route) -> Result<Option<(usize, Handle)>, Fault> {
         let (_, bytes) = self.partition.as_ref().expect("the route's partition was taken in hand");
         let index = Partition::parse(bytes)?.index;
@@ -309,7 +309,7 @@ impl<F: File> TableCursor<F> {
         Ok(Some((block, index.handle(block)?)))
     }
 
-    /// Goes to a place in the block in hand; false when it lies outside.
+    /// Positions within the current block; false if the position is outside it.
     fn place(&mut self, place: Place) -> Result<bool, Fault> {
         let block = self.held.layout.view(&self.held.bytes);
         match place {
@@ -321,7 +321,7 @@ impl<F: File> TableCursor<F> {
         }
     }
 
-    /// A block, if it is there without waiting: the loaded one, from the window, or from the cache.
+    /// Gets a block without I/O: from `loaded`, the readahead window or the cache.
     fn take(&mut self, handle: Handle, loaded: &mut Option<Bytes>) -> Result<Option<Bytes>, Error> {
         if let Some(block) = loaded.take() {
             return Ok(Some(block));
@@ -343,13 +343,13 @@ impl<F: File> TableCursor<F> {
 
     fn keep(&self, handle: Handle, block: &Bytes) {
         if self.settings.fill_cache {
-            // A block that is a part of the window would keep all of it in memory.
+            // Copy the block: a slice of the window would pin the whole window in the cache.
             let own = if self.window.is_empty() { block.clone() } else { Bytes::copy_from_slice(block) };
             self.table.source.keep(handle, own);
         }
     }
 
-    /// Reads a block, and what follows it (moving back: what precedes it) when reading ahead.
+    /// Reads a block, with readahead in the direction of travel if enabled.
     async fn read(&mut self, handle: Handle, route: Route) -> Result<Bytes, Error> {
         let partition_handle = self.table.top().handle(route.partition);
         let readahead = (self.settings.readahead_bytes as u64).min(READAHEAD_BYTES_MAX);
@@ -372,7 +372,7 @@ impl<F: File> TableCursor<F> {
         Ok(block)
     }
 
-    /// What to read at once when a block is missing: no byte in front of the file, none behind its blocks.
+    /// The range to read for a missing block, clamped between the start of the file and the top index.
     fn ahead(&self, handle: Handle, place: Place, readahead: u64) -> Handle {
         let end = handle.offset.saturating_add(u64::from(handle.length_bytes));
         let (begin, end) = match place {
@@ -387,12 +387,12 @@ impl<F: File> TableCursor<F> {
     }
 }
 
-/// The way to the entry behind a block.
+/// The route to the first entry after a block.
 fn behind(partition: usize, block: usize) -> Route {
     Route { partition, choice: Choice::Number(block + 1), place: Place::First }
 }
 
-/// The way to the entry before a block; `None` before the first.
+/// The route to the last entry before a block; `None` for the table's first block.
 fn before(partition: usize, block: usize) -> Option<Route> {
     if block > 0 {
         return Some(Route { partition, choice: Choice::Number(block - 1), place: Place::Last });

@@ -1,13 +1,13 @@
-//! Files of tables, of which only so many are open at once: a process may open 1,024 files on many systems, and a database
-//! of a terabyte has more tables than that.
+//! A bounded cache of open table files. Many systems limit a process to 1,024 file descriptors, and a terabyte database has more
+//! tables than that.
 //!
 //! ```text
-//!   read ─▶ is it open? ── yes ─▶ the file                      one atomic load, no lock
-//!              └─ no ─▶ opened again ─▶ more than allowed? ─▶ the oldest that was not read since the last look is closed
+//!   read ─▶ open? ── yes ─▶ the file                      one atomic load, no lock
+//!             └─ no ─▶ reopen ─▶ over the limit? ─▶ close the oldest file not read since the last sweep
 //! ```
 //!
-//! The order is that of the second chance (CLOCK). A file that is being read stays open until the read is done. One whose
-//! name is about to be removed can never be opened again: who still reads it keeps it open with [`TableFile::keep_open`].
+//! Eviction uses second chance (CLOCK). A file stays open while a read is using it. An unlinked file cannot be reopened, so a table
+//! that still has readers must be pinned with [`TableFile::keep_open`] before it is removed.
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -20,7 +20,7 @@ use arc_swap::ArcSwapOption;
 
 use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
 
-/// Files that are open when neither the options nor the world say how many may be.
+/// The open file limit if neither the options nor the disk provide one.
 const FILES_MOST: usize = 1_000;
 
 type Opening<F> = Pin<Box<dyn Future<Output = Result<F, DiskError>> + Send>>;
@@ -29,11 +29,11 @@ type Opening<F> = Pin<Box<dyn Future<Output = Result<F, DiskError>> + Send>>;
 pub(crate) struct OpenFiles<F> {
     open: Box<dyn Fn(PathBuf) -> Opening<F> + Send + Sync>,
     most: usize,
-    /// Those that may be closed, in the order in which they were opened or last found to be read.
+    /// The CLOCK queue of evictable files.
     closable: Mutex<VecDeque<Weak<Slot<F>>>>,
 }
 
-/// The place of one file, open or not.
+/// The state of one file, open or closed.
 struct Slot<F> {
     path: PathBuf,
     file: ArcSwapOption<F>,
@@ -41,14 +41,14 @@ struct Slot<F> {
     stays_open: AtomicBool,
 }
 
-/// The file of a table. It is open, or can be opened again.
+/// A table's file, reopened on demand.
 pub(crate) struct TableFile<F> {
     slot: Arc<Slot<F>>,
     files: Option<Arc<OpenFiles<F>>>,
 }
 
 impl<F: File> OpenFiles<F> {
-    /// At most `most` files of this disk; without, as many as suit it.
+    /// Keeps at most `most` files open; `None` uses the disk's recommended limit.
     pub(crate) fn new<D: Disk<File = F>>(disk: &D, most: Option<usize>) -> Arc<Self> {
         let most = most.or_else(|| disk.open_files_most()).unwrap_or(FILES_MOST).max(1);
         let disk = disk.clone();
@@ -68,7 +68,7 @@ impl<F: File> OpenFiles<F> {
 
     async fn open_again(&self, slot: &Arc<Slot<F>>) -> Result<Arc<F>, DiskError> {
         let opened = match (self.open)(slot.path.clone()).await {
-            // The process may have no files left for others' sake: there are some that we can do without.
+            // Other parts of the process may have exhausted the file descriptors. Close some tables and retry.
             Err(error) if error.kind == DiskErrorKind::InputOutput && self.close_half() => {
                 (self.open)(slot.path.clone()).await?
             }
@@ -98,7 +98,7 @@ impl<F: File> OpenFiles<F> {
     }
 
     fn closable(&self) -> MutexGuard<'_, VecDeque<Weak<Slot<F>>>> {
-        // A panic under it leaves at worst a file open that nobody closes before its table goes.
+        // At worst, a panic under this lock leaves a file open until its table is dropped.
         self.closable.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -107,7 +107,7 @@ impl<F: File> OpenFiles<F> {
 fn close_down_to<F>(closable: &mut VecDeque<Weak<Slot<F>>>, most: usize) {
     while closable.len() > most {
         let Some(oldest) = closable.pop_front() else { return };
-        // Without a table it is closed already.
+        // The table was dropped, which closed its file.
         let Some(slot) = oldest.upgrade() else { continue };
         if slot.stays_open.load(Ordering::Relaxed) {
             continue;
@@ -137,7 +137,7 @@ impl<F: File> TableFile<F> {
     /// The file, opened again if it was closed.
     pub(crate) async fn get(&self) -> Result<Arc<F>, DiskError> {
         if let Some(file) = self.slot.file.load_full() {
-            // Readers share the line as long as nobody writes to it.
+            // Avoid a redundant store, which would invalidate the cache line for other readers.
             if !self.slot.was_read.load(Ordering::Relaxed) {
                 self.slot.was_read.store(true, Ordering::Relaxed);
             }
@@ -147,10 +147,10 @@ impl<F: File> TableFile<F> {
         files.open_again(&self.slot).await
     }
 
-    /// Keeps the file open from now on, whatever else is.
+    /// Exempts the file from eviction.
     pub(crate) async fn keep_open(&self) -> Result<(), DiskError> {
         if let Some(files) = &self.files {
-            // Whoever closes files holds the lock: afterwards it is either closed, and opened below, or stays.
+            // Eviction holds this lock, so the file was either already closed, and is reopened below, or stays open.
             let _closable = files.closable();
             self.slot.stays_open.store(true, Ordering::Relaxed);
         }

@@ -1,14 +1,14 @@
-//! Immutable sorted files: built once from front to back, then read by many at once.
+//! Tables (SSTables): immutable sorted files, written once sequentially and then read concurrently.
 //!
 //! ```text
-//!   entries in order ──▶ Builder ──▶ file ──▶ Table ── get      top index (in memory) ▶ partition ▶ data block
-//!                                               ├───── cursor   forwards, backwards, with or without reading ahead
-//!                                               ├───── verify   every byte, against what the table says of itself
-//!                                               └───── survey   every damaged block of a file, whatever else is damaged
+//!   sorted entries ──▶ Builder ──▶ file ──▶ Table ── get      top index (in memory) ▶ partition ▶ data block
+//!                                             ├───── cursor   forward or backward, with optional readahead
+//!                                             ├───── verify   checks every byte against the table's metadata
+//!                                             └───── survey   lists every damaged block, continuing past errors
 //! ```
 //!
-//! Nothing here knows whether a table is in use, nor which tables hold newer versions. A block is looked for in the cache
-//! first. What comes from the disk is checked before it is believed: an error names file, offset and length.
+//! This module does not know whether a table is live or which tables hold newer versions. Reads check the block cache first.
+//! Everything read from disk is validated, and errors report the file, offset and length.
 
 mod builder;
 mod cursor;
@@ -30,7 +30,7 @@ pub(crate) use survey::{PartKind, Survey, survey};
 
 use crate::format::Compression;
 
-/// What can be done about a damaged table.
+/// The remedy shown for a corrupt table.
 pub(crate) const ADVICE: &str = "nothing was changed; a running node rebuilds the block from other replicas (`stormglass \
                                  scrub`); otherwise restore this file from a backup, or move the data directory away and \
                                  let the other replicas fill a new one (`stormglass inspect table` shows what is readable)";
@@ -38,16 +38,16 @@ pub(crate) const ADVICE: &str = "nothing was changed; a running node rebuilds th
 /// How a table is laid out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct TableOptions {
-    /// Bytes after which a data block is full, before compression. An entry that is larger has a block of its own.
+    /// The target data block size before compression. A larger entry gets its own block.
     pub(crate) block_bytes: usize,
     /// How data blocks are compressed.
     pub(crate) compression: Compression,
-    /// Bits of filter a key, in thousandths; 0 for no filter.
+    /// Filter bits per key, in thousandths of a bit; 0 for no filter.
     pub(crate) filter_millibits_per_key: u32,
 }
 
 impl Default for TableOptions {
-    /// Blocks of 4 KiB, LZ4, ten bits a key.
+    /// 4 KiB blocks, LZ4, 10 filter bits per key.
     fn default() -> Self {
         Self { block_bytes: 4096, compression: Compression::default(), filter_millibits_per_key: 10_000 }
     }
@@ -58,7 +58,7 @@ pub fn table_name(number: u64) -> String {
     format!("table-{number:020}.sst")
 }
 
-/// The number of the table whose file has this name; `None` for the names of other things.
+/// Parses the table number from a file name; `None` if it is not a table's name.
 pub(crate) fn table_number(name: &str) -> Option<u64> {
     let digits = name.strip_prefix("table-")?.strip_suffix(".sst")?;
     let number = digits.bytes().all(|byte| byte.is_ascii_digit()).then(|| digits.parse().ok())??;

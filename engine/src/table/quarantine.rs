@@ -34,7 +34,7 @@ pub(crate) struct Quarantine {
 }
 
 impl Quarantine {
-    /// Whether a read has met corruption that no scrub has located yet.
+    /// Whether a read has hit corruption that no scrub has located yet.
     pub(crate) fn is_suspect(&self) -> bool {
         self.is_suspect.load(Ordering::Acquire)
     }
@@ -59,7 +59,7 @@ impl Quarantine {
         gaps.iter().find(|gap| gap.offset == offset).map_or(Ok(()), |gap| Err(gap.error.clone()))
     }
 
-    /// The block at `offset` was read intact.
+    /// Releases the block at `offset` after it was read intact.
     pub(super) fn release(&self, offset: u64) {
         self.gaps.lock().unwrap_or_else(PoisonError::into_inner).retain(|gap| gap.offset != offset);
     }

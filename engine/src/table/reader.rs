@@ -1,13 +1,12 @@
-//! An open table: what it says of itself in memory, the rest in the cache or in the file.
+//! An open table. Its metadata stays in memory; partitions and data blocks come from the cache or the file.
 //!
 //! ```text
-//!   get   top index (memory) ──▶ partition (cache) ── filter: "certainly not" ──▶ done
+//!   get   top index (memory) ──▶ partition (cache) ── filter negative ──▶ done
 //!                                     └─ index ──▶ data block (cache) ──▶ newest version at or before the sequence
 //! ```
 //!
-//! A lookup is one synchronous search that stops where a block is missing. `try_get` gives up there; `get` reads the block
-//! and goes on where the search stopped. Versions of one key may fill several blocks, even partitions: a separator that is
-//! the key itself says so.
+//! A lookup is a synchronous search that stops at the first cache miss. `try_get` gives up there; `get` reads the block and resumes.
+//! The versions of one key may span several blocks or partitions, which a separator equal to that key indicates.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -38,18 +37,18 @@ pub(crate) struct Table<F> {
     properties: Properties,
     top: TopIndex,
     tombstones: Vec<RangeTombstone>,
-    /// The same, to look keys up in.
+    /// An index over `tombstones`, for point lookups.
     tombstone_tree: SegmentTree,
 }
 
-/// A lookup under way.
+/// The state of a resumable lookup.
 struct Search<'a> {
     key: &'a [u8],
     hash: u64,
     at: Sequence,
     /// The number of the partition.
     partition: usize,
-    /// The partition, once it was there and its filter said "perhaps".
+    /// The partition, once it is loaded and its filter has matched.
     held: Option<Bytes>,
     /// The number of the data block in it.
     block: usize,
@@ -69,7 +68,7 @@ impl<F: File> Table<F> {
         Self::read(TableFile::always_open(file, &path), number, cache).await
     }
 
-    /// The same of a table whose file is open only while `files` has room for it.
+    /// Like `open`, but `files` manages the file and may close it between reads.
     pub(crate) async fn open_in(
         files: &Arc<OpenFiles<F>>,
         path: &Path,
@@ -109,12 +108,11 @@ impl<F: File> Table<F> {
         Ok(Self { source, footer, properties, top, tombstones, tombstone_tree })
     }
 
-    /// What the table says of itself.
     pub(crate) fn properties(&self) -> &Properties {
         &self.properties
     }
 
-    /// Up to `length` bytes of the file as they are, checked by nobody: for copies.
+    /// Reads up to `length` raw, unverified bytes, for copying the file.
     pub(crate) async fn read_raw(&self, offset: u64, length: usize) -> Result<Bytes, DiskError> {
         self.source.file.get().await?.read_at(offset, length).await
     }
@@ -124,12 +122,12 @@ impl<F: File> Table<F> {
         self.source.file.path()
     }
 
-    /// Keeps the file open for those who still read it: its name is about to go.
+    /// Keeps the file open for existing readers before it is unlinked.
     pub(crate) async fn keep_open(&self) -> Result<(), DiskError> {
         self.source.file.keep_open().await
     }
 
-    /// Memory that the table takes while it is open, about.
+    /// The approximate memory used while the table is open.
     pub(crate) fn pinned_bytes(&self) -> usize {
         let keys =
             |tombstone: &RangeTombstone| size_of::<RangeTombstone>() + tombstone.start.len() + tombstone.end.len();
@@ -147,8 +145,7 @@ impl<F: File> Table<F> {
         self.tombstone_tree.covering(key, at)
     }
 
-    /// The newest version of `key` at or before `at`; its range tombstones have no say. `hash` is the key's
-    /// (`entry::key_hash`).
+    /// The newest version of `key` at or before `at`, ignoring range tombstones. `hash` is the key's `entry::key_hash`.
     pub(crate) async fn get(
         &self,
         key: &[u8],
@@ -171,7 +168,7 @@ impl<F: File> Table<F> {
         }
     }
 
-    /// The same without waiting; `None` when a block has to be read first. Then nothing is added to `cost`.
+    /// Like `get`, without I/O. On a cache miss it returns `None` and leaves `cost` unchanged.
     pub(crate) fn try_get(
         &self,
         key: &[u8],
@@ -205,7 +202,7 @@ impl<F: File> Table<F> {
         Ok(Search { key, hash, at, partition, held: None, block: 0, filter_said_perhaps: false, key_seen: false })
     }
 
-    /// Goes on with a search, with the block that it needed.
+    /// Resumes a search. `loaded` is the block that it was waiting for.
     fn step(&self, search: &mut Search<'_>, mut loaded: Option<Bytes>, cost: &mut ReadCost) -> Result<Step, Error> {
         let mut take = |handle, cost: &mut ReadCost| loaded.take().or_else(|| self.source.cached(handle, cost));
         while let Some(handle) = self.top.handle(search.partition) {
@@ -243,14 +240,14 @@ impl<F: File> Table<F> {
     }
 }
 
-/// What one data block said.
+/// The result of searching one data block.
 struct Found {
     version: Option<Version>,
     ended: bool,
 }
 
 impl Search<'_> {
-    /// Asks the filter of a partition and, if it says "perhaps", finds the data block. False when the key is not there.
+    /// Checks a partition's filter and, on a match, finds the data block. Returns false if the filter rules the key out.
     fn enter(&mut self, bytes: &[u8], cost: &mut ReadCost) -> Result<bool, Fault> {
         let partition = Partition::parse(bytes)?;
         if !partition.filter.is_empty() {
@@ -277,7 +274,7 @@ impl Search<'_> {
     }
 }
 
-/// The footer, if this is a table that this program can read.
+/// Reads the footer and checks that the format version is supported.
 pub(super) async fn read_footer<F: File>(source: &Source<F>) -> Result<Footer, Error> {
     let length_bytes = source.file_bytes.min(FOOTER_BYTES as u64);
     let handle = Handle { offset: source.file_bytes - length_bytes, length_bytes: length_bytes as u32 };

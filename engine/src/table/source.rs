@@ -1,4 +1,4 @@
-//! Where a table's blocks come from: the cache, or the file; and the errors that say what is wrong with them.
+//! Fetches a table's blocks from the cache or the file, and builds corruption errors.
 //!
 //! ```text
 //!   handle ──▶ cache ── hit ──▶ payload
@@ -29,7 +29,7 @@ pub(super) struct Source<F> {
 }
 
 impl<F: File> Source<F> {
-    /// The error that a fault in these bytes of the file is.
+    /// Marks the table as suspect and returns the error for a fault at `handle`.
     pub(super) fn corrupt(&self, handle: Handle, fault: Fault) -> Error {
         self.quarantine.set_suspect(true);
         let (file, length) = (self.file.path().to_path_buf(), u64::from(handle.length_bytes));
@@ -50,24 +50,24 @@ impl<F: File> Source<F> {
         self.cache.insert(BlockKey { table: self.number, offset: handle.offset }, block);
     }
 
-    /// Reads a block from the file; the cache is neither asked nor filled.
+    /// Reads a block from the file, bypassing the cache.
     pub(super) async fn load(&self, handle: Handle, cost: &mut ReadCost) -> Result<Bytes, Error> {
         let sealed = self.read(handle, cost).await?;
         cost.blocks += 1;
         self.open(handle, &sealed)
     }
 
-    /// The payload of a block whose bytes are these.
+    /// Verifies and decompresses a block, unless it is quarantined.
     pub(super) fn open(&self, handle: Handle, sealed: &Bytes) -> Result<Bytes, Error> {
         self.quarantine.check(handle.offset)?;
         seal::open(self.number, handle.offset, sealed).map_err(|fault| self.corrupt(handle, fault))
     }
 
-    /// Exactly these bytes of the file.
+    /// Reads exactly the bytes at `handle`.
     pub(super) async fn read(&self, handle: Handle, cost: &mut ReadCost) -> Result<Bytes, Error> {
         let needed = u64::from(handle.length_bytes);
         let available = self.file_bytes.saturating_sub(handle.offset);
-        // A handle that leaves the file is not worth a read, nor the memory that it asks for.
+        // Reject an out-of-range handle before allocating or reading.
         if available < needed {
             return Err(self.corrupt(handle, Fault::ShortBlock { available, needed }));
         }

@@ -1,11 +1,11 @@
-//! Looks at every block of a table file, whatever is damaged: what `inspect` shows of a table.
+//! Examines every block of a table file, continuing past damage. Used by `inspect`.
 //!
 //! ```text
 //!   footer ──▶ properties, range tombstones, top index ──▶ partitions ──▶ data blocks
-//!   damaged: noted, and what it alone names stays unseen; a damaged footer is still followed when it leads somewhere
+//!   a damaged part is recorded and the blocks below it are skipped; a damaged footer is used if its top index is valid
 //! ```
 //!
-//! Opening a table stops at the first fault. A person who decides what can be saved wants all of them.
+//! Opening a table stops at the first fault, but an operator who is salvaging data needs the full list.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use crate::format::table::{FOOTER_BYTES, Footer};
 use crate::format::{Fault, tombstones};
 use crate::world::File;
 
-/// What a part of a table is.
+/// The kind of a table part.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum PartKind {
     /// Entries.
@@ -38,7 +38,7 @@ pub(crate) enum PartKind {
     RangeTombstones,
     /// Separators and places of the partitions.
     TopIndex,
-    /// What the table says of itself.
+    /// The table's metadata.
     Properties,
     /// The end of the file.
     Footer,
@@ -67,18 +67,17 @@ pub(crate) struct Damage {
 /// What was found in a table file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Survey {
-    /// All parts that are named by whole ones, by offset.
+    /// All parts that could be located, by offset.
     pub(crate) layout: Vec<Part>,
     /// Those that are damaged, by offset.
     pub(crate) damages: Vec<Damage>,
-    /// The properties, when they are whole.
+    /// The properties, if they are intact.
     pub(crate) properties: Option<Properties>,
     /// The range tombstones that can be read.
     pub(crate) range_tombstones: Vec<RangeTombstone>,
 }
 
-/// Looks at every part of the file of table `number`, and shows every entry that can be read to `visit`. It fails only
-/// when the disk does.
+/// Examines every part of the file of table `number` and passes each readable entry to `visit`. Fails only on an I/O error.
 pub(crate) async fn survey<F: File>(
     file: F,
     path: &Path,
@@ -132,8 +131,8 @@ impl<F: File, V: FnMut(EntryRef<'_>) + Send> Surveyor<F, V> {
         Ok(())
     }
 
-    /// The footer. What a damaged one says is followed when it leads to a whole top index: the blocks have checksums of
-    /// their own.
+    /// Reads the footer. A damaged footer is still used if it points to a valid top index, which is safe because every block
+    /// has its own checksum.
     async fn footer(&mut self) -> Result<Option<Footer>, Error> {
         let length_bytes = self.source.file_bytes.min(FOOTER_BYTES as u64) as u32;
         let handle = Handle { offset: self.source.file_bytes - u64::from(length_bytes), length_bytes };

@@ -1,13 +1,13 @@
-//! The top index of an open table, taken apart once, so that a lookup finds its partition within a few cache lines.
+//! The top index of an open table, decoded once so that a lookup finds its partition within a few cache lines.
 //!
 //! ```text
 //!   separators   ab-storm-00017   ab-storm-00933   ab-storm-02115   ...
-//!   heads                 0001             0009             0021       eight bytes behind the shared prefix, as a number
+//!   heads                 0001             0009             0021       the eight bytes after the shared prefix, as an integer
 //!   handles          partition        partition        partition
 //! ```
 //!
-//! A search compares numbers that lie side by side. Whole separators, which lie elsewhere, are looked at only where the
-//! heads of several are the key's own.
+//! A search compares integers in a contiguous array. It reads the full separators only when their heads equal the key's
+//! head.
 
 use bytes::Bytes;
 
@@ -21,43 +21,42 @@ const HEAD_BYTES: usize = 8;
 /// A top index in memory.
 #[derive(Debug)]
 pub(super) struct TopIndex {
-    /// As it stands in the file.
+    /// The encoded index.
     bytes: Bytes,
     heads: Box<[u64]>,
     handles: Box<[Handle]>,
 }
 
 impl TopIndex {
-    /// Takes a top index apart, every entry of it: what comes later cannot fail.
+    /// Decodes and validates every entry, so that later accesses cannot fail.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, Fault> {
         let index = Index::parse(bytes)?;
         let handles = (0..index.count()).map(|number| index.handle(number)).collect::<Result<_, _>>()?;
         let heads = (0..index.count()).map(|number| Ok(head(index.suffix(number)?))).collect::<Result<_, _>>()?;
-        // It came with the read buffer it is a part of: it stays for long, so it gets its own.
+        // Copy the bytes, so that the long-lived index does not pin a larger read buffer.
         Ok(Self { bytes: Bytes::copy_from_slice(bytes), heads, handles })
     }
 
-    /// Partitions it names.
+    /// The number of partitions.
     pub(super) fn count(&self) -> usize {
         self.handles.len()
     }
 
-    /// Memory that it takes.
     pub(super) fn memory_bytes(&self) -> usize {
         self.bytes.len() + size_of_val(&*self.heads) + size_of_val(&*self.handles)
     }
 
-    /// Where partition `number` stands; `None` behind the last.
+    /// The handle of partition `number`; `None` past the last.
     pub(super) fn handle(&self, number: usize) -> Option<Handle> {
         self.handles.get(number).copied()
     }
 
-    /// The separator of partition `number`, in one piece.
+    /// The full separator of partition `number`.
     pub(super) fn separator(&self, number: usize) -> Result<Vec<u8>, Fault> {
         self.index()?.separator(number)
     }
 
-    /// The number of the first partition whose separator is not before `key`; the count when all are.
+    /// The number of the first partition whose separator is at or after `key`; the partition count if there is none.
     pub(super) fn find(&self, key: &[u8]) -> Result<usize, Fault> {
         let index = self.index()?;
         let Some(rest) = key.strip_prefix(index.prefix()) else { return index.find(key) };
@@ -75,7 +74,7 @@ impl TopIndex {
     }
 }
 
-/// The first bytes as a number that is ordered as they are. Equal heads say nothing: what is short is filled up.
+/// The first eight bytes, zero-padded, as an order-preserving integer. Equal heads do not imply equal keys.
 fn head(bytes: &[u8]) -> u64 {
     match bytes.first_chunk::<HEAD_BYTES>() {
         Some(chunk) => u64::from_be_bytes(*chunk),

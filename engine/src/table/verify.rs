@@ -1,12 +1,12 @@
-//! Reads a whole table and holds it against what it says of itself.
+//! Reads a whole table and checks it against its metadata.
 //!
 //! ```text
 //!   each block      checksum, decompression
-//!   each entry      order; inside its block's separators and the table's range; filter and buckets lead to it
-//!   the sum         entries, tombstones, bytes, sequences, expiries, set-hash: as the properties say
+//!   each entry      sort order; within its block's separators and the table's range; found by the filter and hash buckets
+//!   totals          entries, tombstones, bytes, sequences, expiries and set hash match the properties
 //! ```
 //!
-//! It asks no cache: what is checked is the disk.
+//! Verification bypasses the block cache, so that it checks the file itself.
 
 use bytes::Bytes;
 
@@ -31,12 +31,12 @@ struct Progress {
     last_key: Vec<u8>,
     last_hash: u64,
     last_sequence: Sequence,
-    /// No key so far was behind it, all from now on are.
+    /// The previous block's separator: at or after all earlier keys, and before all new ones.
     last_separator: Vec<u8>,
 }
 
 impl<F: File> Table<F> {
-    /// Checks all of the table, and shows each entry to `visit`.
+    /// Verifies the whole table and passes each entry to `visit`.
     pub(crate) async fn verify(&self, mut visit: impl FnMut(EntryRef<'_>) + Send) -> Result<ReadCost, Error> {
         let mut cost = ReadCost::default();
         let mut progress = Progress {
@@ -146,8 +146,8 @@ impl Progress {
         if !is_first && !entry.order(&last).is_gt() {
             return contradiction("the order of its entries");
         }
-        // A separator equals the first key behind it only when it equals the last key before it, too; and where a key's
-        // versions go on behind it, it must, for a lookup goes on only then.
+        // A separator equals the next key if and only if that key's versions continue across the block boundary. Lookups rely on
+        // this to decide whether to read the next block.
         let goes_on = entry.key == self.last_key && entry.key == self.last_separator;
         let behind_last = *entry.key > self.last_separator[..] || goes_on;
         if *entry.key > *separator || !(is_first || behind_last) {
@@ -157,7 +157,7 @@ impl Progress {
         if is_new {
             self.last_hash = key_hash(entry.key);
         }
-        // A key whose versions go on in the next partition is asked for there, too.
+        // A key whose versions continue in the next partition must be in that partition's filter too.
         if (is_new || goes_on) && !filter::may_contain(filter, self.last_hash) {
             return contradiction("a filter that denies a key");
         }
