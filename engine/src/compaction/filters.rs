@@ -1,31 +1,29 @@
-//! How filter memory is divided over the levels.
+//! Allocation of Bloom filter memory across levels.
 //!
 //! ```text
-//!   uniform    every level the same bits a key: most of the memory serves the last level, most lookups pass the others
-//!   Monkey     false positive rate proportional to the size of the level: the same memory, fewer false positives in sum
+//!   uniform    equal bits per key: the last level takes most of the memory, but most lookups probe the other levels too
+//!   Monkey     false positive rate proportional to level size: fewer false positives in total for the same memory
 //! ```
 //!
-//! Dayan, Athanassoulis and Idreos: Monkey, SIGMOD 2017. A Bloom filter with m bits a key has a rate of exp(-m ln²2). The
-//! least sum of rates for a given memory has every rate proportional to its level's size, and 1 (no filter) where that
-//! would be more.
+//! Dayan, Athanassoulis and Idreos: Monkey, SIGMOD 2017. A Bloom filter with m bits per key has a rate of exp(-m ln²2). For a fixed
+//! budget, the sum of the rates is minimal when each is proportional to its level's size, capped at 1 (no filter).
 
-/// ln²2, which a rate's logarithm falls by for each bit a key.
+/// ln²2: each bit per key lowers the logarithm of the rate by this much.
 const LN2_SQUARED: f64 = 0.480_453_013_918_201_4;
-/// No level gets more: 32 bits a key, one false positive in five million lookups.
+/// Cap per level: 32 bits per key, or one false positive in five million lookups.
 const MILLIBITS_MOST: u64 = 32_000;
 
-/// The part of lookups for absent keys that a filter with so many thousandths of a bit a key lets through.
+/// False positive rate of a filter with `millibits` thousandths of a bit per key.
 pub fn false_positive_rate(millibits: u64) -> f64 {
     libm::exp(-(millibits as f64) / 1_000.0 * LN2_SQUARED)
 }
 
-/// Thousandths of a bit a key for each level's filters, when all together may take `budget_millibits` a key on average.
-/// `level_sizes` are the keys of each level (or bytes, when entries are alike), from the newest level on. A level
-/// without keys gets the average.
+/// Filter size for each level in thousandths of a bit per key, given an average of `budget_millibits` per key. `level_sizes` holds
+/// each level's key count (or bytes, if entries are of similar size), newest level first. An empty level gets the average.
 pub fn filter_millibits(level_sizes: &[u64], budget_millibits: u64) -> Vec<u64> {
     let mut filtered: Vec<usize> = (0..level_sizes.len()).filter(|level| level_sizes[*level] > 0).collect();
     let keys: f64 = level_sizes.iter().map(|size| *size as f64).sum();
-    // Rates are exp(scale) * size, and the memory they take is that of the budget: one equation for the scale.
+    // Each rate is exp(scale) * size. Solve for the scale at which total memory equals the budget.
     let memory = budget_millibits as f64 / 1_000.0 * keys * LN2_SQUARED;
     loop {
         let weight: f64 = filtered.iter().map(|level| level_sizes[*level] as f64).sum();

@@ -1,9 +1,9 @@
-//! A compaction that was chosen: what goes in, where the output goes, and why, in words.
+//! A chosen compaction: its inputs, its output level and its reason.
 //!
 //! ```text
-//!   inputs   level 0 │ 17 │ level 0 │ 15 │ level 5 │ 3 4 5 │     one line a run, newest first
-//!   output   level 5, place; tables cut at a size and where too much of the level below would overlap
-//!   kind     merge, move (only the manifest changes), drop (nothing is read)
+//!   inputs   level 0 │ 17 │ level 0 │ 15 │ level 5 │ 3 4 5 │     one entry per run, newest first
+//!   output   level 5, place; tables split by size and to limit overlap with the level below
+//!   kind     merge, trivial move (only the manifest changes), drop (nothing is read)
 //! ```
 
 use std::fmt;
@@ -24,36 +24,36 @@ pub struct Input {
 /// What is done with the inputs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// They are read, merged and written anew.
+    /// They are read, merged and rewritten.
     Merge,
-    /// They stay as they are and change their place.
+    /// They move to another level without being rewritten.
     TrivialMove,
     /// They are deleted unread.
     Drop,
 }
 
-/// Why.
+/// Why a compaction was chosen.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reason {
     /// Level 0 has enough runs for a merge into the level below.
     Level0Runs {
-        /// How many.
+        /// Number of runs in level 0.
         runs: usize,
-        /// How many start a merge.
+        /// Number of runs that triggers a compaction.
         trigger: usize,
     },
-    /// Level 0 has many runs, and the level below is busy: they are merged among themselves.
+    /// Intra-L0 compaction: level 0 has many runs and the level below is busy.
     Level0Crowded {
-        /// How many of them.
+        /// Number of runs to merge.
         runs: usize,
     },
-    /// A level is larger than it should be.
+    /// A level exceeds its target size.
     LevelBytes {
         /// The level.
         level: usize,
         /// Its size.
         bytes: u64,
-        /// What it should be at most.
+        /// Its target size.
         target_bytes: u64,
     },
     /// A level above the base level has data, from another strategy or because the base level moved.
@@ -69,18 +69,18 @@ pub enum Reason {
     LevelRuns {
         /// The level.
         level: usize,
-        /// How many.
+        /// Its number of runs.
         runs: usize,
-        /// How many it may have.
+        /// The maximum allowed.
         runs_most: usize,
     },
-    /// The last level outgrew its place in the tree.
+    /// The last level exceeds its size limit and moves down one level.
     LastLevelBytes {
         /// The level.
         level: usize,
         /// Its size.
         bytes: u64,
-        /// What it may be at most.
+        /// Its size limit.
         most_bytes: u64,
     },
     /// Half of a table or more is tombstones that no snapshot needs.
@@ -97,18 +97,18 @@ pub enum Reason {
         /// The table.
         table: u64,
     },
-    /// First in, first out: there is too much.
+    /// FIFO: the total size exceeds the limit.
     FifoBytes {
-        /// How much.
+        /// The total size.
         bytes: u64,
-        /// How much there may be.
+        /// The size limit.
         most_bytes: u64,
     },
-    /// Somebody asked for a merge of everything.
+    /// A manual full compaction.
     Asked,
-    /// First in, first out: it is too old.
+    /// FIFO: a table has reached the age limit.
     FifoAge {
-        /// The age from which tables go.
+        /// The age limit.
         most_micros: u64,
     },
 }
@@ -166,30 +166,30 @@ impl fmt::Display for Size {
 /// A compaction to be done.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Job {
-    /// What goes in, newest run first.
+    /// The inputs, newest run first.
     pub inputs: Vec<Input>,
-    /// The level of the output; of a drop, that of its inputs.
+    /// The output level; for a drop, the level of the inputs.
     pub output_level: usize,
-    /// Where in that level.
+    /// Position of the output within that level.
     pub place: Place,
-    /// Why.
+    /// Why the job was chosen.
     pub reason: Reason,
-    /// What is done.
+    /// Merge, trivial move or drop.
     pub kind: Kind,
     /// Size at which an output table is closed.
     pub target_table_bytes: u64,
-    /// Keys in front of which an output table is closed too, so that none overlaps too much of the level below.
+    /// Keys before which an output table is also closed, to limit its overlap with the level below.
     pub cut_at: Vec<Bytes>,
-    /// Whether nothing older than the inputs lies in their range: tombstones (and expired values) that no snapshot
-    /// needs then have nothing left to hide.
+    /// Whether the job is bottommost: no older data overlaps the inputs, so tombstones and expired values that no snapshot needs
+    /// can be dropped.
     pub drop_tombstones: bool,
     /// The first key of all inputs.
     pub smallest: Bytes,
-    /// The first key behind all inputs.
+    /// Exclusive upper bound of the inputs' keys.
     pub end: Bytes,
     /// Bytes of the inputs by level.
     pub bytes_by_level: Vec<(usize, u64)>,
-    /// Where the next round through a level should begin; see [`super::Cursors::advance`].
+    /// The level's next round-robin position; see [`super::Cursors::advance`].
     pub cursor: Option<(usize, Bytes)>,
 }
 
@@ -199,12 +199,12 @@ impl Job {
         self.bytes_by_level.iter().map(|(_, bytes)| bytes).sum()
     }
 
-    /// Level and number of everything that goes in, as an edit removes it.
+    /// Level and number of every input table, in the form that an edit removes.
     pub fn removed(&self) -> Vec<(usize, u64)> {
         self.inputs.iter().flat_map(|input| input.tables.iter().map(|number| (input.level, *number))).collect()
     }
 
-    /// What the job keeps others from while it runs.
+    /// The tables and key range that the job reserves while it runs.
     pub fn claim(&self) -> Claim {
         let mut tables: Vec<u64> = self.inputs.iter().flat_map(|input| input.tables.iter().copied()).collect();
         tables.sort_unstable();
@@ -218,11 +218,10 @@ impl Job {
     }
 }
 
-/// What a running job keeps others from: its inputs, and the range that its output will take in its level.
+/// The reservation of a running job: its input tables and its output's key range in the output level.
 ///
-/// Two jobs may run at once when they share no input and when their outputs cannot meet in one run. The order of
-/// versions needs no more: who moves data takes along every table that is older and in its way, so a job whose data
-/// could pass another's would share inputs with it.
+/// Two jobs may run concurrently if they share no input and their outputs cannot overlap in one run. This suffices to preserve version
+/// order: a job includes every older overlapping table on the way to its output, so jobs whose data could pass each other share an input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claim {
     /// Numbers of the inputs, ascending.
@@ -235,7 +234,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Keeps others from one table of a level, as if a job without an output used it.
+    /// Reserves one table, like a job without an output.
     pub(crate) fn of_table(level: usize, facts: &TableFacts) -> Self {
         Self {
             tables: vec![facts.number],
@@ -246,7 +245,7 @@ impl Claim {
         }
     }
 
-    /// Also keeps other jobs from writing to this range of a level.
+    /// Also reserves this key range of a level for output.
     pub(crate) fn with_output(self, level: usize, smallest: Bytes, end: Bytes) -> Self {
         Self { output: Some((level, Place::InPlace)), smallest, end, ..self }
     }
@@ -256,10 +255,10 @@ impl Claim {
         self.tables.binary_search(&number).is_ok()
     }
 
-    /// Whether a job with this claim and one with the other may not run at once.
+    /// Whether the two claims prevent their jobs from running concurrently.
     pub fn conflicts(&self, other: &Claim) -> bool {
         let meet = match (self.output, other.output) {
-            // Two new runs in front of a level each stay their own.
+            // Each output becomes a separate new run, so they may overlap.
             (Some((_, Place::Newest)), Some((_, Place::Newest))) => false,
             (Some((level, _)), Some((other_level, _))) => {
                 level == other_level && self.smallest < other.end && other.smallest < self.end

@@ -1,19 +1,17 @@
-//! Compaction: which tables to merge, into which level, and why; and the merging. Choosing is not doing: `pick` knows
-//! sizes and ranges, no bytes, no files and no clock.
+//! Compaction: choosing which tables to merge, and merging them. `pick` uses only sizes and key ranges; it does no I/O and reads no clock.
 //!
 //! ```text
 //!   shape + strategy + context ── pick ──▶ job ── rewrite ──▶ edit ── apply ──▶ shape
-//!                              └─ debt ──▶ a number that writers are slowed down by
+//!                              └─ debt ──▶ the backlog, used to throttle writes
 //! ```
 //!
-//! The engine merges tables, the compaction simulator only adds up their sizes; both call the same functions.
+//! The engine and the compaction simulator call the same functions; the simulator adds up sizes instead of merging tables.
 //!
-//! **The rule that everything rests on**: for one key, a newer version lies above an older one (in a lower level, or in a
-//! newer run of its level). So whatever a job moves takes along all that it would pass: every overlapping table between
-//! its newest input and its output. `pick` asserts it of every job.
+//! **Ordering invariant**: a newer version of a key lies above an older one (in a lower-numbered level, or in a newer run of the same
+//! level). A job must therefore include every overlapping table between its newest input and its output. `pick` asserts this.
 //!
-//! `strategy` says what shape is wanted, `job` what is to be done, `pick` chooses, `filters` divides filter memory, and
-//! `rewrite` runs a merge and balances its books.
+//! `strategy` defines the target shape, `job` describes a compaction, `pick` chooses one, `filters` allocates Bloom filter memory, and
+//! `rewrite` executes a merge and checks that no entry was lost.
 
 mod filters;
 mod job;

@@ -1,14 +1,13 @@
-//! Runs a merge: entries in, tables out, and the books balanced. A flush is a rewrite of one memtable.
+//! Executes a compaction: writes the input entries to new tables and checks that none was lost. A flush is a rewrite of one memtable.
 //!
 //! ```text
-//!   cursor ─▶ retain ─┬─▶ builder ─▶ table, cut at the target size and where the level below would overlap too much
-//!                     └─▶ dropped, by reason
+//!   cursor ─▶ retain ─┬─▶ builder ─▶ table, split at the target size and to limit overlap with the level below
+//!                     └─▶ dropped, counted by reason
 //!   set-hash(in) = set-hash(out) + set-hash(dropped), or the outputs are removed and the job fails
 //! ```
 //!
-//! Range tombstones travel beside the entries: each output carries the pieces that lie between its first key and the
-//! next output's. Versions of one key never go to two tables. An output that was begun and not finished is removed by the
-//! caller, or by the next opening: nothing refers to it yet.
+//! Range tombstones are split at output boundaries: each output gets the fragments between its first key and the next output's.
+//! All versions of a key go to the same table. Nothing references an unfinished output; the caller or the next open removes it.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -24,31 +23,30 @@ use crate::merge::retain::{Dropped, Readers, Retain};
 use crate::table::{Builder, TableOptions};
 use crate::world::{Disk, DiskError, Instant};
 
-/// Bytes of finished blocks that are written in one append, at least and at most. The log waits behind each on a slow
-/// device, so appends are as large as the device takes in a short time.
+/// Bounds on the size of one append. On a slow device WAL writes queue behind each append, so its size adapts to the device's speed.
 const WRITE_BYTES_MIN: usize = 8 * 1024;
 const WRITE_BYTES_MAX: usize = 512 * 1024;
 
-/// How long an append of blocks shall take at most.
+/// Target upper bound on the duration of one append.
 const WRITE_TIME_MAX: Duration = Duration::from_millis(4);
 
-/// Entries between two looks at whether the job shall stop.
+/// Entries processed between checks for cancellation.
 const STEP_ENTRIES: usize = 4096;
 
-/// Where outputs go and how long they get.
+/// How output tables are built and split.
 #[derive(Debug, Clone)]
 pub(crate) struct OutputPlan {
     /// How tables are built.
     pub(crate) table: TableOptions,
-    /// Bytes at which the next output begins.
+    /// Size at which a new output starts.
     pub(crate) table_bytes: u64,
-    /// Internal keys in front of which the next output begins whatever its size, ascending.
+    /// Internal keys before which a new output starts regardless of size, ascending.
     pub(crate) cut_at: Vec<Bytes>,
-    /// When the job began, for the tables' properties.
+    /// Start time of the job, stored in the table properties.
     pub(crate) created_micros: u64,
 }
 
-/// What went in and out.
+/// Counts and set-hashes of the entries read, written and dropped.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Books {
     pub(crate) entries_in: u64,
@@ -78,7 +76,7 @@ impl Books {
         self.superseded + self.range_deleted + self.tombstones + self.expired
     }
 
-    /// The conservation law. `hash_in` and `entries_in` are what the inputs say of themselves.
+    /// Checks that every input entry was either written or dropped. `entries_in` and `hash_in` are the totals that the inputs record.
     pub(crate) fn check(&self, entries_in: u64, hash_in: u64) -> Result<(), Error> {
         let entries_balance = self.entries_in == entries_in && entries_in == self.entries_out + self.dropped();
         let hashes_balance = self.hash_in == hash_in && hash_in == self.hash_out.wrapping_add(self.hash_dropped);
@@ -97,29 +95,29 @@ pub(crate) struct Output {
     pub(crate) properties: Properties,
 }
 
-/// What a rewrite reads and obeys.
+/// The inputs of a rewrite.
 pub(crate) struct Input<'a, C> {
     /// The entries.
     pub(crate) cursor: C,
-    /// The range tombstones that come with them.
+    /// The inputs' range tombstones.
     pub(crate) tombstones: &'a Stripes,
-    /// Who reads, and what lies below.
+    /// The live snapshots, and whether older data lies below the output.
     pub(crate) readers: &'a Readers,
-    /// Where outputs go.
+    /// How outputs are built and split.
     pub(crate) plan: &'a OutputPlan,
 }
 
-/// What a rewrite asks of the engine around it.
+/// The services that a rewrite needs from the engine.
 pub(crate) trait Surroundings: Send {
-    /// The number of the next table, and its path. It is told before the file is created, so that it can be removed.
+    /// Allocates the next table's number and path. Called before the file is created, so that the engine can clean it up.
     fn next_table(&mut self) -> (u64, PathBuf);
-    /// Whether the job shall end at once, without a result.
+    /// Whether the job should abort.
     fn is_stopped(&self) -> bool;
-    /// The time, by which appends are found to be slow.
+    /// The monotonic time, used to time appends.
     fn now(&self) -> Instant;
 }
 
-/// Rewrites the input. The outputs are synced, their names are not. `None`: it was stopped.
+/// Rewrites the input. Syncs the output files but not their directory. Returns `None` if stopped.
 pub(crate) async fn rewrite<D: Disk, C: Cursor, S: Surroundings>(
     disk: &D,
     input: Input<'_, C>,
@@ -130,7 +128,7 @@ pub(crate) async fn rewrite<D: Disk, C: Cursor, S: Surroundings>(
     let mut writer = Writer::<D>::new(plan, tombstones.kept(readers));
     let mut books = Books::default();
     cursor.seek(Seek::First);
-    // Looked at before each wait: a step seldom gets as far as `STEP_ENTRIES` before it must load or write.
+    // Check before each await: a step usually needs I/O before it reaches `STEP_ENTRIES`.
     while !surroundings.is_stopped() {
         match step(&mut cursor, &mut retain, &mut writer, &mut books) {
             Step::Load => cursor.load().await?,
@@ -152,13 +150,13 @@ pub(crate) async fn rewrite<D: Disk, C: Cursor, S: Surroundings>(
 enum Step {
     /// The cursor must load.
     Load,
-    /// A table must be begun.
+    /// A new output table is needed.
     Begin,
     /// There is enough to write.
     Write,
     /// The table is complete.
     Finish,
-    /// Time to look whether to stop.
+    /// Time to check for cancellation.
     Look,
     /// Everything is written.
     End,
@@ -210,13 +208,13 @@ struct Writer<'a, D: Disk> {
     plan: &'a OutputPlan,
     builder: Option<(PathBuf, Builder<D::File>)>,
     outputs: Vec<Output>,
-    /// Whether the entry at hand was already found worth keeping.
+    /// Whether `retain` has already decided to keep the current entry.
     is_decided: bool,
     last_key: Vec<u8>,
     /// Range tombstones that are kept, in key order, and how many of them are written.
     tombstones: Vec<RangeTombstone>,
     tombstones_written: usize,
-    /// How many places of `cut_at` are behind us.
+    /// Number of `cut_at` keys already passed.
     cuts_passed: usize,
     /// Bytes of the next append.
     write_bytes: usize,
@@ -237,7 +235,7 @@ impl<'a, D: Disk> Writer<'a, D> {
         }
     }
 
-    /// Behind the last entry: the rest of the range tombstones, then the last table, then nothing.
+    /// After the last entry: writes the remaining range tombstones, then finishes the last table.
     fn step_at_end(&mut self) -> Step {
         if self.tombstones_written < self.tombstones.len() {
             if self.builder.is_none() {
@@ -248,7 +246,7 @@ impl<'a, D: Disk> Writer<'a, D> {
         if self.builder.is_some() { Step::Finish } else { Step::End }
     }
 
-    /// Whether the table at hand ends before `key`. A key's versions stay together.
+    /// Whether the current table must end before `key`. A key's versions stay together.
     fn must_cut(&mut self, key: &[u8]) -> bool {
         let passed_before = self.cuts_passed;
         while self.plan.cut_at.get(self.cuts_passed).is_some_and(|cut| cut[..] <= *key) {
@@ -267,7 +265,7 @@ impl<'a, D: Disk> Writer<'a, D> {
         }
     }
 
-    /// Hands the table at hand the range tombstones before `key`, cut there; all that are left for `None`.
+    /// Adds the range tombstones that start before `key` to the current table, split at `key`. `None` adds all remaining ones.
     fn end_tombstones_at(&mut self, key: Option<&[u8]>) {
         let (_, builder) = self.builder.as_mut().expect("tombstones are ended for a table that was begun");
         let began = self.tombstones_written;
@@ -284,7 +282,7 @@ impl<'a, D: Disk> Writer<'a, D> {
             builder.add_range_tombstone(piece);
             self.tombstones_written += 1;
         }
-        // What is left of them takes their places: nothing behind has to move.
+        // The remainders overwrite written slots, so later elements need not shift.
         self.tombstones_written -= rest.len();
         assert!(self.tombstones_written >= began, "a tombstone is cut into two");
         self.tombstones.splice(self.tombstones_written..self.tombstones_written + rest.len(), rest);

@@ -1,14 +1,14 @@
-//! What shape the tree should have: what reads, writes and space cost follows from it.
+//! Compaction strategies, which trade off read, write and space amplification.
 //!
 //! ```text
-//!   leveled        one run a level, each `fanout` times the one above     cheap reads and space, dear writes
-//!   tiered         up to `runs` runs a level, then merged into one below   cheap writes, dear reads and space
-//!   lazy leveled   tiered, but one run in the last level                   between them: most data lies in that run
-//!   fifo           nothing is merged; the oldest tables are dropped        for data that ages
+//!   leveled        one run per level, each `fanout` times the one above    low read and space, high write amplification
+//!   tiered         `runs` runs per level, merged into one run of the next  low write, high read and space amplification
+//!   lazy leveled   tiered, with one run in the last level                  in between: that run holds most of the data
+//!   fifo           no merging; the oldest tables are dropped               for data that ages out
 //! ```
 //!
-//! After LevelDB and RocksDB (leveled, dynamic level sizes, universal, FIFO) and Dostoevsky (Dayan and Idreos, SIGMOD
-//! 2018: lazy leveling). Every strategy copes with the shape that another one left.
+//! Based on LevelDB and RocksDB (leveled, dynamic level sizes, universal, FIFO) and Dostoevsky (Dayan and Idreos, SIGMOD 2018: lazy
+//! leveling). Every strategy can take over a tree that another one built.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,75 +17,75 @@ use crate::shape::LEVELS_MOST;
 
 const MIB: u64 = 1 << 20;
 
-/// Which shape is wanted.
+/// A compaction strategy and its options.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Strategy {
-    /// One run a level.
+    /// One sorted run per level.
     Leveled(Leveled),
-    /// Several runs a level.
+    /// Several sorted runs per level.
     Tiered(Tiered),
-    /// Several runs a level, one in the last.
+    /// Several sorted runs per level, but one in the last.
     #[serde(alias = "lazy-leveled")]
     LazyLeveled(LazyLeveled),
-    /// No merging; the oldest goes.
+    /// No merging; the oldest tables are dropped.
     Fifo(Fifo),
 }
 
-/// One run a level below level 0. The sizes are taken from the bottom up: the last level is as large as it is, every
-/// level above it a `fanout`-th of the next, up to the base level, which level 0 is merged into.
+/// One sorted run per level below level 0. Target sizes derive from the actual size of the last level: each level's target is
+/// 1/`fanout` of the next, up to the base level, into which level 0 is compacted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Leveled {
     /// Levels, level 0 included. Default 7.
     pub levels: usize,
-    /// Runs of level 0 from which they are merged into the base level. Default 4.
+    /// Number of level 0 runs that triggers a compaction into the base level. Default 4.
     pub level0_runs: usize,
-    /// Most bytes of the base level. Default 256 MiB.
+    /// Maximum target size of the base level. Default 256 MiB.
     #[serde(deserialize_with = "deserialize_bytes")]
     pub base_bytes: u64,
     /// How many times larger each level is than the one above. Default 10.
     pub fanout: u64,
-    /// Bytes of a table that a merge writes. Default 64 MiB.
+    /// Target size of an output table. Default 64 MiB.
     #[serde(deserialize_with = "deserialize_bytes")]
     pub table_bytes: u64,
 }
 
-/// Up to `runs` runs a level; a full level becomes one run of the next.
+/// Up to `runs` sorted runs per level; a full level is merged into one run of the next.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tiered {
     /// Levels, level 0 included; the last one is merged within itself. Default 7.
     pub levels: usize,
-    /// Runs from which a level is full. Default 4.
+    /// Number of runs at which a level is full. Default 4.
     pub runs: usize,
-    /// Bytes of a table that a merge writes. Default 64 MiB.
+    /// Target size of an output table. Default 64 MiB.
     #[serde(deserialize_with = "deserialize_bytes")]
     pub table_bytes: u64,
 }
 
-/// Tiered in all levels but the last used, which is one run. The tree grows a level when that run is larger than a
-/// memtable times `runs` to the power of the level's number and one.
+/// Tiered, except that the last non-empty level is one run. The tree gains a level when that run exceeds the memtable size times
+/// `runs`^(level + 1).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct LazyLeveled {
     /// Levels, level 0 included. Default 7.
     pub levels: usize,
-    /// Runs from which a level is full. Default 4.
+    /// Number of runs at which a level is full. Default 4.
     pub runs: usize,
-    /// Bytes of a table that a merge writes. Default 64 MiB.
+    /// Target size of an output table. Default 64 MiB.
     #[serde(deserialize_with = "deserialize_bytes")]
     pub table_bytes: u64,
 }
 
-/// Tables are dropped as a whole: the oldest data first, also data that a snapshot could still read.
+/// Drops whole tables, oldest first, even if a snapshot could still read them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Fifo {
-    /// Bytes beyond which the oldest tables go; 0 for no bound. Default 1 GiB.
+    /// Total size above which the oldest tables are dropped; 0 for no limit. Default 1 GiB.
     #[serde(deserialize_with = "deserialize_bytes")]
     pub max_bytes: u64,
-    /// Age in microseconds at which a table goes; 0 for never. Default 0.
+    /// Age in microseconds at which a table is dropped; 0 for no limit. Default 0.
     pub max_age_micros: u64,
 }
 
@@ -119,7 +119,7 @@ impl Default for Strategy {
     }
 }
 
-/// A strategy that cannot work, with the bounds that hold.
+/// An invalid strategy option.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StrategyError {
     /// A field outside its bounds.
@@ -127,17 +127,17 @@ pub enum StrategyError {
     OutOfBounds {
         /// The field.
         field: &'static str,
-        /// What it is.
+        /// Its value.
         value: u64,
-        /// The least it may be.
+        /// The minimum allowed.
         least: u64,
-        /// The most it may be.
+        /// The maximum allowed.
         most: u64,
     },
 }
 
 impl Strategy {
-    /// Bytes of a table that a merge of everything writes.
+    /// Target size of an output table in a full compaction.
     pub fn table_bytes(&self) -> u64 {
         match self {
             Self::Leveled(Leveled { table_bytes, .. })
@@ -147,7 +147,7 @@ impl Strategy {
         }
     }
 
-    /// The level that a merge of everything goes to, unless data lies deeper.
+    /// Output level of a full compaction, unless a deeper level holds data.
     pub fn last_level(&self) -> usize {
         match self {
             Self::Leveled(Leveled { levels, .. }) => levels - 1,
@@ -156,7 +156,7 @@ impl Strategy {
         }
     }
 
-    /// Refuses what cannot work.
+    /// Checks that all options are within bounds.
     pub fn validate(&self) -> Result<(), StrategyError> {
         match self {
             Self::Leveled(options) => {

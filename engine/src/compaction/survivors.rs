@@ -1,6 +1,6 @@
-//! A cursor without the entries that range tombstones of other tables have deleted.
+//! A cursor that skips entries deleted by the range tombstones of other tables.
 //!
-//! It lets one table be rewritten alone. What it leaves out is tallied, so the rewrite can still check that no entry was lost.
+//! It allows one table to be rewritten on its own. Skipped entries are tallied, so the rewrite can still check that none was lost.
 
 use crate::cursor::{At, Cursor, Seek};
 use crate::error::Error;
@@ -8,7 +8,7 @@ use crate::format::entry::EntryRef;
 use crate::format::properties::Tally;
 use crate::merge::Fragments;
 
-/// See the module.
+/// Skips the entries of `inner` that `deleted` covers and tallies them in `omitted`.
 pub(crate) struct Survivors<'a, C> {
     inner: C,
     deleted: &'a Fragments,

@@ -1,18 +1,18 @@
-//! Buggify: named places in the code where something legal but unusual may happen, if the world wants it to.
+//! Buggify: named sites at which the simulator can trigger rare but legal behaviour.
 //!
 //! ```text
 //!   if world.buggify().fires("a commit takes one write though more wait") { 1 } else { group_bytes_max }
 //!
-//!   real world        off: one comparison with `None`, and nothing else
-//!   simulated world   a run draws which sites are active (one of four), a process draws at which visits they fire
+//!   production   off: costs one comparison with `None`
+//!   simulation   each run activates a random quarter of the sites; each process chooses the visits at which they fire
 //! ```
 //!
-//! Some behaviour is right and hardly ever seen: a memtable that is switched while it is nearly empty, a crash between two
-//! steps that take microseconds. A site makes it common, so that whatever relies on its rarity is found. Whatever a site
-//! does must keep every promise: it changes *when* and *how much*, never *whether it is right*. A whole run has some
-//! sites and not others, so that they do not drown each other. After FoundationDB (Zhou and others, SIGMOD 2021).
+//! Some correct behaviour is very rare, such as switching a nearly empty memtable or crashing between two steps microseconds apart.
+//! A site makes it common, which exposes code that relies on its rarity. A site may change timing and sizes but must preserve every
+//! guarantee. Only some sites are active in a run, so that they do not mask each other. Based on FoundationDB (Zhou and others,
+//! SIGMOD 2021).
 //!
-//! Clippy keeps engine and cluster from making a [`Buggify`] that is not off: only the laboratory can.
+//! A Clippy rule prevents the engine and the cluster from constructing an enabled [`Buggify`]; only the simulator can.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -20,16 +20,16 @@ use std::time::Duration;
 
 use super::{Clock, Rng, World};
 
-/// Of so many sites one is active in a run.
+/// A site is active in a run with probability 1/N.
 const ACTIVE_ONE_IN: u64 = 4;
 
-/// Of so many visits to an active site one fires, unless the site says otherwise.
+/// By default, an active site fires with probability 1/N per visit.
 const FIRES_ONE_IN: u64 = 20;
 
-/// A pause is shorter than this: long beside a sync, short beside every deadline.
+/// Upper bound of a pause: long compared with a sync, short compared with every deadline.
 const PAUSE_MICROS_MAX: u64 = 5_000;
 
-/// Decides whether the unusual happens. Clones decide together.
+/// Decides whether a site fires. Clones share state.
 #[derive(Debug, Clone)]
 pub struct Buggify {
     sites: Option<Arc<Sites>>,
@@ -38,7 +38,7 @@ pub struct Buggify {
 #[derive(Debug)]
 struct Sites {
     active: Active,
-    /// What the visits of each site are drawn from, by its name.
+    /// Forked by site name to decide which visits fire.
     process: Rng,
     seen: Mutex<BTreeMap<&'static str, Site>>,
 }
@@ -46,41 +46,41 @@ struct Sites {
 /// Which sites are active.
 #[derive(Debug)]
 enum Active {
-    /// Drawn from this stream, by the name of the site.
+    /// Chosen at random, from this stream forked by site name.
     Drawn(Rng),
     Listed(BTreeSet<String>),
 }
 
 #[derive(Debug)]
 struct Site {
-    /// `None` where it is not active.
+    /// `None` if the site is inactive.
     visits: Option<Rng>,
     fired: u64,
 }
 
 impl Buggify {
-    /// Nothing unusual ever happens.
+    /// The instance that never fires.
     pub const fn off() -> &'static Self {
         &Self { sites: None }
     }
 
-    /// Sites are active as `run` says, the same for all its processes, and fire as `process` says. For the laboratory.
+    /// `run` selects the active sites, the same for all processes of a run; `process` selects the visits that fire. For the simulator.
     pub fn drawn(run: Rng, process: Rng) -> Self {
         Self { sites: Some(Arc::new(Sites { active: Active::Drawn(run), process, seen: Mutex::default() })) }
     }
 
-    /// Exactly these sites are active, and fire as `process` says. For the simulator.
+    /// Activates exactly `sites`; `process` selects the visits that fire. For the simulator.
     pub fn listed(sites: BTreeSet<String>, process: Rng) -> Self {
         Self { sites: Some(Arc::new(Sites { active: Active::Listed(sites), process, seen: Mutex::default() })) }
     }
 
-    /// Whether the unusual happens at this visit to `site`.
+    /// Whether `site` fires on this visit.
     #[inline]
     pub fn fires(&self, site: &'static str) -> bool {
         self.fires_one_in(FIRES_ONE_IN, site)
     }
 
-    /// The same for a site that is visited more rarely than most, or does more.
+    /// Like `fires`, with probability 1/`visits`. For sites that are rarely visited or have a large effect.
     #[inline]
     pub fn fires_one_in(&self, visits: u64, site: &'static str) -> bool {
         self.sites.as_ref().is_some_and(|sites| sites.draw(site, |rng| rng.chance(1, visits)))
@@ -93,7 +93,7 @@ impl Buggify {
         seen.iter().filter(|(_, site)| site.visits.is_some()).map(|(name, site)| (*name, site.fired)).collect()
     }
 
-    /// How long to wait at this visit to `site`; nearly always not at all.
+    /// The delay to inject on this visit to `site`, usually none.
     fn pause(&self, site: &'static str) -> Option<Duration> {
         let sites = self.sites.as_ref()?;
         let mut pause = Duration::ZERO;
@@ -122,11 +122,10 @@ impl Sites {
     }
 }
 
-/// Waits a few milliseconds when `site` fires: between two steps that a crash should be able to part, or that others should
-/// be able to overtake.
+/// Sleeps a few milliseconds if `site` fires. Widens the window between two steps for a crash or a concurrent task.
 pub async fn linger<W: World>(world: &W, site: &'static str) {
     let Some(pause) = world.buggify().pause(site) else { return };
-    // On the heap, so that who passes by carries no timer along.
+    // Boxed, so that the timer does not enlarge every caller's future.
     Box::pin(world.clock().sleep_until(world.clock().now() + pause)).await;
 }
 

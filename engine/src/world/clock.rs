@@ -1,12 +1,11 @@
-//! Time, as a process sees it: one clock that never goes back, and one that may.
+//! The clock abstraction: a monotonic clock and a wall clock.
 //!
 //! ```text
-//!   now    ──────────────────────────────────────▶   monotonic; its zero is arbitrary; only differences mean something
+//!   now    ──────────────────────────────────────▶   monotonic; arbitrary origin; only differences are meaningful
 //!   wall   ───────▶  ◀──┐ ───────▶   ┌───────▶        microseconds since 1970; steps, drifts, differs between nodes
 //! ```
 //!
-//! Deadlines and timeouts use `now`. Only version stamps and what people read use `wall`, and nothing may break when it
-//! jumps.
+//! Deadlines and timeouts use `now`. Only timestamps and human-readable output use `wall`, and they must tolerate jumps.
 
 use std::future::Future;
 use std::ops::Add;
@@ -37,7 +36,7 @@ impl Instant {
         self.0 / 1_000
     }
 
-    /// How long after `earlier` this is; zero when it is not after it.
+    /// Time elapsed since `earlier`, or zero if `earlier` is later.
     pub const fn saturating_since(self, earlier: Instant) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
@@ -46,13 +45,13 @@ impl Instant {
 impl Add<Duration> for Instant {
     type Output = Instant;
 
-    /// Saturates at the end of time rather than wrapping: a deadline that far away never comes.
+    /// Saturates instead of wrapping, so an overflowing deadline never expires.
     fn add(self, duration: Duration) -> Instant {
         Instant(self.0.saturating_add(u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)))
     }
 }
 
-/// A reading of a wall clock: microseconds since 1970-01-01T00:00:00Z, as this node believes.
+/// A reading of this node's wall clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct WallTime {
     /// Microseconds since 1970-01-01T00:00:00Z.
@@ -61,10 +60,10 @@ pub struct WallTime {
 
 /// A process's clocks.
 ///
-/// Promised: `now` never goes back within a process; `sleep_until(t)` completes no earlier than `now() >= t`, at once when
-/// `t` has passed, and dropping it cancels it without trace.
+/// Guaranteed: `now` never decreases within a process. `sleep_until(t)` completes only once `now() >= t`, and immediately if `t`
+/// has passed. Dropping a sleep cancels it without side effects.
 ///
-/// Not promised: that `wall` moves forward, at the rate of `now`, or agrees with any other node's; that a sleep ends soon
+/// Not guaranteed: that `wall` is monotonic, advances at the rate of `now` or agrees with other nodes, or that a sleep ends soon
 /// after its deadline (a paused process wakes late).
 pub trait Clock: Clone + Send + Sync + 'static {
     /// The monotonic clock.

@@ -1,15 +1,15 @@
-//! Durable storage: files that are appended to, names that must be synced, and errors that say which of them failed.
+//! The storage abstraction: append-only files, directory operations and their errors.
 //!
-//! What is durable after power loss, and what makes it so:
+//! What makes a change survive power loss:
 //!
 //! ```text
-//!   bytes of a file          File::sync        covers exactly what was appended or truncated before it was called
-//!   a name (create, rename,  Disk::sync_dir    of the folder that holds the name; a synced file whose name
-//!     link, remove)                            was never synced may be gone
+//!   file contents             File::sync        covers exactly the appends and truncations that preceded the call
+//!   directory entry (create,  Disk::sync_dir    on the parent directory; without it even a synced file
+//!     rename, link, remove)                     may disappear
 //! ```
 //!
-//! Until then each of these may survive, vanish or survive in part, independently of every other. A killed *process*
-//! loses nothing that a call reported done.
+//! Each unsynced change may survive, be lost or survive in part, independently of the others. Killing the *process* loses no
+//! completed operation.
 
 use std::fmt;
 use std::future::Future;
@@ -18,58 +18,58 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
-/// What a caller can tell apart, and act on.
+/// The classes of disk error that a caller can act on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum DiskErrorKind {
-    /// The path, or a folder on the way to it, does not exist.
+    /// The path or one of its parent directories does not exist.
     NotFound,
-    /// `create`, `create_dir`, `link`: something has that name already.
+    /// `create`, `create_dir`, `link`: the path already exists.
     AlreadyExists,
-    /// A folder was given where a file is needed.
+    /// Expected a file, found a directory.
     IsADirectory,
-    /// A file was given where a folder is needed.
+    /// Expected a directory, found a file.
     NotADirectory,
-    /// The process may not do that here.
+    /// The process lacks permission, or the file system is read-only.
     PermissionDenied,
     /// The disk, or the quota, is full.
     NoSpace,
     /// `lock`: another process holds it.
     Locked,
-    /// An earlier append, truncate or sync of this handle failed or was dropped while pending: nothing is known of the
-    /// file's end, and the handle accepts no more writes. Close it and recover.
+    /// An earlier append, truncate or sync on this handle failed or was dropped while pending. The state of the file's tail is
+    /// unknown, so the handle rejects further writes. Close it and recover.
     Poisoned,
     /// The handle was opened for reading only.
     ReadOnly,
-    /// The medium failed, or anything else that the caller can only report.
+    /// A device failure, or any other error that the caller can only report.
     InputOutput,
 }
 
-/// A failed disk operation: what was tried, on what, and how it failed.
+/// A failed disk operation.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{operation} {}: {detail}", .path.display())]
 pub struct DiskError {
-    /// What a caller can act on.
+    /// The class of the error.
     pub kind: DiskErrorKind,
     /// The operation as a verb: `create`, `read`, `sync`, ...
     pub operation: &'static str,
-    /// The file or folder it was tried on.
+    /// The file or directory that the operation targeted.
     pub path: PathBuf,
-    /// The cause, in the words of the system below.
+    /// The underlying error message.
     pub detail: String,
 }
 
 impl DiskError {
-    /// An error of `kind`, described by the kind's own words.
+    /// Creates an error with the default message of `kind`.
     pub fn new(kind: DiskErrorKind, operation: &'static str, path: &Path) -> Self {
         Self { kind, operation, path: path.to_path_buf(), detail: kind.to_string() }
     }
 
-    /// The error of a real system call.
+    /// Converts the error of a system call.
     pub fn from_io(error: &io::Error, operation: &'static str, path: &Path) -> Self {
         let kind = match error.kind() {
             io::ErrorKind::NotFound => DiskErrorKind::NotFound,
             io::ErrorKind::AlreadyExists => DiskErrorKind::AlreadyExists,
-            // A folder in which the renamed file lies is told of as not empty.
+            // Renaming a file onto a directory that contains it reports "not empty".
             io::ErrorKind::IsADirectory | io::ErrorKind::DirectoryNotEmpty => DiskErrorKind::IsADirectory,
             io::ErrorKind::NotADirectory => DiskErrorKind::NotADirectory,
             io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => DiskErrorKind::PermissionDenied,
@@ -99,115 +99,116 @@ impl fmt::Display for DiskErrorKind {
     }
 }
 
-/// What an opened file may be used for.
+/// The mode in which a file is opened.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Access {
-    /// Only `read_at` and `len`; everything else is refused with `ReadOnly`.
+    /// Only `read_at` and `len`; other operations fail with `ReadOnly`.
     Read,
     /// Reads, appends, truncation and sync.
     Append,
 }
 
-/// What kind of thing a name stands for.
+/// The type of a directory entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EntryKind {
     /// A regular file.
     File,
-    /// A folder.
+    /// A directory.
     Directory,
 }
 
-/// One name in a folder.
+/// One entry of a directory listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DirectoryEntry {
-    /// The name, without its folder.
+    /// The file name, without the parent path.
     pub name: String,
-    /// File or folder.
+    /// File or directory.
     pub kind: EntryKind,
-    /// Bytes in the file; 0 for a folder.
+    /// File size; 0 for a directory.
     pub length_bytes: u64,
 }
 
-/// The content of a folder, ordered by name. Names that are not UTF-8 cannot be ours and are left out.
+/// A directory listing, sorted by name. Omits non-UTF-8 names, which the engine never creates.
 pub type Directory = Vec<DirectoryEntry>;
 
-/// Room on the disk, in bytes.
+/// Disk capacity and free space, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Space {
     /// Capacity of the file system or quota.
     pub total_bytes: u64,
-    /// What this process may still write.
+    /// Free space available to this process.
     pub available_bytes: u64,
 }
 
-/// The file system, as far as a storage engine needs one.
+/// The file system operations that a storage engine needs.
 ///
-/// Promised: what an operation reported done is seen by every later operation of the same process, also through other
-/// handles; `create` never opens an existing file; `rename` replaces its target atomically (seen at any moment, also after
-/// power loss: one or the other, never neither, once the target's name was durable); `remove` takes the name, handles
-/// that are open go on; `list` is ordered by name.
+/// Guaranteed:
 ///
-/// Not promised: that any name survives power loss before `sync_dir` of its folder; that names become durable in the order
-/// of the calls.
+/// - A completed operation is visible to all later operations of the process, through any handle.
+/// - `create` never opens an existing file.
+/// - `rename` replaces its target atomically. Once the target's entry is durable, it resolves to the old or the new file at all
+///   times, even after power loss.
+/// - `remove` unlinks the file; open handles stay usable.
+/// - `list` is sorted by name.
 ///
+/// Not guaranteed: that a directory entry survives power loss before `sync_dir` on its parent, or that entries become durable in
+/// call order.
+///
+/// Dropping a pending call neither cancels nor undoes it.
 /// Dropping a pending call neither stops nor undoes it.
 pub trait Disk: Clone + Send + Sync + 'static {
     /// An open file.
     type File: File;
-    /// A held lock; dropping it, or the end of the process, lets go.
+    /// A held lock, released on drop or process exit.
     type Lock: Send + Sync + 'static;
 
-    /// Creates an empty file, open for `Access::Append`. `AlreadyExists` when the name is taken.
+    /// Creates an empty file, open for `Access::Append`. Fails with `AlreadyExists` if the path exists.
     fn create(&self, path: &Path) -> impl Future<Output = Result<Self::File, DiskError>> + Send;
     /// Opens an existing file.
     fn open(&self, path: &Path, access: Access) -> impl Future<Output = Result<Self::File, DiskError>> + Send;
-    /// Gives the file `from` the name `to`, replacing what had it. `IsADirectory` when `from` or `to` is a folder: folders
-    /// keep their names.
+    /// Renames a file, replacing `to` if it exists. Fails with `IsADirectory` if `from` or `to` is a directory.
     fn rename(&self, from: &Path, to: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
-    /// Gives the file `existing` a second name. `AlreadyExists` when `link` is taken, `IsADirectory` when `existing` is a
-    /// folder.
+    /// Creates a hard link. Fails with `AlreadyExists` if `link` exists, and with `IsADirectory` if `existing` is a directory.
     fn link(&self, existing: &Path, link: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
-    /// Removes a file's name.
+    /// Unlinks a file.
     fn remove(&self, path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
-    /// Creates a folder; its parent must exist. `AlreadyExists` when the name is taken.
+    /// Creates a directory in an existing parent. Fails with `AlreadyExists` if the path exists.
     fn create_dir(&self, path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
-    /// What is in a folder.
+    /// Lists a directory.
     fn list(&self, path: &Path) -> impl Future<Output = Result<Directory, DiskError>> + Send;
-    /// Makes every earlier change of names in this folder durable.
+    /// Makes all earlier changes to this directory's entries durable.
     fn sync_dir(&self, path: &Path) -> impl Future<Output = Result<(), DiskError>> + Send;
-    /// Room left where `path` is.
+    /// Capacity and free space of the file system that holds `path`.
     fn space(&self, path: &Path) -> impl Future<Output = Result<Space, DiskError>> + Send;
-    /// Takes an exclusive lock on `path` (created when missing) without waiting; `Locked` when anyone holds it, in this
-    /// process or another.
+    /// Takes an exclusive lock on `path` without waiting, creating the file if needed. Fails with `Locked` if this or another
+    /// process holds it.
     fn lock(&self, path: &Path) -> impl Future<Output = Result<Self::Lock, DiskError>> + Send;
-    /// How many files one holder should have open at once, when there is a limit. A disk that knows of none need not say so.
+    /// The number of files that one engine should keep open at most; `None` if there is no known limit.
     fn open_files_most(&self) -> Option<usize> {
         None
     }
 }
 
-/// An open file: read anywhere, written only at its end.
+/// An open file with random reads and append-only writes.
 ///
-/// Promised: appends through one handle land in the order of the calls and without gaps; a read sees every append that
-/// was reported done before it began; `sync` that returned `Ok` makes exactly what was appended and truncated before it
-/// was called durable.
+/// Guaranteed: appends through one handle are written in call order, without gaps. A read sees every append that completed before
+/// it began. A successful `sync` makes exactly the preceding appends and truncations durable.
 ///
-/// Not promised: anything about a file whose append, truncate or sync failed, or was dropped while pending. The handle is
-/// then poisoned: later writes and syncs are refused with `Poisoned`, and nobody retries (the page may have been marked
-/// clean: a second sync would say `Ok` for data that is gone). Therefore only tasks that nothing but a crash cancels own
-/// writers.
+/// If an append, truncate or sync fails or is dropped while pending, the file's state is unknown and the handle is poisoned: later
+/// writes and syncs fail with `Poisoned`. Callers must not retry, because the kernel may have marked the page clean and a second
+/// sync would return `Ok` for lost data. For this reason a writer must be owned by a task that only a crash can cancel.
 ///
 /// At most one handle appends to a file at a time.
 #[expect(clippy::len_without_is_empty, reason = "`len` asks the disk and may fail; emptiness is the caller's question")]
 pub trait File: Send + Sync + 'static {
     /// Reads up to `length` bytes at `offset`; fewer only where the file ends.
     fn read_at(&self, offset: u64, length: usize) -> impl Future<Output = Result<Bytes, DiskError>> + Send;
-    /// Writes the chunks one after the other at the end; returns the offset of the first byte.
+    /// Appends the chunks in order and returns the offset of the first byte.
     fn append(&self, chunks: Vec<Bytes>) -> impl Future<Output = Result<u64, DiskError>> + Send;
     /// Bytes in the file.
     fn len(&self) -> impl Future<Output = Result<u64, DiskError>> + Send;
-    /// Cuts the file to `length` bytes; longer than it is, is refused with `InputOutput`, which touches nothing and poisons
-    /// nothing.
+    /// Truncates the file to `length` bytes. A length beyond the end fails with `InputOutput`, without changing the file or
+    /// poisoning the handle.
     fn truncate(&self, length: u64) -> impl Future<Output = Result<(), DiskError>> + Send;
     /// Makes what was appended or truncated before this call durable.
     fn sync(&self) -> impl Future<Output = Result<(), DiskError>> + Send;

@@ -1,20 +1,20 @@
-//! The seam: everything the database takes from outside itself.
+//! The I/O abstraction through which the database reaches its environment.
 //!
-//! The engine and the cluster never call an operating system. They are generic over a [`World`], which hands them
-//! time ([`Clock`]), storage ([`Disk`], [`File`]), concurrency ([`Tasks`]) and randomness ([`Rng`]). The cluster adds a
-//! fourth side, the network (`cluster::world`). Two worlds exist:
+//! The engine and the cluster never call the operating system directly. They are generic over a [`World`], which provides time
+//! ([`Clock`]), storage ([`Disk`], [`File`]), concurrency ([`Tasks`]) and randomness ([`Rng`]). The cluster adds the network
+//! (`cluster::world`). There are two implementations:
 //!
 //! ```text
 //!   world::real          tokio, the file system, OS entropy          wired in cluster/src/bin/stormglass
-//!   sim::world           one thread, virtual time, faults by seed    wired in sim/src/world/node.rs
+//!   sim::world           one thread, virtual time, seeded faults     wired in sim/src/world/node.rs
 //! ```
 //!
-//! Each trait's documentation is a contract: what it promises, and what it does not. [`contract`] turns the promises into
-//! a conformance suite that every world must pass, so that code proven in the simulated world may be trusted in the real
-//! one. Traits have no default bodies: a world that forgets a method does not compile. Dispatch is static. Functions ask
-//! for the narrowest side they need (a function that only reads files is generic over `Disk`, not over `World`).
+//! Each trait documents what it does and does not guarantee. [`contract`] checks these guarantees on both implementations, so that
+//! simulation results carry over to production. Methods other than `Disk::open_files_most` have no default body, so an incomplete
+//! implementation does not compile. Dispatch is static. Functions take the narrowest trait they need: one that only reads files is
+//! generic over `Disk`, not `World`.
 //!
-//! A world also says whether what is legal but unusual shall happen ([`Buggify`]): in the real one it never does.
+//! A world also decides whether to trigger rare but legal behaviour ([`Buggify`]). The real one never does.
 
 pub mod buggify;
 pub mod clock;
@@ -30,7 +30,7 @@ pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind
 pub use rng::Rng;
 pub use tasks::{TaskEnd, TaskHandle, Tasks};
 
-/// One process's view of everything outside it. Cheap to clone; clones are the same world.
+/// The environment of one process. Cheap to clone; clones share state.
 pub trait World: Clone + Send + Sync + 'static {
     /// Time.
     type Clock: Clock;
@@ -45,9 +45,9 @@ pub trait World: Clone + Send + Sync + 'static {
     fn disk(&self) -> &Self::Disk;
     /// The process's tasks.
     fn tasks(&self) -> &Self::Tasks;
-    /// A random stream for the purpose that `label` names. The same label gives the same stream within one run of a
-    /// process; different labels give independent streams.
+    /// A random stream for `label`. Within one run of a process, equal labels give equal streams and different labels give
+    /// independent ones.
     fn rng(&self, label: &str) -> Rng;
-    /// Whether what is legal but unusual shall happen.
+    /// Decides whether to trigger rare but legal behaviour.
     fn buggify(&self) -> &Buggify;
 }

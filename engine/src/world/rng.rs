@@ -1,4 +1,4 @@
-//! Randomness: the only source of it in engine and cluster, a ChaCha8 stream that is the same on every platform.
+//! The only source of randomness in the engine and the cluster: a ChaCha8 stream, identical on every platform.
 //!
 //! Decisions use integers. Where a probability is needed it is a ratio (`chance(1, 1000)`), never a float.
 
@@ -8,7 +8,7 @@ use rand::Rng as _;
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
 
-/// A seeded random stream. Not cryptographic: whoever knows the seed knows the stream.
+/// A seeded random stream. Not for cryptographic use: the seed determines the stream.
 #[derive(Debug, Clone)]
 pub struct Rng {
     seed: u64,
@@ -21,8 +21,7 @@ impl Rng {
         Self { seed, stream: ChaCha8Rng::seed_from_u64(seed) }
     }
 
-    /// An independent stream for the purpose that `label` names: the same parent seed and label give the same stream,
-    /// however much was drawn from the parent.
+    /// Derives an independent stream for `label`. The result depends only on the parent's seed and the label, not on the parent's position.
     pub fn fork(&self, label: &str) -> Self {
         // FNV-1a over seed and label: any fixed mixing serves, ChaCha8's key setup does the rest.
         let mut hash = 0xcbf2_9ce4_8422_2325_u64;
@@ -37,8 +36,7 @@ impl Rng {
         self.stream.next_u64()
     }
 
-    /// A number below `bound`, each as likely as the next (Lemire's multiplication; the bias is below 2^-64 times the
-    /// bound). `bound` must not be 0.
+    /// A uniform number in `0..bound` (Lemire's multiplication; the bias is below `bound` / 2^64). `bound` must not be 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "a number below 0 was asked for");
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
@@ -55,7 +53,7 @@ impl Rng {
         self.below(denominator) < numerator
     }
 
-    /// One of the items, each as likely as the next; `None` when there is none.
+    /// A uniformly chosen item, or `None` if the slice is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         if items.is_empty() { None } else { items.get(self.below(items.len() as u64) as usize) }
     }

@@ -1,7 +1,7 @@
-//! Concurrency: tasks that are spawned, asked to stop, and joined.
+//! The task abstraction: spawn, cancel and join.
 //!
-//! A crash ends every task of a process between two awaits, without running anything: no `Drop` may do I/O, and nothing
-//! may rely on a task having said goodbye.
+//! A crash stops every task of a process at an await point and runs no cleanup. No `Drop` may do I/O, and no code may rely on a task
+//! shutting down cleanly.
 
 use std::future::Future;
 
@@ -11,35 +11,34 @@ pub enum TaskEnd {
     /// It was cancelled before it finished.
     #[error("the task was cancelled")]
     Cancelled,
-    /// It panicked, which is a bug of ours.
+    /// It panicked, which indicates a bug.
     #[error("the task panicked")]
     Panicked,
 }
 
-/// A spawned task. Dropping the handle lets the task go on by itself.
+/// A spawned task. Dropping the handle detaches the task.
 pub trait TaskHandle<T>: Send {
-    /// Asks the task to stop at its next await. A request: it is complete when `join` returns.
+    /// Requests that the task stop at its next await. Cancellation is complete when `join` returns.
     fn cancel(&self);
-    /// Waits for the task's end.
+    /// Waits for the task to finish.
     fn join(self) -> impl Future<Output = Result<T, TaskEnd>> + Send;
 }
 
-/// Where tasks come from.
+/// Spawns tasks.
 ///
-/// Promised: a spawned task runs until it ends, is cancelled, or the process crashes, also when its handle is dropped.
-///
-/// Not promised: any order between tasks.
+/// A task runs until it finishes, is cancelled or the process crashes, even if its handle is dropped. The order in which tasks run
+/// is unspecified.
 pub trait Tasks: Clone + Send + Sync + 'static {
     /// A handle to a task with result `T`.
     type Handle<T: Send + 'static>: TaskHandle<T>;
 
-    /// Runs a future concurrently. `name` is for people: a short, constant description.
+    /// Runs a future concurrently. `name` is a short description for diagnostics.
     fn spawn<F>(&self, name: &'static str, future: F) -> Self::Handle<F::Output>
     where
         F: Future + Send + 'static,
         F::Output: Send + 'static;
 
-    /// Like `spawn`, for work that may keep a processor busy for long: it must not hold up the tasks of `spawn`.
+    /// Like `spawn`, for CPU-heavy work. It must not delay tasks started with `spawn`.
     fn spawn_background<F>(&self, name: &'static str, future: F) -> Self::Handle<F::Output>
     where
         F: Future + Send + 'static,

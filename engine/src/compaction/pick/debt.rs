@@ -1,30 +1,30 @@
-//! How far the shape is from what the strategy wants: what writers are slowed down by.
+//! Compaction debt: an estimate of pending compaction work, used to throttle writes.
 //!
 //! ```text
-//!   leveled   too much in a level goes down, with what it overlaps there, and may be too much for the next
-//!   tiered    the runs of full levels        lazy   and the last level they are merged into        fifo   what is too much
+//!   leveled   each level's excess plus its overlap in the next level, cascading down
+//!   tiered    the runs of full levels        lazy   also the last level they merge into        fifo   bytes over the limit
 //! ```
 //!
-//! It grows with what was written and falls with every job that is done. It is 0 when the shape is right. Tombstones and
-//! expired tables are no debt: nobody need wait for them.
+//! Debt grows with writes, falls with each finished job, and is 0 when the tree has its target shape. Tombstones and expired tables
+//! do not count, because writes need not wait for their removal.
 
 use super::leveled::Targets;
 use super::tiered::lazy_last;
 use crate::compaction::strategy::{LazyLeveled, Leveled, Strategy};
 use crate::shape::{HasFacts, Shape};
 
-/// How far a shape is from right.
+/// The compaction backlog of a tree.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
 pub struct Debt {
-    /// Bytes to read and write again until the shape is right, as an estimate.
+    /// Estimated bytes to rewrite to reach the target shape.
     pub bytes: u64,
-    /// Runs of level 0 from the one on that starts a merge.
+    /// Level 0 runs at or above the compaction trigger: 1 when the trigger is just reached.
     pub level0_runs_over: u64,
-    /// Runs of all levels: what a read may have to look into.
+    /// Sorted runs in all levels, each of which a read may have to search.
     pub runs: u64,
 }
 
-/// How far the shape is from what the strategy wants.
+/// Estimates the compaction debt of `shape` under `strategy`.
 pub fn debt<T: HasFacts + Clone>(shape: &Shape<T>, strategy: &Strategy) -> Debt {
     let over = |trigger: usize| (shape.runs(0).len() + 1).saturating_sub(trigger) as u64;
     let (bytes, level0_runs_over) = match strategy {
@@ -40,7 +40,7 @@ pub fn debt<T: HasFacts + Clone>(shape: &Shape<T>, strategy: &Strategy) -> Debt 
 fn leveled<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, level0_runs_over: u64) -> u64 {
     let targets = Targets::of(shape, options);
     let runs = shape.runs(0).len() as u64;
-    // What is over the trigger comes down, with as much of the base level as it overlaps: all of it, for its share.
+    // The excess runs move down and rewrite a proportional share of the base level.
     let mut arriving = share(shape.bytes(0), level0_runs_over, runs);
     let mut debt = arriving.saturating_add(share(shape.bytes(targets.base), level0_runs_over, runs));
     for level in 1..=targets.last {
@@ -60,7 +60,7 @@ fn leveled<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, level0_runs
     debt
 }
 
-/// The runs of the full levels above a level.
+/// Total bytes of the full levels among the first `levels`.
 fn full<T: HasFacts + Clone>(shape: &Shape<T>, runs: usize, levels: usize) -> u64 {
     (0..levels).filter(|level| shape.runs(*level).len() >= runs).map(|level| shape.bytes(level)).sum()
 }
@@ -71,7 +71,7 @@ fn lazy<T: HasFacts + Clone>(shape: &Shape<T>, options: &LazyLeveled) -> u64 {
     full(shape, options.runs, last).saturating_add(if merged { shape.bytes(last) } else { 0 })
 }
 
-/// `bytes * part / whole`; nothing of nothing.
+/// `bytes * part / whole`, or 0 if `whole` is 0.
 fn share(bytes: u64, part: u64, whole: u64) -> u64 {
     if whole == 0 {
         return 0;

@@ -1,10 +1,10 @@
 //! First in, first out: tables are dropped whole, the oldest first, by size and by age.
 //!
 //! ```text
-//!   newest run ▪ ▪ ▪ ▪ ▪ ▪ ▪ oldest run      a table goes only when nothing older lies in its range
+//!   newest run ▪ ▪ ▪ ▪ ▪ ▪ ▪ oldest run      a table is dropped only if no older table overlaps it
 //! ```
 //!
-//! Otherwise the older version of a key would be seen again after the newer one was dropped.
+//! Otherwise dropping the newer version of a key would resurrect the older one.
 
 use super::Context;
 use super::selection::gather;
@@ -12,7 +12,7 @@ use crate::compaction::job::{Job, Reason};
 use crate::compaction::strategy::Fifo;
 use crate::shape::{HasFacts, Run, Shape};
 
-/// Tables of a run that are tried at a time.
+/// Candidate tables examined per run.
 const TRIED_MOST: usize = 16;
 
 pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, options: &Fifo, context: &Context) -> Option<Job> {
@@ -37,7 +37,7 @@ fn by_bytes<T: HasFacts + Clone>(shape: &Shape<T>, options: &Fifo, context: &Con
         return None;
     }
     let reason = Reason::FifoBytes { bytes, most_bytes: options.max_bytes };
-    // Nothing is older than the oldest run, so nothing can be seen again; the runs behind it wait for their turn.
+    // Dropping from the oldest run cannot resurrect data. Newer runs are considered later.
     let (level, index, run) = oldest_first(shape).find(|(_, _, run)| context.is_free(run))?;
     let oldest = run.totals().created_min_micros;
     let tables = run.wanted(TRIED_MOST, |totals| totals.created_min_micros <= oldest);

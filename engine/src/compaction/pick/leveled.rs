@@ -1,16 +1,16 @@
-//! One run a level, the sizes taken from the bottom up.
+//! Leveled compaction: one run per level, with target sizes derived from the last level.
 //!
 //! ```text
-//!   level 0    ▪ ▪ ▪ ▪                 4 runs start a merge into the base level
-//!   level 1..  (empty)                 above the base level nothing should lie
+//!   level 0    ▪ ▪ ▪ ▪                 4 runs trigger a compaction into the base level
+//!   level 1..  (empty)                 levels above the base level should be empty
 //!   base       ▬▬                      at most base_bytes
-//!   ...        ▬▬▬▬▬▬▬▬▬               fanout times as much
-//!   last       ▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬   as much as there is
+//!   ...        ▬▬▬▬▬▬▬▬▬               fanout times larger
+//!   last       ▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬   unlimited
 //! ```
 //!
-//! With sizes taken from the bottom up (RocksDB's dynamic level bytes) nine tenths of the data lie in the last level
-//! whatever there is of it, so obsolete versions take a tenth of the space at most. Within a level the tables take turns
-//! in key order (LevelDB): every key range gets down in time, and the next table is found in O(log tables).
+//! As with RocksDB's dynamic level bytes, the last level holds 90% of the data at any database size (with the default fanout), so
+//! obsolete versions take at most 10% of the space. Within a level, tables are chosen round-robin in key order, as in LevelDB: every key
+//! range is eventually compacted, and finding the next table costs O(log tables).
 
 use super::Context;
 use super::selection::{Goal, LAST_RUN, gather, hull};
@@ -18,10 +18,10 @@ use crate::compaction::job::{Job, Reason};
 use crate::compaction::strategy::Leveled;
 use crate::shape::{HasFacts, Place, Shape};
 
-/// Tables of a level that are tried when running jobs are in the way of the first.
+/// Candidate tables tried per level when running jobs conflict with the first.
 const TRIED_MOST: usize = 8;
 
-/// What each level should hold.
+/// Target size of each level.
 pub(super) struct Targets {
     /// The level that level 0 is merged into.
     pub(super) base: usize,
@@ -44,7 +44,7 @@ impl Targets {
         Self { base, last, bytes }
     }
 
-    /// The most a level may hold: nothing above the base level, anything in the last.
+    /// Target size of a level: 0 above the base level, unlimited for the last.
     pub(super) fn bytes(&self, level: usize) -> u64 {
         self.bytes[level]
     }
@@ -68,7 +68,7 @@ pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, con
                 job.or_else(|| level0_crowded(shape, options, context))
             }
             Want::OneRun(level) => one_run(shape, options, context, level),
-            // Level 0 waits for the base level to fall quiet; whatever starts there now lets it wait longer.
+            // Level 0 is waiting for the base level to become idle; a new job there would starve it.
             Want::Down(level) if level == targets.base && level0_waits => None,
             Want::Down(level) => down(shape, options, context, level, &targets),
         };
@@ -79,7 +79,7 @@ pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, con
     None
 }
 
-/// What is wrong with the shape, with a score in thousandths of what is right, the worst first.
+/// Compaction candidates, highest score first. A score of 1,000 means exactly at the limit.
 fn wants<T: HasFacts + Clone>(
     shape: &Shape<T>,
     options: &Leveled,
@@ -114,8 +114,7 @@ fn level0<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, context: &Co
     selection.job(shape, context, goal)
 }
 
-/// The newest runs of level 0, as one: as many as no job uses, unless the next is larger than all before it, which would
-/// be written again and again.
+/// Intra-L0 compaction of the newest idle runs. Stops at a run larger than all newer ones combined, to avoid rewriting it repeatedly.
 fn level0_crowded<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, context: &Context) -> Option<Job> {
     let (mut runs, mut bytes) = (0, 0);
     for run in shape.runs(0).iter().take_while(|run| context.is_free(run)) {
@@ -133,14 +132,14 @@ fn level0_crowded<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, cont
     selection.job(shape, context, Goal { level: 0, place: Place::InPlace, reason, table_bytes: options.table_bytes })
 }
 
-/// A level that another strategy left with several runs.
+/// Merges a level that another strategy left with several runs.
 fn one_run<T: HasFacts + Clone>(shape: &Shape<T>, options: &Leveled, context: &Context, level: usize) -> Option<Job> {
     let reason = Reason::LevelRuns { level, runs: shape.runs(level).len(), runs_most: 1 };
     let selection = gather(shape, (level, 0), (level, LAST_RUN), hull(shape.runs(level))?);
     selection.job(shape, context, Goal { level, place: Place::InPlace, reason, table_bytes: options.table_bytes })
 }
 
-/// The table whose turn it is, into the next level.
+/// Compacts the next table in round-robin order into the level below.
 fn down<T: HasFacts + Clone>(
     shape: &Shape<T>,
     options: &Leveled,

@@ -1,13 +1,13 @@
-//! Choosing a compaction: a pure function of the shape, the strategy and what is going on.
+//! The compaction picker: a pure function of the tree's shape, the strategy and a [`Context`].
 //!
 //! ```text
-//!   leveled.rs       scores of levels, the fullest first          fifo.rs        the oldest tables
+//!   leveled.rs       level scores, highest first                   fifo.rs        the oldest tables
 //!   tiered.rs        full levels, tiered and lazy leveled          upkeep.rs      tombstones and expired tables
-//!   selection.rs     gathers inputs by the rule, makes the job     debt.rs        how far the shape is from what it should be
+//!   selection.rs     expands the inputs, builds the job            debt.rs        pending compaction work
 //! ```
 //!
-//! A choice costs O(levels x runs) and O(log tables) for each table of the job, never a walk over a level. Ages and
-//! expiries are compared with the caller's clock: one that jumps ahead lets data expire early, here as in reads.
+//! A pick costs O(levels x runs) plus O(log tables) per table of the job; it never scans a level. Ages and expiry times are compared
+//! with the caller's clock, so a forward jump expires data early, as it does for reads.
 
 mod debt;
 mod fifo;
@@ -27,29 +27,29 @@ use crate::shape::{HasFacts, Run, Shape};
 
 pub use debt::{Debt, debt};
 
-/// What a choice depends on beside the shape and the strategy.
+/// The picker's inputs other than the shape and the strategy.
 #[derive(Debug, Clone, Default)]
 pub struct Context {
     /// Wall time in microseconds.
     pub now_micros: u64,
-    /// The oldest sequence that a reader may read at: of the oldest snapshot, or else the newest write that is published.
+    /// Sequence number of the oldest snapshot, or of the last published write if there is none.
     pub oldest_snapshot: Sequence,
     /// Bytes at which a memtable is flushed.
     pub memtable_bytes: u64,
-    /// Of the jobs that are running.
+    /// The claims of the running jobs.
     pub running: Vec<Claim>,
-    /// Where the rounds through the levels stand.
+    /// The round-robin position of each level.
     pub cursors: Cursors,
 }
 
-/// Where the rounds through the levels stand: a level is compacted table by table in key order. Kept in memory only.
+/// The round-robin position of each level, which is compacted table by table in key order. Not persisted.
 #[derive(Debug, Clone, Default)]
 pub struct Cursors {
     by_level: Vec<Bytes>,
 }
 
 impl Cursors {
-    /// Moves on behind what a job that is about to run compacts.
+    /// Advances past the table that `job` is about to compact.
     pub fn advance(&mut self, job: &Job) {
         if let Some((level, key)) = &job.cursor {
             if self.by_level.len() <= *level {
@@ -69,14 +69,14 @@ impl Context {
         self.running.iter().any(|claim| claim.uses(number))
     }
 
-    /// Bytes of a level that no running job takes away or rewrites.
+    /// Bytes of a level that no running job has claimed.
     fn free_bytes<T: HasFacts + Clone>(&self, shape: &Shape<T>, level: usize) -> u64 {
         let claims = self.running.iter().flat_map(|claim| &claim.bytes_by_level);
         let claimed: u64 = claims.filter(|(of, _)| *of == level).map(|(_, bytes)| bytes).sum();
         shape.bytes(level).saturating_sub(claimed)
     }
 
-    /// Runs of a level that no running job has begun with.
+    /// Number of runs in a level whose first table no running job has claimed.
     fn free_runs<T: HasFacts + Clone>(&self, shape: &Shape<T>, level: usize) -> usize {
         shape.runs(level).iter().filter(|run| self.is_free(run)).count()
     }
@@ -86,8 +86,8 @@ impl Context {
     }
 }
 
-/// The next compaction to do; `None` when the shape is as the strategy wants it, or as near as running jobs allow.
-/// Whoever runs the job puts its claim into the context first, and lets the cursors advance.
+/// Picks the next compaction. Returns `None` if the tree has its target shape or running jobs block every candidate.
+/// Before running the job, the caller must add its claim to the context and advance the cursors.
 pub fn pick<T: HasFacts + Clone>(shape: &Shape<T>, strategy: &Strategy, context: &Context) -> Option<Job> {
     match strategy {
         Strategy::Leveled(options) => {

@@ -1,13 +1,13 @@
-//! Gathers a job's inputs by the one rule, and makes the job.
+//! Expands a job's inputs to preserve the ordering invariant, and builds the job.
 //!
 //! ```text
-//!   from   run │      [ ■■■■ ]        the range that is to move
-//!          run │   [■■■][■■]          what overlaps it is older and in the way: it comes along, the range grows
-//!          run │           [ ]        not in the way
-//!     to   run │ [■■■■■■][■■■]        joined: what overlaps is merged with
+//!   from   run │      [ ■■■■ ]        the range to compact
+//!          run │   [■■■][■■]          older overlapping tables are included and widen the range
+//!          run │           [ ]        no overlap
+//!     to   run │ [■■■■■■][■■■]        overlapping tables of the output run are merged in
 //! ```
 //!
-//! Downwards only: tables above the first run are newer than all that moves and may stay.
+//! Expansion goes only downwards: tables above the first run are newer than all inputs and can stay.
 
 use bytes::Bytes;
 
@@ -18,10 +18,10 @@ use crate::shape::{HasFacts, Place, Run, Shape};
 /// A level, and a run of it counted from the newest.
 pub(super) type Position = (usize, usize);
 
-/// Behind the last run of a level.
+/// A run index past the last run of any level.
 pub(super) const LAST_RUN: usize = usize::MAX;
 
-/// A table of the output may overlap so many times its own size in the level below.
+/// An output table may overlap up to this multiple of its target size in the level below.
 const OVERLAP_TABLES_MOST: u64 = 10;
 
 /// Tables that go into a job together.
@@ -46,7 +46,7 @@ pub(super) fn hull<T: HasFacts + Clone>(runs: &[Run<T>]) -> Option<(Bytes, Bytes
     Some((smallest, end))
 }
 
-/// All that overlaps a range, and what is below and in the way of that, in the runs `from..=to`.
+/// Selects the tables in runs `from..=to` that overlap the range, widening the range with each run's tables.
 pub(super) fn gather<T: HasFacts + Clone>(
     shape: &Shape<T>,
     from: Position,
@@ -71,12 +71,11 @@ pub(super) fn gather<T: HasFacts + Clone>(
 }
 
 impl<T: HasFacts + Clone> Selection<'_, T> {
-    /// Tables in it.
     pub(super) fn len(&self) -> usize {
         self.inputs.iter().map(|(_, tables)| tables.len()).sum()
     }
 
-    /// The job that brings the selection to a place; `None` when a running job is in the way.
+    /// Builds the job that compacts the selection to `goal`; `None` if it conflicts with a running job.
     pub(super) fn job(&self, shape: &Shape<T>, context: &Context, goal: Goal) -> Option<Job> {
         let mut job = self.bare(goal, Kind::Merge);
         let claim = job.claim();
@@ -92,8 +91,7 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
         Some(job)
     }
 
-    /// The job that deletes the selection unread; `None` when a running job is in the way, or when something older would
-    /// be seen again.
+    /// Builds the job that drops the selection; `None` if it conflicts with a running job or would resurrect older data.
     pub(super) fn drop_job(&self, shape: &Shape<T>, context: &Context, reason: Reason) -> Option<Job> {
         let level = self.inputs.last()?.0.0;
         let mut job = self.bare(Goal { level, place: Place::InPlace, reason, table_bytes: 0 }, Kind::Drop);
@@ -132,7 +130,7 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
         !self.inputs.is_empty() && context.running.iter().all(|running| !running.conflicts(claim))
     }
 
-    /// Whether a table that is older than the output lies in its range and is no input.
+    /// Whether a non-input table older than the output overlaps its range.
     fn has_older(&self, shape: &Shape<T>, output_level: usize, place: Place) -> bool {
         let last_input = self.inputs.last().map_or((0, 0), |(position, _)| *position);
         let older = |position: Position| match place {
@@ -147,7 +145,7 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
         })
     }
 
-    /// A move suffices when nothing is merged and nothing would get lost by reading it.
+    /// Chooses a trivial move if the inputs are disjoint and a rewrite would drop nothing.
     fn kind(&self, job: &Job, now_micros: u64) -> Kind {
         if matches!(job.reason, Reason::LastLevelBytes { .. }) {
             return Kind::TrivialMove;
@@ -162,13 +160,13 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
         if stays && disjoint && !sheds { Kind::TrivialMove } else { Kind::Merge }
     }
 
-    /// Where the output has to be cut so that no table of it overlaps too much of a level.
+    /// Split keys that limit each output table's overlap with `level`.
     fn cuts(&self, shape: &Shape<T>, level: usize, table_bytes: u64) -> Vec<Bytes> {
         let most = table_bytes.saturating_mul(OVERLAP_TABLES_MOST);
         let Some(run) = shape.runs(level).last() else { return Vec::new() };
         let (mut cuts, mut first) = (Vec::new(), run.overlapping(&self.smallest, &self.end).next());
         while let Some(facts) = first.map(HasFacts::facts) {
-            // A table that is too much by itself is overlapped by itself.
+            // A table that exceeds the limit on its own forms one group.
             let next = run.beyond(&facts.smallest, most.max(facts.bytes));
             first = next.filter(|table| table.facts().smallest < self.end);
             cuts.extend(first.map(|table| table.facts().smallest.clone()));
@@ -176,8 +174,8 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
         cuts
     }
 
-    /// The rule, asked again of the job as it is: in every run between an input and the output, what overlaps the
-    /// inputs above it is an input.
+    /// Asserts the ordering invariant: in every run between an input and the output, each table that overlaps the inputs above it is
+    /// itself an input.
     fn assert_nothing_is_passed(&self, shape: &Shape<T>, job: &Job, claim: &Claim) {
         let last_input = self.inputs.last().map_or((0, 0), |(position, _)| *position);
         let output = match job.place {

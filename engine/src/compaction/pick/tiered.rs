@@ -1,4 +1,4 @@
-//! Several runs a level: a full level becomes one run of the next. Lazy leveled keeps the last level as one run.
+//! Tiered compaction: a full level is merged into one run of the next. Lazy leveling keeps the last level as a single run.
 //!
 //! ```text
 //!              tiered                     lazy leveled
@@ -7,9 +7,9 @@
 //!   level 2    ▬▬▬▬ ▬▬▬▬                  ▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬▬   a full level 1 is merged into it
 //! ```
 //!
-//! All runs of a level go together, so none is passed by another. Only while a long merge holds the older ones are the newer ones merged
-//! where they are, or they would pile up. When the last run of lazy leveled outgrows its level it
-//! is moved one deeper, which costs no reading, and the levels above get room.
+//! All runs of a level are compacted together, which preserves their order. The exception: while a long compaction holds the older
+//! runs, the newer ones are merged in place so that they do not pile up. When the last run of a lazily leveled tree exceeds its limit,
+//! a trivial move takes it one level down and frees a level above it.
 
 use super::Context;
 use super::selection::{Goal, LAST_RUN, gather, hull};
@@ -29,8 +29,8 @@ pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, options: &Tiered, cont
     full.or_else(|| in_front(shape, context, (options.runs - 1, options.table_bytes)))
 }
 
-/// The newest runs of level 0 while everything older is being merged, into one, once they are twice as many as a level holds. Those that are
-/// larger than all newer ones together stay: each byte is written anew only a few times, however long that takes.
+/// Merges the newest level 0 runs while all older runs are busy, once they number twice the level's capacity. Skips runs larger than
+/// all newer ones combined, so that each byte is rewritten only a few times however long the wait.
 fn in_front<T: HasFacts + Clone>(
     shape: &Shape<T>,
     context: &Context,
@@ -59,7 +59,7 @@ pub(super) fn lazy_last<T: HasFacts + Clone>(shape: &Shape<T>) -> usize {
     shape.depth().saturating_sub(1).max(1)
 }
 
-/// The most that the last level holds before the tree grows.
+/// Size limit of the last level, above which the tree gains a level.
 pub(super) fn lazy_last_bytes_most(options: &LazyLeveled, memtable_bytes: u64, last: usize) -> u64 {
     let runs = (0..=last).fold(1_u64, |product, _| product.saturating_mul(options.runs as u64));
     memtable_bytes.max(1 << 10).saturating_mul(runs)
@@ -88,7 +88,7 @@ pub(super) fn pick_lazy<T: HasFacts + Clone>(
     })
 }
 
-/// The last level outgrew its place: one deeper.
+/// Moves the last level down by one if it exceeds its limit.
 fn lazy_deeper<T: HasFacts + Clone>(
     shape: &Shape<T>,
     options: &LazyLeveled,
@@ -105,7 +105,7 @@ fn lazy_deeper<T: HasFacts + Clone>(
     selection.job(shape, context, goal)
 }
 
-/// All runs of a level, to a place in it or in the next.
+/// Merges all runs of a level into that level or the next.
 fn whole<T: HasFacts + Clone>(
     shape: &Shape<T>,
     context: &Context,

@@ -1,19 +1,19 @@
-//! Tables that are worth a compaction although their level is not full: half tombstones, or all expired.
+//! Compacts tables that are at least half tombstones or fully expired, even if their level is not full.
 //!
 //! ```text
-//!   nothing older in its range     expired: dropped unread          tombstones: written again without them
-//!   something older below          both: merged with the first level below that has some
+//!   no older overlapping data      expired: dropped unread          tombstones: rewritten without them
+//!   older data below               both: merged into the first level below that overlaps
 //! ```
 //!
-//! Tombstones and expired values go only together with all that they hide, or as long as there is nothing. Each job gets
-//! them a level deeper or rid of them, so this comes to an end. Level 0 is left alone but for drops: it moves by itself.
+//! A tombstone or expired value can be dropped only together with everything it shadows. Each job either drops it or moves it to a deeper
+//! level, so the process terminates. Level 0 is considered only for drops, because it is compacted anyway.
 
 use super::Context;
 use super::selection::{Goal, LAST_RUN, Position, gather};
 use crate::compaction::job::{Job, Reason};
 use crate::shape::{HasFacts, Place, Shape};
 
-/// Tables of a run that are tried at a time.
+/// Candidate tables examined per run.
 const TRIED_MOST: usize = 16;
 
 pub(super) fn pick<T: HasFacts + Clone>(shape: &Shape<T>, table_bytes: u64, context: &Context) -> Option<Job> {

@@ -1,9 +1,9 @@
-//! What a file promises about its bytes.
+//! Conformance checks for file contents.
 //!
 //! ```text
-//!   append ──▶ offset of its first byte, at the end, without gaps, chunks in their order
-//!   read_at ─▶ what was reported appended, through any handle; fewer bytes only where the file ends
-//!   truncate ▶ the end moves back, and the next append lands there
+//!   append     returns the offset of its first byte; chunks are written in order, without gaps
+//!   read_at    sees completed appends through any handle; short only at end of file
+//!   truncate   shortens the file; the next append starts at the new end
 //! ```
 
 use std::path::Path;
@@ -13,7 +13,7 @@ use ::bytes::Bytes;
 use super::{content, file_with, folder, must, must_refuse};
 use crate::world::{Access, Disk, DiskErrorKind, File};
 
-/// All parts of this file.
+/// Runs all checks of this module.
 pub async fn conform<D: Disk>(disk: &D, root: &Path) {
     own_writes_are_read(disk, root).await;
     a_second_handle_reads_what_was_appended(disk, root).await;
@@ -25,7 +25,7 @@ pub async fn conform<D: Disk>(disk: &D, root: &Path) {
     a_reading_handle_refuses_to_write(disk, root).await;
 }
 
-/// A read sees every append of the same handle that was reported done, synced or not.
+/// A read sees every completed append of the same handle, synced or not.
 pub async fn own_writes_are_read<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "own-writes").await.join("file");
     let file = file_with(disk, &path, b"thunder").await;
@@ -35,7 +35,7 @@ pub async fn own_writes_are_read<D: Disk>(disk: &D, root: &Path) {
     must(file.sync().await, "a file without new bytes can be synced");
 }
 
-/// What one handle appended, another one reads, also when it was opened before.
+/// A second handle sees appends, even those made after it was opened.
 pub async fn a_second_handle_reads_what_was_appended<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "second-handle").await.join("file");
     let writer = file_with(disk, &path, b"one").await;
@@ -53,7 +53,7 @@ pub async fn a_second_handle_reads_what_was_appended<D: Disk>(disk: &D, root: &P
     );
 }
 
-/// Reads give what was asked for, less where the file ends, nothing beyond the end; never an error for an offset.
+/// Reads are short at the end of the file and empty beyond it. No offset causes an error.
 pub async fn reads_are_short_only_at_the_end<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "short-reads").await.join("file");
     let file = file_with(disk, &path, b"0123456789").await;
@@ -73,7 +73,7 @@ pub async fn reads_are_short_only_at_the_end<D: Disk>(disk: &D, root: &Path) {
     }
 }
 
-/// The offset that an append returns is where its first byte is; empty chunks and empty appends take no room.
+/// An append returns the offset of its first byte. Empty chunks and empty appends write nothing.
 pub async fn appends_land_at_the_end_in_chunk_order<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "appends").await.join("file");
     let file = must(disk.create(&path).await, "a file can be created under a free name");
@@ -92,7 +92,7 @@ pub async fn appends_land_at_the_end_in_chunk_order<D: Disk>(disk: &D, root: &Pa
     assert_eq!(read, expected, "violated: thousands of chunks land one after the other in their order");
 }
 
-/// An append of a megabyte in a few chunks, and a read of it, are one of each.
+/// A 1 MiB append and a 1 MiB read each complete in one call.
 pub async fn a_long_append_arrives_whole<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "long-append").await.join("file");
     let file = file_with(disk, &path, b"head").await;
@@ -106,7 +106,7 @@ pub async fn a_long_append_arrives_whole<D: Disk>(disk: &D, root: &Path) {
     assert_eq!(tail, 4 + 1_048_576, "violated: an append lands right behind the one before");
 }
 
-/// A truncation cuts, the next append lands at the cut, and a file cannot be cut longer.
+/// After a truncation the next append starts at the new end. Truncation cannot extend a file.
 pub async fn truncation_moves_the_end<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "truncation").await.join("file");
     let file = file_with(disk, &path, b"keep and lose").await;
@@ -125,7 +125,7 @@ pub async fn truncation_moves_the_end<D: Disk>(disk: &D, root: &Path) {
     must(file.sync().await, "a cut file can be synced");
 }
 
-/// A file that was closed and opened again is appended to behind what it has.
+/// Appends to a reopened file start at its end.
 pub async fn a_reopened_file_goes_on_at_its_end<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "reopened").await.join("file");
     drop(file_with(disk, &path, b"first").await);
@@ -136,7 +136,7 @@ pub async fn a_reopened_file_goes_on_at_its_end<D: Disk>(disk: &D, root: &Path) 
     assert_eq!(&content(&file).await[..], b"firstsecond", "violated: reopening changes no content");
 }
 
-/// `Access::Read` reads and measures; all else is refused, and nothing changes.
+/// An `Access::Read` handle rejects appends, truncations and syncs, and leaves the file unchanged.
 pub async fn a_reading_handle_refuses_to_write<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "read-only").await.join("file");
     drop(file_with(disk, &path, b"untouched").await);

@@ -1,12 +1,12 @@
-//! What is left of an operation whose caller went away, and in which order operations at the same time land.
+//! Conformance checks for dropped operations and for the order of concurrent appends.
 //!
 //! ```text
-//!   append(A) reported ──▶ append(B) polled once, dropped ──▶ append(C)   refused with Poisoned
-//!   in the file:  A, then a part of B (none, some, all), never C
+//!   append(A) completes ──▶ append(B) polled once, dropped ──▶ append(C)   fails with Poisoned
+//!   in the file:  A, then a prefix of B (possibly empty or complete), never C
 //! ```
 //!
-//! A world that can finish an operation in its first poll may do so, and report it: then nothing was dropped while pending.
-//! What a world must not do is go on writing behind an operation of which nothing is known.
+//! An implementation may complete an operation on its first poll, in which case nothing was dropped while pending. It must never
+//! write after an operation whose outcome is unknown.
 
 use std::future::{Future, poll_fn};
 use std::path::Path;
@@ -18,7 +18,7 @@ use ::bytes::Bytes;
 use super::{content, file_with, folder, must, must_refuse};
 use crate::world::{Access, Disk, DiskErrorKind, File};
 
-/// All parts of this file.
+/// Runs all checks of this module.
 pub async fn conform<D: Disk>(disk: &D, root: &Path) {
     a_dropped_append_poisons(disk, root).await;
     a_dropped_sync_poisons(disk, root).await;
@@ -35,11 +35,11 @@ pub(super) async fn poll_once<F: Future>(mut future: Pin<&mut F>) -> Option<F::O
     .await
 }
 
-/// After an append was dropped while pending, writes and syncs are refused and the file holds a prefix of what was asked.
+/// Dropping a pending append poisons the handle and leaves a prefix of the appended bytes.
 pub async fn a_dropped_append_poisons<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "dropped-append").await.join("file");
     let file = file_with(disk, &path, b"reported").await;
-    // Long, so that most worlds need more than one poll for it.
+    // Large enough that most implementations need more than one poll.
     let long = Bytes::from(vec![b'?'; 1_048_576]);
     let reported = {
         let mut append = pin!(file.append(vec![long.slice(..1_000), long.slice(1_000..)]));
@@ -74,7 +74,7 @@ pub async fn a_dropped_append_poisons<D: Disk>(disk: &D, root: &Path) {
     }
 }
 
-/// After a sync was dropped while pending, nothing is known, so writes and syncs are refused.
+/// Dropping a pending sync poisons the handle.
 pub async fn a_dropped_sync_poisons<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "dropped-sync").await.join("file");
     let file = file_with(disk, &path, b"reported").await;
@@ -124,7 +124,7 @@ pub async fn a_dropped_truncation_poisons<D: Disk>(disk: &D, root: &Path) {
     );
 }
 
-/// Appends that are pending at the same time land in the order in which they were begun, whatever their length.
+/// Concurrent appends are written in the order in which they started, regardless of length.
 pub async fn appends_at_the_same_time_land_in_call_order<D: Disk>(disk: &D, root: &Path) {
     const LENGTHS: [usize; 4] = [600_000, 3, 300_000, 1];
     let path = folder(disk, root, "at-the-same-time").await.join("file");

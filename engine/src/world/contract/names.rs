@@ -1,12 +1,12 @@
-//! What a disk promises about names, while nothing crashes.
+//! Conformance checks for directory operations, without crashes.
 //!
 //! ```text
 //!   create  a new file or AlreadyExists          rename  replaces its target; the old name is gone
-//!   link    a second name of the same bytes      remove  the name goes; open handles read on
-//!   list    ordered by name, with lengths        lock    one holder, in this process too
+//!   link    a hard link to the same file         remove  unlinks; open handles stay usable
+//!   list    sorted by name, with lengths         lock    exclusive, even within one process
 //! ```
 //!
-//! Which error each impossible call gives is as much a promise as its success: callers act on the kind.
+//! Error kinds are part of the contract, because callers act on them.
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ use ::bytes::Bytes;
 use super::{content, file_with, folder, must, must_refuse};
 use crate::world::{Access, DirectoryEntry, Disk, DiskErrorKind, EntryKind, File};
 
-/// All parts of this file.
+/// Runs all checks of this module.
 pub async fn conform<D: Disk>(disk: &D, root: &Path) {
     missing_names_are_not_found(disk, root).await;
     taken_names_are_refused(disk, root).await;
@@ -28,7 +28,7 @@ pub async fn conform<D: Disk>(disk: &D, root: &Path) {
     space_is_measured(disk, root).await;
 }
 
-/// What does not exist is `NotFound`, whatever was wanted of it.
+/// Operations on a missing path fail with `NotFound`.
 pub async fn missing_names_are_not_found<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "missing").await;
     let (missing, below_missing) = (folder.join("nothing"), folder.join("nothing").join("below"));
@@ -49,7 +49,7 @@ pub async fn missing_names_are_not_found<D: Disk>(disk: &D, root: &Path) {
     );
 }
 
-/// `create`, `create_dir` and `link` never touch what has the name already.
+/// `create`, `create_dir` and `link` never overwrite an existing entry.
 pub async fn taken_names_are_refused<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "taken").await;
     let (file, other, below) = (folder.join("file"), folder.join("other"), folder.join("below"));
@@ -66,7 +66,7 @@ pub async fn taken_names_are_refused<D: Disk>(disk: &D, root: &Path) {
     assert_eq!(&content(&file).await[..], b"kept", "violated: a refused create or link leaves the file alone");
 }
 
-/// A folder where a file is needed, and the other way round, each has its own error.
+/// Passing a directory for a file fails with `IsADirectory`, and the reverse with `NotADirectory`.
 pub async fn files_and_folders_are_not_confused<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "confused").await;
     let (file, below) = (folder.join("file"), folder.join("below"));
@@ -90,7 +90,7 @@ pub async fn files_and_folders_are_not_confused<D: Disk>(disk: &D, root: &Path) 
     must_refuse(disk.create_dir(&file.join("child")).await, kind, "creating a folder below a file is refused");
 }
 
-/// After a rename the target's name means the renamed file, and the old name nothing.
+/// After a rename the target resolves to the renamed file and the old name is gone.
 pub async fn rename_replaces_its_target<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "rename").await;
     let (from, to) = (folder.join("from"), folder.join("to"));
@@ -112,7 +112,7 @@ pub async fn rename_replaces_its_target<D: Disk>(disk: &D, root: &Path) {
     must(disk.sync_dir(&folder).await, "a folder can be synced");
 }
 
-/// Both names mean the same bytes; removing one leaves the other.
+/// Hard links share their contents; removing one leaves the other.
 pub async fn a_link_is_a_second_name_of_one_file<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "link").await;
     let (first, second) = (folder.join("first"), folder.join("second"));
@@ -126,7 +126,7 @@ pub async fn a_link_is_a_second_name_of_one_file<D: Disk>(disk: &D, root: &Path)
     assert_eq!(&content(&again).await[..], b"same bytes", "violated: removing one name leaves the file");
 }
 
-/// The name goes at once and is free again; handles that are open go on with the old file.
+/// A removed name can be reused at once, while open handles keep the old file.
 pub async fn a_removed_file_stays_readable_through_open_handles<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "removed").await.join("file");
     let old = file_with(disk, &path, b"old").await;
@@ -138,7 +138,7 @@ pub async fn a_removed_file_stays_readable_through_open_handles<D: Disk>(disk: &
     assert_eq!(&content(&new).await[..], b"new", "violated: a new file under a removed name is another file");
 }
 
-/// Every name once, in byte order, files with their length and folders with 0.
+/// A listing has each name once, in byte order, with file lengths (0 for directories).
 pub async fn a_listing_is_ordered_and_complete<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "listing").await;
     drop(file_with(disk, &folder.join("b"), b"22").await);
@@ -154,7 +154,7 @@ pub async fn a_listing_is_ordered_and_complete<D: Disk>(disk: &D, root: &Path) {
     assert_eq!(listed, expected.collect::<Vec<_>>(), "violated: a listing has every name once, in byte order");
 }
 
-/// A lock excludes everyone, in this process too, until it is dropped.
+/// A lock is exclusive until dropped, even within one process.
 pub async fn a_lock_has_one_holder<D: Disk>(disk: &D, root: &Path) {
     let folder = folder(disk, root, "lock").await;
     let path = folder.join("LOCK");
@@ -167,7 +167,7 @@ pub async fn a_lock_has_one_holder<D: Disk>(disk: &D, root: &Path) {
     drop((again, other));
 }
 
-/// The disk has a size, and no more room than that.
+/// Capacity is positive, and free space does not exceed it.
 pub async fn space_is_measured<D: Disk>(disk: &D, root: &Path) {
     let space = must(disk.space(root).await, "the room on a disk can be measured");
     assert!(

@@ -1,18 +1,16 @@
-//! Any sequence of calls, performed: two disks that keep the contract give the same answers to it.
+//! Differential testing of disks: two conforming disks return the same results for any sequence of calls.
 //!
 //! ```text
-//!   operations, drawn by whoever tests ──▶ perform(disk, root) ──▶ answers
-//!                                      ╰─▶ perform(other disk, root) ──▶ answers     equal, one by one
+//!   generated operations ──▶ perform(disk, root) ────────▶ answers
+//!                        ╰─▶ perform(other disk, root) ──▶ answers     must be pairwise equal
 //! ```
 //!
-//! The other parts of the suite say what each promise is; here nothing is said but that two worlds agree, on values and on
-//! kinds of errors, whatever was called before. Names are few, so that most calls meet what others left: files where folders
-//! are needed, files that were renamed or removed while they are open, two names of one file.
+//! This module checks only that values and error kinds agree. The set of names is small, so most calls hit the effects of earlier ones:
+//! files in place of directories, open files that were renamed or removed, hard links.
 //!
-//! What the contract leaves open is not drawn: no file has two appending handles at a time (the older one is closed), and
-//! a call that is dropped while pending may have happened in part, so that its file is looked at and then brought to one
-//! state. That takes a disk whose later calls wait for a dropped one: a real one needs a runtime with a single I/O thread.
-//! Paths with `..`, names longer than a file system takes, and full disks are left out.
+//! Unspecified behaviour is avoided. Opening a second appending handle closes the first. A dropped call may have partly completed, so
+//! its file is checked and then reset to a known state. This requires later calls to wait for the dropped one: a real disk needs a
+//! runtime with a single I/O thread. Paths with `..`, overlong names and full disks are not covered.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -24,10 +22,10 @@ use super::interruption::poll_once;
 use super::{must, must_refuse};
 use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
 
-/// A path below the root, as the numbers of its names; none for the root itself.
+/// A path under the root, one number per component; empty for the root itself.
 pub type Name = Vec<u8>;
 
-/// One call. Handles and locks are kept in numbered slots; what was in a slot is closed when another takes it.
+/// One disk call. Handles and locks live in numbered slots; reusing a slot closes its previous occupant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the calls are those of `Disk` and `File`")]
 pub enum Operation {
@@ -79,12 +77,12 @@ pub enum Operation {
         slot: usize,
         chunks: Vec<usize>,
     },
-    /// The same.
+    /// Polled once, then dropped; the handle is closed.
     DroppedTruncate {
         slot: usize,
         length: u64,
     },
-    /// The same.
+    /// Polled once, then dropped; the handle is closed.
     DroppedSync(usize),
     /// Polled once, then dropped.
     DroppedRename {
@@ -93,20 +91,20 @@ pub enum Operation {
     },
 }
 
-/// What a call gave.
+/// The result of a call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// It succeeded, and there is nothing to tell.
+    /// Success without a value.
     Done,
     /// An append's offset, or a length.
     Number(u64),
-    /// What was read.
+    /// The bytes read.
     Read(Bytes),
-    /// What is in a folder.
+    /// A directory listing.
     Listed(Directory),
     /// An error of this kind.
     Refused(DiskErrorKind),
-    /// It was not called: there is nothing in its slot, or the contract leaves its outcome open.
+    /// Skipped: the slot is empty, or the outcome is unspecified.
     NotCalled,
 }
 
@@ -143,11 +141,11 @@ impl From<Directory> for Answer {
     }
 }
 
-/// Performs the calls one after the other below `root`, an existing, empty folder; returns an answer for each.
+/// Runs the calls in order under `root`, an existing empty directory, and returns one answer per call.
 ///
 /// # Panics
 ///
-/// Where a dropped call leaves what the contract forbids.
+/// If a dropped call leaves a state that the contract forbids.
 pub async fn perform<D: Disk>(disk: &D, root: &Path, operations: &[Operation]) -> Vec<Answer> {
     let mut performer = Performer {
         disk,
@@ -176,7 +174,7 @@ struct Performer<'a, D: Disk> {
     root: &'a Path,
     handles: BTreeMap<usize, Handle<D::File>>,
     locks: BTreeMap<usize, D::Lock>,
-    /// Which file each name means, as far as calls that succeeded tell: files are numbered as they are made.
+    /// Maps each name to a file id, assigned in creation order. Updated by successful calls.
     files: BTreeMap<Name, u64>,
     files_made: u64,
     bytes_made: usize,
@@ -263,7 +261,7 @@ impl<D: Disk> Performer<'_, D> {
         name.iter().fold(self.root.to_path_buf(), |path, part| path.join(char::from(b'a' + part % 26).to_string()))
     }
 
-    /// Chunks of these lengths, of bytes that were never made before, or nearly.
+    /// Generates chunks of the given lengths with pseudo-random contents.
     fn bytes(&mut self, lengths: &[usize]) -> Vec<Bytes> {
         let mut chunk = |length: &usize| {
             let start = self.bytes_made;
@@ -279,7 +277,7 @@ impl<D: Disk> Performer<'_, D> {
     }
 
     fn renamed(&mut self, from: &Name, to: &Name) {
-        // Two names of one file stay as they are.
+        // Renaming between two hard links of one file is a no-op.
         if self.files.get(from) != self.files.get(to)
             && let Some(number) = self.files.remove(from)
         {
@@ -318,7 +316,7 @@ impl<D: Disk> Performer<'_, D> {
     async fn drop_rename(&mut self, from: &Name, to: &Name) -> Answer {
         let (old, new) = (self.path(from), self.path(to));
         drop(poll_once(pin!(self.disk.rename(&old, &new))).await);
-        // Dropping stops nothing: by the time of the next call it has happened, or was refused.
+        // Dropping does not cancel the rename: it has completed or failed before the next call runs.
         let is_gone =
             self.disk.open(&old, Access::Read).await.is_err_and(|error| error.kind == DiskErrorKind::NotFound);
         if is_gone {
@@ -327,7 +325,7 @@ impl<D: Disk> Performer<'_, D> {
         Answer::Done
     }
 
-    /// Drops a write while it is pending, holds what it left against the contract, and brings the file to one state.
+    /// Drops a pending write, checks the result against the contract, and resets the file to a known state.
     async fn drop_write(&mut self, slot: usize, operation: &Operation, chunks: Vec<Bytes>) -> Answer {
         let Some(Handle { file, number, access }) = self.handles.remove(&slot) else { return Answer::NotCalled };
         let name = self.files.iter().find(|(_, of)| **of == number).map(|(name, _)| name.clone());

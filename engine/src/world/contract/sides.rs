@@ -1,20 +1,19 @@
-//! What clock, tasks and randomness promise.
+//! Conformance checks for the clock, tasks and randomness.
 //!
 //! ```text
-//!   now     ───▶ never back          spawn  ──▶ join = its result         rng("a") = rng("a")
-//!   sleep   ───▶ never early         cancel ──▶ join = Cancelled          rng("a") ≠ rng("b")
-//!                                    dropped handle: goes on
+//!   now     ──▶ monotonic            spawn  ──▶ join = its result         rng("a") = rng("a")
+//!   sleep   ──▶ never early          cancel ──▶ join = Cancelled          rng("a") ≠ rng("b")
+//!                                    dropped handle: task keeps running
 //! ```
 //!
-//! [`a_panic_is_reported`] stands apart from [`conform`]: in a world whose executor ends the whole run at a panic (which
-//! is what a simulation should do with a bug), it cannot be asked.
+//! [`conform`] omits [`a_panic_is_reported`], because the simulator's executor aborts the whole run on a panic.
 
 use std::future::pending;
 use std::time::Duration;
 
 use crate::world::{Clock, TaskEnd, TaskHandle, Tasks, World};
 
-/// All parts of this file that every world can pass.
+/// Runs the checks of this module that apply to every world.
 pub async fn conform<W: World>(world: &W) {
     time_never_goes_back(world.clock()).await;
     a_sleep_never_ends_early(world.clock()).await;
@@ -24,7 +23,7 @@ pub async fn conform<W: World>(world: &W) {
     a_label_names_a_stream(world);
 }
 
-/// `now` is monotonic, and moves while one sleeps.
+/// `now` is monotonic and advances during a sleep.
 pub async fn time_never_goes_back<C: Clock>(clock: &C) {
     let start = clock.now();
     let mut before = start;
@@ -48,7 +47,7 @@ pub async fn a_sleep_never_ends_early<C: Clock>(clock: &C) {
     let passed = clock.now();
     clock.sleep_until(passed).await;
     clock.sleep_until(Default::default()).await;
-    // Both ends of a select: a dropped sleep leaves no trace, and the earlier deadline wins.
+    // The earlier deadline wins, and dropping the other sleep has no effect.
     tokio::select! {
         biased;
         () = clock.sleep_until(clock.now() + Duration::from_secs(3_600)) => {
@@ -58,7 +57,7 @@ pub async fn a_sleep_never_ends_early<C: Clock>(clock: &C) {
     }
 }
 
-/// `join` gives what the task's future returned, for both kinds of task.
+/// `join` returns the task's result, for foreground and background tasks.
 pub async fn a_task_gives_its_result<T: Tasks>(tasks: &T) {
     let handle = tasks.spawn("conformance: result", async { "result".to_string() });
     assert_eq!(handle.join().await.as_deref(), Ok("result"), "violated: join gives a task's result");
@@ -66,7 +65,7 @@ pub async fn a_task_gives_its_result<T: Tasks>(tasks: &T) {
     assert_eq!(handle.join().await, Ok(7), "violated: join gives a background task's result");
 }
 
-/// A cancelled task never passes another await, and `join` says that it was cancelled.
+/// A cancelled task stops at its next await, and `join` reports the cancellation.
 pub async fn a_cancelled_task_ends_at_its_next_await<W: World>(world: &W) {
     let handle = world.tasks().spawn("conformance: forever", pending::<()>());
     handle.cancel();
@@ -96,7 +95,7 @@ pub async fn a_task_goes_on_without_its_handle<T: Tasks>(tasks: &T) {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     let (start, started) = tokio::sync::oneshot::channel::<()>();
     drop(tasks.spawn("conformance: on its own", async move {
-        // Only after its handle is gone.
+        // Proceeds only after the handle is dropped.
         if started.await.is_ok() {
             let _ = sender.send("done");
         }
@@ -115,7 +114,7 @@ pub fn a_label_names_a_stream<W: World>(world: &W) {
     assert_ne!(drawn, (0..4).map(|_| other.next_u64()).collect::<Vec<_>>(), "violated: labels name different streams");
 }
 
-/// Joining a task that panicked says so, and the world goes on.
+/// Joining a panicked task reports the panic; the runtime keeps running.
 pub async fn a_panic_is_reported<T: Tasks>(tasks: &T) {
     let handle = tasks.spawn("conformance: panic", async { panic!("a panic that the conformance suite asked for") });
     let end: Result<(), TaskEnd> = handle.join().await;

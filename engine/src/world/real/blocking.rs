@@ -1,8 +1,8 @@
-//! Waiting for a future on the caller's own thread, for programs without an asynchronous runtime.
+//! Blocks the calling thread on a future, for programs without an async runtime.
 //!
 //! ```text
-//!   poll ─▶ ready? done                       a cached read, a write without a sync: always here
-//!        ─▶ spin a little, polling when woken  a sync or a follower's commit that ends soon
+//!   poll ─▶ ready? done                        always the case for a cached read or an unsynced write
+//!        ─▶ spin briefly, polling when woken   a fast sync, or a follower in a group commit
 //!        ─▶ park until woken
 //! ```
 
@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 
-/// Turns of waiting before the thread goes to sleep: some microseconds, about what sleeping and waking cost.
+/// Spins before parking: a few microseconds, about the cost of parking and unparking.
 const SPINS: u32 = 2_000;
 
 struct Parked {
@@ -35,7 +35,7 @@ impl Wake for Parked {
     }
 }
 
-/// Runs a future to its end on this thread. Not for threads of an asynchronous runtime: they would do nothing else.
+/// Runs a future to completion on this thread. Do not call it on a worker thread of an async runtime, which it would block.
 pub fn block_on<F: Future>(future: F) -> F::Output {
     let mut future = pin!(future);
     // Most futures are ready at once, and need no waker.
@@ -60,7 +60,7 @@ pub fn block_on<F: Future>(future: F) -> F::Output {
     }
 }
 
-/// [`block_on`] for a future without a result: what [`crate::blocking`] waits with.
+/// [`block_on`] for a future without a result. [`crate::blocking`] uses it.
 pub fn wait(future: Pin<&mut (dyn Future<Output = ()> + '_)>) {
     block_on(future);
 }

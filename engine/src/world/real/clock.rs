@@ -1,8 +1,7 @@
 //! The operating system's clocks.
 //!
-//! `now` counts from the first reading in the process, so all of a process's instants compare. `wall` is whatever the
-//! machine believes, and steps when an administrator or NTP steps it. Sleeping is tokio's timer: a wheel of
-//! milliseconds, so a sleep may end up to a millisecond after its deadline, never before.
+//! `now` counts from the first reading in the process, so all instants of a process are comparable. `wall` is the system time, which
+//! an administrator or NTP can step. Sleeps use tokio's millisecond timer wheel: they may end up to a millisecond late, never early.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real clocks come in")]
 
@@ -14,7 +13,7 @@ use tokio::runtime::Handle;
 use super::standalone_runtime;
 use crate::world::{Clock, Instant, WallTime};
 
-/// The process's real clocks. All values are the same clocks.
+/// The process's real clocks. All instances share one origin.
 #[derive(Debug, Clone, Copy)]
 pub struct RealClock;
 
@@ -32,7 +31,7 @@ impl Clock for RealClock {
     }
 
     fn wall(&self) -> WallTime {
-        // A machine that believes to live before 1970 reads as 1970.
+        // A system time before 1970 is clamped to 1970.
         let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         WallTime { micros: since_epoch.as_micros() as u64 }
     }
@@ -44,7 +43,7 @@ impl Clock for RealClock {
                 return;
             }
             let timer = {
-                // A thread without a runtime has no timer: it borrows that of the standalone world.
+                // A thread outside a runtime uses the standalone runtime's timer.
                 let _runtime = Handle::try_current().is_err().then(|| standalone_runtime().enter());
                 tokio::time::sleep(remaining)
             };

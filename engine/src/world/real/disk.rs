@@ -1,7 +1,7 @@
-//! Names on the real file system.
+//! Directory operations on the real file system.
 //!
-//! Every call here is a system call that may touch the medium, so each runs on an I/O thread (tokio's blocking pool, about
-//! 8 microseconds a call). Names are rare: files live long. The bytes inside files take the short ways of `file.rs`.
+//! Any of these system calls may block on the device, so each runs on an I/O thread (tokio's blocking pool, about 8 microseconds per
+//! call). They are rare, because files are long-lived. Reads and appends use the fast paths in `file.rs`.
 //!
 //! ```text
 //!   create     open(O_CREAT | O_EXCL)          link      lstat, then link
@@ -10,10 +10,9 @@
 //!   sync_dir   open(O_DIRECTORY), fsync         lock      open(O_CREAT), flock(LOCK_EX | LOCK_NB)
 //! ```
 //!
-//! A lock is flock's: it belongs to the open file, so it also excludes a second holder in the same process, and it ends
-//! with the process, whatever way that ends. A program that the process starts holds it too until it has replaced the
-//! copy of this one, so that a lock let go just then is free a moment later. It does not hold across NFS clients on old
-//! kernels.
+//! A flock belongs to the open file, so it also excludes a second holder in the same process, and it is released however the process
+//! exits. A forked child shares the lock until it calls exec, which can briefly delay a release. On old kernels the lock does not
+//! exclude other NFS clients.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real file system comes in")]
 
@@ -28,7 +27,7 @@ use tokio::runtime::Handle;
 use super::file::RealFile;
 use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, Space};
 
-/// Files that one holder should have open at the most, however many the process may.
+/// Cap on one engine's open files, regardless of the process limit.
 const OPEN_FILES_MOST: u64 = 65_536;
 
 /// The real file system, with the I/O threads of one tokio runtime.
@@ -37,7 +36,7 @@ pub struct RealDisk {
     threads: Handle,
 }
 
-/// A lock held by an open file; dropping it lets go.
+/// A flock on an open file, released on drop.
 #[derive(Debug)]
 pub struct RealLock {
     _file: fs::File,
@@ -60,8 +59,8 @@ impl RealDisk {
     }
 }
 
-/// Runs `call` on an I/O thread of the runtime. The call runs to its end also when this future is dropped. A thread that
-/// belongs to no runtime holds nobody up: it makes the call itself, and saves two switches.
+/// Runs `call` on an I/O thread, to completion even if this future is dropped. Outside a runtime, blocking delays no other task,
+/// so the call runs inline and saves two context switches.
 pub(super) async fn on_io_thread<T, F>(threads: &Handle, call: F) -> io::Result<T>
 where
     T: Send + 'static,
@@ -93,7 +92,7 @@ impl Disk for RealDisk {
         let open = move |path: &Path| {
             let file = fs::OpenOptions::new().read(true).write(access == Access::Append).open(path)?;
             let metadata = file.metadata()?;
-            // Opening a folder for reading succeeds; only reading from it would fail.
+            // Opening a directory for reading succeeds; only a read would fail.
             if metadata.is_dir() {
                 return Err(io::ErrorKind::IsADirectory.into());
             }
@@ -168,14 +167,14 @@ impl Disk for RealDisk {
         held.ok_or_else(|| DiskError::new(DiskErrorKind::Locked, "lock", path))
     }
 
-    /// A quarter of what the process may open: sockets, logs and other engines need some too.
+    /// A quarter of the process's descriptor limit; the rest is for sockets, logs and other engines.
     fn open_files_most(&self) -> Option<usize> {
         let allowed = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
         usize::try_from((allowed / 4).min(OPEN_FILES_MOST)).ok()
     }
 }
 
-/// The system would rename a folder, and refuse to link one as if it were a matter of rights.
+/// Without this check the OS would rename a directory, and report a link to one as a permission error.
 fn refuse_folder(path: &Path) -> io::Result<()> {
     match fs::symlink_metadata(path)?.is_dir() {
         true => Err(io::ErrorKind::IsADirectory.into()),
@@ -183,7 +182,7 @@ fn refuse_folder(path: &Path) -> io::Result<()> {
     }
 }
 
-/// The content of a folder. What disappears while we look is not in it.
+/// Lists a directory, skipping entries that are removed concurrently.
 fn list(path: &Path) -> io::Result<Directory> {
     let mut entries = Vec::new();
     for entry in fs::read_dir(path)? {

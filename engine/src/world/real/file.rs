@@ -1,21 +1,19 @@
-//! Bytes in real files.
+//! Reads, appends and syncs on real files.
 //!
 //! ```text
-//!   read_at   preadv2(RWF_NOWAIT) ── all of it cached ──▶ done, no thread involved (0.45 microseconds)
+//!   read_at   preadv2(RWF_NOWAIT) ── fully cached ──▶ done inline (0.45 microseconds)
 //!                  └── a page is missing ──▶ I/O thread: pread until full or end of file
-//!   append    up to 256 KiB ──▶ pwritev into the page cache, at once;   more ──▶ I/O thread: the same
+//!   append    up to 256 KiB ──▶ pwritev into the page cache, inline;   larger ──▶ I/O thread: pwritev
 //!   sync      I/O thread: fdatasync          truncate   I/O thread: ftruncate
 //! ```
 //!
-//! A cold page must never hold up the thread that also sends heartbeats, and a cached one is not worth a thread switch
-//! (8 microseconds). Appends are positional, at an end that the handle keeps, one after the other in the order in which
-//! they were first polled. Syncs of one handle are serialised too: the kernel reports a failed write-back once to each
-//! open file, so of two syncs at the same time only one would learn of it.
+//! A page cache miss must not block the thread that also sends heartbeats, while a hit is not worth a thread switch (8 microseconds).
+//! Appends are positional writes at an offset that the handle tracks, serialised in the order of their first poll. Syncs on one handle
+//! are serialised too: the kernel reports a failed write-back once per open file, so only one of two concurrent syncs would see it.
 //!
-//! Poisoning (see the contract in `world::disk`): every write and sync arms a guard that poisons the handle when it is
-//! dropped, and disarms it only after success. It is what PostgreSQL learned about fsync in 2018: after a failure nothing is
-//! known about the pages, and a retry lies. Refusals (`ReadOnly`, `Poisoned`, a truncation beyond the end) touch nothing
-//! and poison nothing.
+//! Poisoning (see the contract in `world::disk`): every write and sync arms a guard that poisons the handle on drop, and disarms it only
+//! on success. As PostgreSQL found in 2018, the state of the pages is unknown after a failed fsync, and a retry can falsely succeed.
+//! Rejected calls (`ReadOnly`, `Poisoned`, truncation beyond the end) neither change the file nor poison the handle.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real file system comes in")]
 
@@ -36,8 +34,7 @@ use crate::world::{Access, DiskError, DiskErrorKind, File};
 /// An append of at most this many bytes is copied into the page cache on the caller's thread.
 const INLINE_APPEND_BYTES_MAX: usize = 256 * 1024;
 
-/// A read of at most this many bytes gets its buffer unseen; a longer one asks for the file's length first, so that a
-/// nonsensical length cannot ask for nonsensical memory.
+/// Longer reads are first clamped to the file's length, so that a corrupt length cannot cause a huge allocation.
 const UNMEASURED_READ_BYTES_MAX: usize = 64 * 1024;
 
 /// The most buffers that one system call takes (IOV_MAX on Linux).
@@ -50,17 +47,17 @@ pub struct RealFile {
     path: PathBuf,
     access: Access,
     threads: Handle,
-    /// Where the next append goes. Holding it is the right to change the file.
+    /// Offset of the next append. The mutex serialises appends and truncations.
     end: Mutex<u64>,
-    /// Holding it is the right to sync.
+    /// Serialises syncs.
     sync_turn: Mutex<()>,
     poisoned: AtomicBool,
-    /// The file system knows no `RWF_NOWAIT`: not worth asking again.
+    /// Set once the file system has reported that it does not support `RWF_NOWAIT`.
     always_waits: AtomicBool,
 }
 
-/// Poisons its file when dropped, unless the write or sync that it accompanies succeeded. Declared after the turn that
-/// it comes with, so that it is dropped first: whoever gets the turn next finds the file poisoned.
+/// Poisons the file on drop unless the write or sync succeeded. Declare it after the mutex guard so that it is dropped first and the
+/// next holder of the mutex sees the poison.
 struct PoisonUnlessDone<'a>(Option<&'a AtomicBool>);
 
 impl PoisonUnlessDone<'_> {
@@ -109,7 +106,7 @@ impl RealFile {
         }
     }
 
-    /// Waits for `turn`, and for the handle to be fit for writing. A caller who gives up while waiting poisons it.
+    /// Locks `turn` and checks that the handle is writable. Dropping the future while it waits poisons the handle.
     async fn take_turn<'a, T>(
         &'a self,
         turn: &'a Mutex<T>,
@@ -119,7 +116,7 @@ impl RealFile {
         self.refuse_when_poisoned(operation)?;
         let guard = PoisonUnlessDone(Some(&self.poisoned));
         let turn = turn.lock().await;
-        // Whoever was before us may have failed; then the guard poisons what is poisoned already.
+        // The previous holder may have failed. Dropping the guard here is harmless: the file is already poisoned.
         self.refuse_when_poisoned(operation)?;
         Ok((turn, guard))
     }
@@ -198,17 +195,17 @@ impl File for RealFile {
     }
 }
 
-/// How much of a read the page cache gave.
+/// How many bytes of a read the page cache served.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Cached {
-    /// Everything there is: the buffer is full, or the file ends after these bytes.
+    /// The read is complete: the buffer is full or the file ends here.
     All(usize),
-    /// These bytes; the next one must be waited for.
+    /// Reading the next byte would block.
     Part(usize),
 }
 
 impl RealFile {
-    /// Reads what needs no waiting.
+    /// Reads as much as possible without blocking.
     #[cfg(target_os = "linux")]
     fn read_cached(&self, buffer: &mut [u8], offset: u64) -> io::Result<Cached> {
         use rustix::io::{Errno, ReadWriteFlags};
@@ -229,7 +226,7 @@ impl RealFile {
         fill_cached(buffer, offset, read, || Ok(self.file.metadata()?.len()))
     }
 
-    /// Other systems cannot tell whether a read waits: each goes to an I/O thread.
+    /// Other systems have no non-blocking file read, so every read goes to an I/O thread.
     #[cfg(not(target_os = "linux"))]
     fn read_cached(&self, buffer: &mut [u8], _offset: u64) -> io::Result<Cached> {
         self.always_waits.store(true, Ordering::Relaxed);
@@ -237,8 +234,8 @@ impl RealFile {
     }
 }
 
-/// Fills the buffer with a `read` that does not wait. Its 0 is the end of the file only where the file's length says so:
-/// Linux 5.9 and 5.10 return 0 for pages that are not cached, too (preadv2(2), BUGS).
+/// Fills the buffer with a non-blocking `read`. A result of 0 means end of file only if the file's length confirms it:
+/// Linux 5.9 and 5.10 also return 0 for uncached pages (preadv2(2), BUGS).
 #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux reads without waiting"))]
 pub(super) fn fill_cached(
     buffer: &mut [u8],
@@ -274,7 +271,7 @@ fn read_waiting(file: &fs::File, buffer: &mut [u8], mut filled: usize, offset: u
     Ok(filled)
 }
 
-/// Writes all chunks at `offset`, however short the single writes fall.
+/// Writes all chunks at `offset`, continuing after short writes.
 fn write_all_at(file: &fs::File, chunks: &[Bytes], offset: u64) -> io::Result<()> {
     let mut slices: Vec<IoSlice<'_>> =
         chunks.iter().filter(|chunk| !chunk.is_empty()).map(|chunk| IoSlice::new(chunk)).collect();

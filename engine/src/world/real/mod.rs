@@ -1,17 +1,17 @@
-//! The real world: tokio, the file system, the operating system's clocks and entropy.
+//! The production `World`: tokio, the file system, and the operating system's clocks and entropy.
 //!
 //! ```text
-//!   RealClock   std's monotonic clock since a process-wide zero, the system's wall clock, tokio's timer
-//!   RealDisk    names: one I/O thread a call                                    disk.rs
-//!   RealFile    bytes: cached reads and short appends at once, the rest on I/O threads   file.rs
-//!   wait        a future's end, on a thread without a runtime                  blocking.rs
-//!   RealTasks   tokio tasks; background tasks on threads of their own           tasks.rs
+//!   RealClock   std's monotonic clock, the system's wall clock, tokio's timer      clock.rs
+//!   RealDisk    directory operations, each on an I/O thread                        disk.rs
+//!   RealFile    cached reads and short appends inline, the rest on I/O threads     file.rs
+//!   wait        blocks on a future, on a thread without a runtime                  blocking.rs
+//!   RealTasks   tokio tasks; background tasks on a separate runtime                tasks.rs
 //! ```
 //!
-//! These are the only files of the engine that may name `std::{time, fs, thread}` or tokio's runtime. The production node
-//! is wired here (`cluster/src/bin/stormglass`); everything else is generic over [`World`], so the same
-//! code runs in the simulated world. Nothing here decides anything: it passes calls on, and keeps the promises that the
-//! operating system does not keep by itself (poisoning, serialised appends, whole reads).
+//! Only these files of the engine may use `std::{time, fs, thread}` or tokio's runtime. The production binary
+//! (`cluster/src/bin/stormglass`) uses them; everything else is generic over [`World`], so the same code runs in the simulator.
+//! This module has no policy. It forwards calls and adds the guarantees that the operating system lacks: poisoning, serialised appends
+//! and complete reads.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real world comes in")]
 
@@ -45,22 +45,22 @@ pub struct RealWorld {
 }
 
 impl RealWorld {
-    /// The world of the tokio runtime that the caller runs in, with a seed of its own from the operating system.
+    /// Creates a world on the current tokio runtime, seeded by the operating system.
     ///
     /// # Panics
     ///
-    /// Outside a tokio runtime with a timer, and where the operating system has no entropy to give.
+    /// Outside a tokio runtime with a timer, or if the operating system provides no entropy.
     #[expect(clippy::new_without_default, reason = "a default that panics outside a runtime would surprise")]
     pub fn new() -> Self {
         Self::on(tokio::runtime::Handle::current())
     }
 
-    /// The world of a process without an asynchronous runtime: one of its own, shared by all such worlds and never shut
-    /// down, has its timers, its I/O threads and the tasks of the foreground.
+    /// Creates a world for a process without an async runtime. Timers, I/O threads and foreground tasks use an internal runtime that
+    /// all standalone worlds share and that is never shut down.
     ///
     /// # Panics
     ///
-    /// Where the operating system gives no threads, or has no entropy to give.
+    /// If the operating system provides no threads or no entropy.
     pub fn standalone() -> Self {
         Self::on(standalone_runtime().handle().clone())
     }
@@ -76,7 +76,7 @@ impl RealWorld {
     }
 }
 
-/// The runtime of all worlds that have no other.
+/// The runtime shared by all standalone worlds.
 fn standalone_runtime() -> &'static Runtime {
     static RUNTIME: OnceLock<Runtime> = OnceLock::new();
     RUNTIME.get_or_init(|| {

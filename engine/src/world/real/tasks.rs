@@ -1,14 +1,13 @@
 //! Tasks on tokio.
 //!
 //! ```text
-//!   spawn              the runtime the world was made in: short polls, heartbeats, requests
-//!   spawn_background   a second runtime of its own, shared by the process: merging, encoding, long scans
+//!   spawn              the runtime in which the world was created: short polls, heartbeats, requests
+//!   spawn_background   a second, process-wide runtime: compaction, encoding, long scans
 //! ```
 //!
-//! Two runtimes because tokio does not preempt: a task that computes for long keeps its thread, and enough of them would
-//! keep all threads and hold up every heartbeat. On threads of their own the kernel's scheduler shares the processors
-//! out. The second runtime starts with the first background task and is never shut down: the process's end ends it, as
-//! `Tasks` promises.
+//! Tokio does not preempt, so enough CPU-heavy tasks would occupy all worker threads and delay heartbeats. With a separate runtime the
+//! kernel's scheduler shares the CPUs between the two. That runtime starts with the first background task and runs until the process
+//! exits, as `Tasks` requires.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where real threads come in")]
 
@@ -22,10 +21,10 @@ use tokio::task::JoinHandle;
 
 use crate::world::{TaskEnd, TaskHandle, Tasks};
 
-/// Tokio moves a task half a dozen times while it begins and ends. One of more bytes than this goes to the heap first.
+/// Futures larger than this are boxed first, because tokio moves a task about six times while starting and finishing it.
 const MOVED_BYTES_MAX: usize = 256;
 
-/// Tasks of tokio's.
+/// Spawns tasks on tokio.
 #[derive(Debug, Clone)]
 pub struct RealTasks {
     foreground: Handle,
@@ -36,7 +35,7 @@ impl RealTasks {
         Self { foreground }
     }
 
-    /// Where background tasks run: their own runtime, or the foreground's where the system gives no more threads.
+    /// The background runtime. Falls back to the foreground runtime if it cannot be started.
     fn background(&self) -> &Handle {
         static BACKGROUND: OnceLock<Option<Runtime>> = OnceLock::new();
         let runtime = BACKGROUND.get_or_init(|| {
@@ -76,7 +75,7 @@ where
     if size_of::<F>() > MOVED_BYTES_MAX { runtime.spawn(Box::pin(future)) } else { runtime.spawn(future) }
 }
 
-/// A tokio task. Dropping the handle lets the task go on.
+/// A tokio task. Dropping the handle detaches the task.
 #[derive(Debug)]
 pub struct RealTaskHandle<T> {
     task: JoinHandle<T>,
