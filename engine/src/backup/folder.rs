@@ -1,8 +1,8 @@
-//! A folder of backups: names, marker, lock.
+//! The backup directory: file names, marker and lock.
 //!
 //! ```text
-//!   missing, or empty    make it, LOCK, marker, sync: ours
-//!   marker               LOCK ─▶ check the marker
+//!   missing or empty     create it, take LOCK, write the marker, sync
+//!   has a marker         take LOCK ─▶ check the marker
 //!   anything else        NotOurs, naming the first file
 //! ```
 
@@ -23,7 +23,7 @@ const TEMPORARY: &str = ".tmp";
 /// The format of the folder that this program writes, and the newest that it reads.
 const FORMAT_VERSION: u32 = 1;
 
-/// No marker is longer.
+/// Upper bound on a marker's size.
 const MARKER_BYTES_MAX: usize = 4096;
 
 /// The name of a backup's file.
@@ -31,26 +31,26 @@ pub(super) fn backup_name(number: u32) -> String {
     format!("backup-{number:020}.log")
 }
 
-/// The number of the backup that `name` names, if it names one.
+/// Parses the number from a backup's file name.
 pub(super) fn backup_number(name: &str) -> Option<u32> {
     let digits = name.strip_prefix("backup-")?.strip_suffix(".log")?;
     let is_number = digits.len() == 20 && digits.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| digits.parse().ok()).flatten().filter(|number| *number > 0)
 }
 
-/// The name that a table gets where no other one has it.
+/// The default file name of a stored table.
 fn short_name(TableRecord { facts, set_hash }: &TableRecord) -> String {
     format!("table-{:020}-{set_hash:016x}-{}.sst", facts.number, facts.bytes)
 }
 
-/// The name of a table whose short one is taken: by that of a database which went on from the same backup, and has flushed the
-/// same entries at another time, or has deleted other ranges.
+/// The fallback name if the short one is taken. That happens when another database restored from the same backup flushed the same
+/// entries at a different time, or deleted different ranges.
 pub(super) fn long_name(record: &TableRecord) -> String {
     let TableRecord { facts, set_hash } = record;
     format!("table-{:020}-{set_hash:016x}-{}-{:016x}.sst", facts.number, facts.bytes, record.fingerprint())
 }
 
-/// The name under which a table is stored, if it is.
+/// The long name if that file exists, otherwise the short name.
 pub(super) fn stored_name(entries: &Directory, record: &TableRecord) -> String {
     let long = long_name(record);
     if has(entries, &long) { long } else { short_name(record) }
@@ -67,22 +67,22 @@ pub(super) fn is_stored_table(name: &str) -> bool {
     number.is_some() && name.ends_with(".sst") && name.get(26..27) == Some("-")
 }
 
-/// Where a file is written before it gets its name.
+/// The temporary path at which a file is written before it is renamed.
 pub(super) fn temporary(path: &Path) -> PathBuf {
     let mut path = path.as_os_str().to_owned();
     path.push(TEMPORARY);
     PathBuf::from(path)
 }
 
-/// Whether `name` is that of a file of ours that never got its name.
+/// Whether `name` is a temporary file left by an interrupted backup.
 pub(super) fn is_temporary(name: &str) -> bool {
     name.strip_suffix(TEMPORARY).is_some_and(|name| backup_number(name).is_some() || is_stored_table(name))
 }
 
-/// Makes the folder one of backups, or finds that it is one, and keeps others out until the lock is dropped.
+/// Initialises or validates the backup directory, and locks it.
 pub(super) async fn claim<D: Disk>(disk: &D, backups: &Path) -> Result<D::Lock, Error> {
     match disk.list(backups).await {
-        // Looked at before the lock is taken, which would leave a file in somebody else's folder.
+        // Check before locking, which would create a file in an unrelated directory.
         Ok(entries) => check_nothing_foreign(backups, &entries)?,
         Err(error) if error.kind == DiskErrorKind::NotFound => disk.create_dir(backups).await?,
         Err(error) => return Err(error.into()),
@@ -99,7 +99,7 @@ pub(super) async fn claim<D: Disk>(disk: &D, backups: &Path) -> Result<D::Lock, 
         return Ok(lock);
     }
     check_nothing_foreign(backups, &entries)?;
-    // Also of a folder that an earlier process has made: it may have died before it came to this.
+    // Sync even if the directory existed: the process that created it may have crashed before this point.
     let parent = backups.parent().filter(|parent| !parent.as_os_str().is_empty());
     disk.sync_dir(parent.unwrap_or(Path::new("."))).await?;
     let half = temporary(&backups.join(MARKER));
@@ -114,7 +114,7 @@ pub(super) async fn claim<D: Disk>(disk: &D, backups: &Path) -> Result<D::Lock, 
     Ok(lock)
 }
 
-/// What is in a folder that must be one of backups; changes nothing.
+/// Validates and lists a backup directory without modifying it.
 pub(super) async fn check<D: Disk>(disk: &D, backups: &Path) -> Result<Directory, Error> {
     let entries = disk.list(backups).await?;
     if !has_marker(&entries) {

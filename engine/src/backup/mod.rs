@@ -1,26 +1,25 @@
-//! Backups of a running database into one folder, each table in it once.
+//! Incremental online backups. Backups in one directory share their tables.
 //!
 //! ```text
-//!   STORMGLASS-BACKUPS                                       whose folder this is
-//!   backup-00000000000000000001.log                          preamble │ all tables, as one edit │ when
+//!   STORMGLASS-BACKUPS                                       marks a backup directory
+//!   backup-00000000000000000001.log                          preamble │ all tables, as one edit │ creation time
 //!   backup-00000000000000000002.log
-//!   table-00000000000000000007-00f3…9c-48120.sst             number, set-hash and length: what a table is known by
-//!   table-00000000000000000007-00f3…9c-48120-7a01…e4.sst     another one with the same: a hash of all that is known of it
+//!   table-00000000000000000007-00f3…9c-48120.sst             named by number, set-hash and length
+//!   table-00000000000000000007-00f3…9c-48120-7a01…e4.sst     on a name collision: plus a hash of all its metadata
 //!
-//!   backup    hold the tables ─▶ read those that are here, copy those that are missing or damaged, read each copy back
-//!             ─▶ sync ─▶ the backup's file last
+//!   backup    pin the tables ─▶ verify existing copies, copy missing or damaged tables, verify the new copies
+//!             ─▶ sync ─▶ write the backup's file last
 //!   restore   read the backup's file ─▶ copy its tables, check every byte ─▶ log, manifest, marker last
-//!   remove    the backup's file first ─▶ sync ─▶ tables that no other backup names
+//!   remove    the backup's file first ─▶ sync ─▶ tables that no other backup references
 //! ```
 //!
-//! Tables never change and their numbers are never given twice within a database, so the second backup copies what is new
-//! since the first. A restored database goes on counting where the old one stood: set-hash and length keep their tables
-//! apart, or else the longer name. What an earlier backup left may have rotted since: each table is read whole before another
-//! backup relies on it. A backup counts once its file has its name, and everything it names was synced before. One process at
-//! a time works on a folder of backups.
+//! Tables are immutable and a database never reuses their numbers, so a backup copies only new tables. A restored database continues
+//! the numbering of the original; the set-hash and length, or else the long name, keep their tables apart. To detect bit rot, each
+//! existing copy is read in full before a new backup relies on it. A backup commits when its file is renamed into place, after all its
+//! tables are synced. A lock allows one process at a time to modify the directory.
 //!
-//! Whoever keeps more than one database in a directory backs them up together: [`backup_with`] and [`restore_with`] leave room for the
-//! others at the point where a crash makes all of them count, or none.
+//! To back up several databases together, use [`backup_with`] and [`restore_with`]. They run a callback just before the commit point, so
+//! that a crash leaves either all of them or none.
 
 mod folder;
 mod restore;
@@ -44,18 +43,18 @@ pub use restore::{restore, restore_with, verify};
 /// Bytes that are copied at once.
 const COPY_BYTES: usize = 1024 * 1024;
 
-/// What an operator does about a damaged backup.
+/// Operator advice for a damaged backup.
 const ADVICE: &str = "this backup cannot be restored; another one may (`stormglass backups` lists them), and the next backup \
                       copies what is missing";
 
 /// A backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Backup {
-    /// Its number, in order of time.
+    /// Its number; later backups have higher numbers.
     pub number: u32,
-    /// The newest write in it.
+    /// The last sequence number that it contains.
     pub sequence: Sequence,
-    /// Its tables.
+    /// Number of tables.
     pub tables: u64,
     /// Bytes of its tables, shared ones included.
     pub bytes: u64,
@@ -63,7 +62,7 @@ pub struct Backup {
     pub created_micros: u64,
 }
 
-/// A backup in a list, with what is wrong with its file, if anything is.
+/// An entry in a list of backups.
 #[derive(Debug, Clone)]
 pub struct Listed {
     /// Its number.
@@ -72,28 +71,28 @@ pub struct Listed {
     pub backup: Result<Backup, Error>,
 }
 
-/// What making a backup did.
+/// The result of making a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Made {
     /// The backup.
     pub backup: Backup,
     /// Tables that had to be copied: new ones, and those whose earlier copy was damaged.
     pub tables_copied: u64,
-    /// Bytes of them.
+    /// Total size of the copied tables.
     pub bytes_copied: u64,
 }
 
 /// What removing a backup freed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Removed {
-    /// Tables that no other backup names.
+    /// Tables deleted because no other backup references them.
     pub tables: u64,
-    /// Bytes of them.
+    /// Their total size.
     pub bytes: u64,
 }
 
-/// Backs up all that was committed before this call into the folder `backups`, which is made if it is missing (its parent
-/// must exist). The database goes on meanwhile.
+/// Backs up everything committed before this call into the directory `backups`, creating it if needed (its parent must exist).
+/// The database stays online.
 ///
 /// # Errors
 ///
@@ -102,11 +101,11 @@ pub async fn backup<W: World>(db: &Db<W>, backups: &Path) -> Result<Made, Error>
     backup_with(db, backups, None, |_, _| (), async |_| Ok(())).await
 }
 
-/// The same for a database that belongs together with something else: `others` backs that up under the number that it is given,
-/// before this backup counts. Where it fails, there is no backup of this number.
+/// Like [`backup`], for a database with companion data. `others` receives the backup number and backs up that data before this backup
+/// commits. If it fails, no backup is created.
 ///
-/// Without a `number` it is the next one. A backup that has it already is replaced: it belongs to one that never came to count.
-/// `progress` hears how many bytes of tables are done, and of how many.
+/// `number` defaults to the next free one. An existing backup with that number is replaced: it is assumed to be part of a combined backup
+/// that never committed. `progress` receives the table bytes done and the total.
 ///
 /// # Errors
 ///
@@ -128,7 +127,7 @@ pub struct Checkpoint<W: World> {
 }
 
 impl<W: World> Checkpoint<W> {
-    /// Fixes a state that contains everything committed before this call. It flushes, and copies nothing.
+    /// Pins a state that contains everything committed before this call. It flushes but copies nothing.
     ///
     /// # Errors
     ///
@@ -153,7 +152,7 @@ impl<W: World> Checkpoint<W> {
     }
 }
 
-/// Without `held`, the state is fixed once the folder is locked, so that a higher number means a later state.
+/// Without `held`, pins the state after locking the directory, so that a higher number means a later state.
 async fn copy<W: World>(
     db: &Db<W>,
     held: Option<Held<W>>,
@@ -185,7 +184,7 @@ async fn copy<W: World>(
             bytes_copied += record.facts.bytes;
         }
     }
-    // Every table has its name for good before anything names it.
+    // The tables' directory entries must be durable before the backup's file references them.
     disk.sync_dir(backups).await?;
     others(number).await?;
     let created_micros = db.world().clock().wall().micros;
@@ -193,11 +192,11 @@ async fn copy<W: World>(
     Ok(Made { backup: described(number, &state, created_micros), tables_copied, bytes_copied })
 }
 
-/// The backups in a folder, the oldest first. One whose file is damaged is listed with what is wrong.
+/// Lists the backups in a directory, oldest first. A damaged backup is listed with its error.
 ///
 /// # Errors
 ///
-/// `NotThis` for what is no folder of backups; `NewerFormat`, `MarkerDamaged`, `Disk`.
+/// `NotThis` if it is not a backup directory; `NewerFormat`, `MarkerDamaged`, `Disk`.
 pub async fn list<D: Disk>(disk: &D, backups: &Path) -> Result<Vec<Listed>, Error> {
     let entries = folder::check(disk, backups).await?;
     let mut listed = Vec::new();
@@ -213,12 +212,12 @@ pub async fn list<D: Disk>(disk: &D, backups: &Path) -> Result<Vec<Listed>, Erro
     Ok(listed)
 }
 
-/// Removes a backup, damaged or not, and the tables that no other one names.
+/// Removes a backup, even a damaged one, and the tables that no other backup references.
 ///
 /// # Errors
 ///
-/// `NotThis` when there is none of this number; `Corrupt` when another backup cannot be read, so that nobody knows what it
-/// names: nothing was removed; `InUse`, `Disk`.
+/// `NotThis` if there is no such backup. `Corrupt` if another backup is unreadable: its references are unknown, so nothing is removed.
+/// `InUse`, `Disk`.
 pub async fn remove<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<Removed, Error> {
     folder::check(disk, backups).await?;
     let _lock = claim(disk, backups).await?;
@@ -234,7 +233,7 @@ pub async fn remove<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<Re
     }
     named.sort_unstable();
     disk.remove(&path).await?;
-    // Were a table to go first, a crash would leave a backup without it.
+    // Sync first: otherwise a crash could leave a backup with missing tables.
     disk.sync_dir(backups).await?;
     let mut removed = Removed::default();
     for entry in &entries {
@@ -248,9 +247,8 @@ pub async fn remove<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<Re
     Ok(removed)
 }
 
-/// The name under which a table has to be copied; `None` when an earlier backup left it, and every byte of it is right. One that
-/// cannot be read is copied anew, which repairs the earlier backups too. What has the short name may be another backup's table,
-/// also where it cannot be read just now: it stays.
+/// The name to copy a table to, or `None` if a verified copy exists. An unreadable copy is replaced under the long name, which also
+/// repairs earlier backups. A file with the short name is never overwritten, because it may be another backup's table.
 async fn missing<D: Disk>(disk: &D, backups: &Path, entries: &Directory, record: &TableRecord) -> Option<String> {
     let name = stored_name(entries, record);
     if !folder::has(entries, &name) {
@@ -259,7 +257,7 @@ async fn missing<D: Disk>(disk: &D, backups: &Path, entries: &Directory, record:
     check_table(disk, &backups.join(name), record).await.is_err().then(|| long_name(record))
 }
 
-/// Copies a table, reads the copy back, and gives it its name.
+/// Copies a table to a temporary file, verifies it and renames it into place.
 async fn store<D: Disk>(
     disk: &D,
     path: &Path,
@@ -273,7 +271,7 @@ async fn store<D: Disk>(
     drop(copy);
     if let Err(error) = check_table(disk, &half, record).await {
         disk.remove(&half).await?;
-        // Where the table itself is damaged, that is what has to be told.
+        // If the source table is damaged, report that instead.
         table.table.verify(|_| ()).await?;
         return Err(error);
     }
@@ -294,7 +292,7 @@ async fn copy_table<F: File>(table: &Table<F>, bytes: u64, copy: &F) -> Result<(
     Ok(())
 }
 
-/// Writes the file of a backup, whose tables are all here for good.
+/// Writes a backup's file. Its tables must already be durable.
 async fn write<D: Disk>(
     disk: &D,
     backups: &Path,
@@ -313,7 +311,7 @@ async fn write<D: Disk>(
     disk.sync_dir(backups).await
 }
 
-/// What a backup's file says: its tables, and when it was made. It was written whole, so whatever is wrong is damage.
+/// Reads a backup's tables and creation time. The file was written atomically, so any fault is corruption.
 async fn read<D: Disk>(disk: &D, backups: &Path, number: u32) -> Result<(VersionState, u64), Error> {
     let path = backups.join(backup_name(number));
     let corrupt =

@@ -1,11 +1,11 @@
-//! From a backup to a data directory, or to the sentence that says why not.
+//! Restores a backup into a new data directory.
 //!
 //! ```text
-//!   the backup's file, whole? ─▶ every table there, with its length? ─▶ copy, sync, read back: checksums, sums, set-hash
-//!         ─▶ what belongs to it ─▶ log, manifest, CURRENT ─▶ the marker last: before it, the folder is no data directory
+//!   validate the backup's file ─▶ check that each table exists with its length ─▶ copy, sync, verify checksums, totals, set-hash
+//!         ─▶ companion data ─▶ log, manifest, CURRENT ─▶ the marker last, which makes it a data directory
 //! ```
 //!
-//! A refusal leaves the new folder empty, so that the next attempt can have it.
+//! If a table or the companion data fails to restore, the directory is left empty for the next attempt.
 
 use std::path::{Path, PathBuf};
 
@@ -18,13 +18,12 @@ use crate::table::table_name;
 use crate::version::{TableRecord, VersionState, check_table};
 use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
 
-/// Makes the data directory `directory` of backup `number`, of the latest without. The directory must be missing (its
-/// parent must exist) or empty.
+/// Restores backup `number`, or the latest if `None`, into `directory`. The directory must be empty, or missing with an existing parent.
 ///
 /// # Errors
 ///
-/// `Corrupt`, naming file and offset, when anything of the backup is damaged or missing; `NotThis` when there is no such
-/// backup; `NotOurs` when the directory is not empty; `Disk`.
+/// `Corrupt`, with file and offset, if any part of the backup is damaged or missing; `NotThis` if there is no such backup;
+/// `NotOurs` if the directory is not empty; `Disk`.
 pub async fn restore<D: Disk>(
     disk: &D,
     backups: &Path,
@@ -34,12 +33,12 @@ pub async fn restore<D: Disk>(
     restore_with(disk, backups, number, directory, async |_| Ok(())).await
 }
 
-/// The same for a directory that is to hold something else as well: `others` restores what was backed up under the number that it is
-/// given, before the directory becomes one of data.
+/// Like [`restore`], for a directory that also holds companion data. `others` receives the backup number and restores that data before
+/// the directory is marked as a data directory.
 ///
 /// # Errors
 ///
-/// Those of [`restore`], and of `others`, which has to remove what it has made when it fails.
+/// Those of [`restore`] and of `others`, which must remove its own files if it fails.
 pub async fn restore_with<D: Disk>(
     disk: &D,
     backups: &Path,
@@ -75,11 +74,11 @@ pub async fn restore_with<D: Disk>(
     Ok(backup)
 }
 
-/// Reads every byte of backup `number`, of the latest without, as restoring does.
+/// Reads and verifies every byte of backup `number`, or of the latest if `None`.
 ///
 /// # Errors
 ///
-/// Those of [`restore`], but for the directory's.
+/// Those of [`restore`], except the ones about the target directory.
 pub async fn verify<D: Disk>(disk: &D, backups: &Path, number: Option<u32>) -> Result<Backup, Error> {
     let Whole { backup, state, entries } = find(disk, backups, number).await?;
     for record in records(&state) {
@@ -88,11 +87,11 @@ pub async fn verify<D: Disk>(disk: &D, backups: &Path, number: Option<u32>) -> R
     Ok(backup)
 }
 
-/// A backup, all of whose tables are there with their lengths.
+/// A backup whose tables all exist with the expected lengths.
 struct Whole {
     backup: Backup,
     state: VersionState,
-    /// What is in the folder of backups.
+    /// Listing of the backup directory.
     entries: Directory,
 }
 
@@ -127,8 +126,7 @@ fn is_there(backups: &Path, entries: &Directory, record: &TableRecord) -> Result
     }
 }
 
-/// Copies a table and reads the copy back. Where the copy is damaged, the stored table is looked at: it is what has to be
-/// told when it is damaged, too.
+/// Copies a table and verifies the copy. If that fails and the stored table is damaged too, reports the stored table.
 async fn restore_table<D: Disk>(disk: &D, stored: &Path, record: &TableRecord, target: &Path) -> Result<(), Error> {
     copy(disk, stored, record.facts.bytes, target).await?;
     if let Err(error) = check_table(disk, target, record).await {
@@ -154,7 +152,7 @@ async fn copy<D: Disk>(disk: &D, from: &Path, bytes: u64, to: &Path) -> Result<(
     Ok(copy.sync().await?)
 }
 
-/// The advice that fits a damaged file of a backup.
+/// Replaces the advice of a corruption error with the advice for backups.
 fn for_backups(error: Error) -> Error {
     match error {
         Error::Corrupt { file, offset, length, fault, .. } => {

@@ -1,17 +1,17 @@
-//! Keys of blocks that left the small queue unread: one that is asked for again soon was worth keeping.
+//! The S3-FIFO ghost queue: keys recently evicted from the small queue. A block that returns soon goes straight to the main queue.
 //!
 //! ```text
-//!   queue   serial 17: (hash, charge) │ 18: ... │ 19: ...      oldest first; leaves when the charges exceed the bound
-//!   index   hash ──▶ serial                                    a ghost that came back leaves the index only
+//!   queue   serial 17: (hash, charge) │ 18: ... │ 19: ...      oldest first; trimmed when the charges exceed the limit
+//!   index   hash ──▶ serial                                    a ghost hit is removed from the index only
 //! ```
 //!
-//! Hashes stand for keys: two keys of one hash cost a wrong guess of the policy, never a wrong block.
+//! Only hashes are stored. A collision can put a block into the wrong queue but never returns the wrong block.
 
 use std::collections::VecDeque;
 
 use hashbrown::HashTable;
 
-/// Keys that were here.
+/// Hashes of recently evicted keys.
 pub(super) struct Ghosts {
     queue: VecDeque<(u64, u32)>,
     index: HashTable<u64>,
@@ -24,7 +24,7 @@ impl Ghosts {
         Self { queue: VecDeque::new(), index: HashTable::new(), first_serial: 0, bytes: 0 }
     }
 
-    /// Remembers a key whose block was charged so much, and forgets the oldest beyond `bytes_max` of charges.
+    /// Records an evicted key with its block's charge, then trims the queue to `bytes_max`.
     pub(super) fn remember(&mut self, hash: u64, charge: usize, bytes_max: usize) {
         self.forget(hash);
         let serial = self.first_serial + self.queue.len() as u64;
@@ -36,14 +36,14 @@ impl Ghosts {
         self.limit(bytes_max);
     }
 
-    /// Whether the key was remembered; it no longer is.
+    /// Removes a key and returns whether it was present.
     pub(super) fn forget(&mut self, hash: u64) -> bool {
         let (queue, first) = (&self.queue, self.first_serial);
         let found = self.index.find_entry(hash, |serial| queue[(serial - first) as usize].0 == hash);
         found.map(|entry| entry.remove()).is_ok()
     }
 
-    /// Forgets the oldest beyond `bytes_max` of charges.
+    /// Drops the oldest keys until the total charge is at most `bytes_max`.
     pub(super) fn limit(&mut self, bytes_max: usize) {
         while self.bytes > bytes_max
             && let Some((hash, charge)) = self.queue.pop_front()

@@ -1,25 +1,23 @@
-//! Blocks of tables that were read lately, uncompressed, so that a read of them costs no disk and no decoding.
+//! The block cache: recently read table blocks, uncompressed.
 //!
 //! ```text
-//!   key = (table, offset) ── mixed ──▶ shard ──▶ index ──▶ slot ──▶ the block, shared with every reader that has it
+//!   key = (table, offset) ── hash ──▶ shard ──▶ index ──▶ slot ──▶ the block, shared with its readers
 //!
-//!   S3-FIFO   ┌─ small, 10% ─┐  read again: ┌─ main, 90% ─┐  not read again: gone
-//!   new ────▶ │ first in ... │ ───────────▶ │ first in ...│ ───────────────▶
-//!             └──────────────┘              └─────────────┘
-//!                  │ not read again: gone, its key into ─▶ ghosts; a ghost that comes back goes straight into main
+//!   S3-FIFO   ┌─ small, 10% ─┐  read again   ┌─ main, 90% ─┐  not read again: evicted
+//!   new ────▶ │     FIFO     │ ────────────▶ │    FIFO     │ ───────────────▶
+//!             └──────────────┘               └─────────────┘
+//!                  │ otherwise evicted, its key ─▶ ghost queue; a ghost hit is inserted directly into main
 //! ```
 //!
-//! The policy is S3-FIFO (Yang, Zhang, Qiu, Yue, Rashmi: FIFO queues are all you need for cache eviction, SOSP 2023):
-//! a scan that reads every block once passes through the small queue and leaves the main queue alone. `Lru` exists to
-//! show what that buys. Each shard has one lock, held for some tens of nanoseconds and never across an await.
+//! The default policy is S3-FIFO (Yang, Zhang, Qiu, Yue, Rashmi: FIFO queues are all you need for cache eviction, SOSP 2023). It is
+//! scan-resistant: blocks that are read once pass through the small queue and leave the main queue alone. `Lru` exists for comparison.
+//! Each shard has one lock, held for tens of nanoseconds and never across an await.
 //!
-//! Memory: every block is charged its length and [`BLOCK_OVERHEAD_BYTES`]; the charges never exceed the capacity. A
-//! `Bytes` may be a slice of a larger buffer, which lives as long as the slice does and which nobody can see from here:
-//! **whoever inserts hands in a buffer of exactly the block's size.** A block that was evicted lives on while a reader
-//! holds it.
+//! Each block is charged its length plus [`BLOCK_OVERHEAD_BYTES`], and the total never exceeds the capacity. A `Bytes` slice keeps its
+//! whole buffer alive, which the cache cannot detect, so **callers must insert a buffer of exactly the block's size.** An evicted block
+//! stays in memory while a reader holds it.
 //!
-//! What it does not do: it knows no files. The blocks of a table that was deleted age out; numbers of tables are never
-//! used again, so nobody can mistake them.
+//! The cache is not told when a table is deleted. Its blocks age out, which is safe because table numbers are never reused.
 
 mod ghosts;
 mod shard;
@@ -34,48 +32,47 @@ use serde::{Deserialize, Serialize};
 
 use shard::Shard;
 
-/// What a block is charged beside its length: its slot, its places in the index and in the queue of ghosts, and what
-/// these have to spare after they grew.
+/// Per-block charge for its slot, its index and ghost queue entries, and the spare capacity of those structures.
 pub(crate) const BLOCK_OVERHEAD_BYTES: usize = 192;
 
 /// Shards, unless the cache is small.
 const SHARDS_MAX: usize = 16;
-/// A cache has fewer shards rather than smaller ones.
+/// Minimum shard size; a small cache uses fewer shards.
 const SHARD_BYTES_MIN: usize = 256 * 1024;
-/// Blocks that are evicted under one hold of a shard's lock when the capacity shrinks.
+/// Blocks evicted per lock acquisition when the capacity shrinks.
 const SHRINK_STEP_BLOCKS: usize = 64;
 
-/// Which block has to go when room is needed.
+/// The eviction policy of the block cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CachePolicy {
-    /// Those that were read once, first in first out, before those that were read again.
+    /// S3-FIFO: scan-resistant. Evicts blocks that were read once before those that were read again.
     #[default]
     S3Fifo,
-    /// The one that was not read for the longest time. One long scan evicts everything.
+    /// Least recently used. One long scan evicts everything.
     Lru,
 }
 
-/// What the cache did since it was made, and what it holds.
+/// Block cache counters since creation, and current usage.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct CacheStatistics {
-    /// Blocks that were asked for and here.
+    /// Lookups that found the block.
     pub hits: u64,
-    /// Blocks that were asked for and not here.
+    /// Lookups that did not find the block.
     pub misses: u64,
-    /// Blocks that were taken in. One that was too large is not counted.
+    /// Blocks inserted, excluding those rejected as too large.
     pub insertions: u64,
-    /// Blocks that had to go to make room.
+    /// Blocks evicted.
     pub evictions: u64,
-    /// Blocks that are here.
+    /// Blocks currently cached.
     pub resident_blocks: u64,
-    /// Bytes they are charged: their lengths and a fixed price for each.
+    /// Their total charge: length plus a fixed overhead per block.
     pub resident_bytes: u64,
-    /// Bytes they may be charged.
+    /// The limit on the total charge.
     pub capacity_bytes: u64,
 }
 
-/// The place of a block: which table, and where in its file.
+/// Identifies a block by table and file offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct BlockKey {
     /// The number of the table.
@@ -85,8 +82,7 @@ pub(crate) struct BlockKey {
 }
 
 impl BlockKey {
-    /// The same on every platform and in every run. Offsets are multiples of little and tables are counted, so both are
-    /// spread over all bits: the product's upper and lower halves, folded.
+    /// A folded multiply, identical on every platform and run. It spreads the small, sequential table numbers and offsets over all bits.
     fn hash(self) -> u64 {
         let first = self.table ^ 0x9e37_79b9_7f4a_7c15;
         let second = self.offset ^ 0xd1b5_4a32_d192_ed03;
@@ -97,15 +93,15 @@ impl BlockKey {
     }
 }
 
-/// Blocks by their places, shared by all readers of one engine.
+/// A sharded block cache, shared by all readers of one engine.
 pub(crate) struct BlockCache {
-    /// A power of two of them, chosen once.
+    /// The count is a power of two, fixed at creation.
     shards: Vec<Mutex<Shard>>,
 }
 
 impl BlockCache {
-    /// An empty cache. The number of shards follows from this capacity and stays: a cache that was made large and shrunk
-    /// to a few blocks a shard holds them badly.
+    /// Creates an empty cache. The initial capacity fixes the number of shards, so a large cache that is later shrunk to a few blocks per
+    /// shard performs poorly.
     pub(crate) fn new(policy: CachePolicy, capacity_bytes: usize) -> Self {
         let wanted = (capacity_bytes / SHARD_BYTES_MIN).clamp(1, SHARDS_MAX);
         let count = 1 << wanted.ilog2();
@@ -113,21 +109,20 @@ impl BlockCache {
         Self { shards }
     }
 
-    /// The block, when it is here. Counts a hit or a miss.
+    /// Looks up a block and counts a hit or a miss.
     pub(crate) fn get(&self, key: BlockKey) -> Option<Bytes> {
         let hash = key.hash();
         self.shard(hash).get(hash, key)
     }
 
-    /// Takes a block in, in place of an older one of the same place. The buffer must be of exactly the block's size (see
-    /// above). A block larger than a shard is not kept, and none is while a shrinking cache makes room.
+    /// Inserts or replaces a block. The buffer must be exactly the block's size (see the module docs). The block is not cached if it is
+    /// larger than a shard or the shard is being shrunk.
     pub(crate) fn insert(&self, key: BlockKey, block: Bytes) {
         let hash = key.hash();
         self.shard(hash).insert(hash, key, block);
     }
 
-    /// Changes how much may be charged. Evicts what no longer fits before it returns, a few blocks at a time so that
-    /// readers of the same shard get in between.
+    /// Changes the capacity and evicts the excess before returning, in small batches so that readers can take the lock in between.
     pub(crate) fn set_capacity(&self, capacity_bytes: usize) {
         let count = self.shards.len();
         for shard in &self.shards {
@@ -136,7 +131,7 @@ impl BlockCache {
         }
     }
 
-    /// What it did and holds. The shards are asked one after the other, so the sums may be of slightly different moments.
+    /// Sums the shards' statistics. Shards are read in turn, so the result is not an atomic snapshot.
     pub(crate) fn statistics(&self) -> CacheStatistics {
         let mut sum = CacheStatistics::default();
         for shard in &self.shards {
@@ -146,12 +141,12 @@ impl BlockCache {
     }
 
     fn shard(&self, hash: u64) -> MutexGuard<'_, Shard> {
-        // The index inside a shard uses the lowest bits and the highest seven; these are others.
+        // Avoids the low bits and the top seven, which the shard's hash table uses.
         lock(&self.shards[(hash >> 40) as usize & (self.shards.len() - 1)])
     }
 }
 
 fn lock(shard: &Mutex<Shard>) -> MutexGuard<'_, Shard> {
-    // Whoever panicked with the lock held tells of it; a cache of immutable blocks is no reason to go down with him.
+    // The panicking thread reports its own failure. Cached blocks are immutable, so lock poisoning can be ignored.
     shard.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,14 +1,14 @@
-//! One shard of the cache: which block is kept, and which goes when room is needed.
+//! One cache shard and its eviction policy.
 //!
 //! ```text
-//!   S3-FIFO, room is needed
-//!     small above 10%:  oldest of small   read twice or more ─▶ newest of main      else ─▶ gone, a ghost remains
-//!     else:             oldest of main    read since         ─▶ newest of main      else ─▶ gone
+//!   S3-FIFO eviction
+//!     small above 10%:  oldest of small   read twice or more ─▶ newest of main      else ─▶ evicted, leaves a ghost
+//!     else:             oldest of main    read since         ─▶ newest of main      else ─▶ evicted
 //!   LRU                 oldest of main; every read makes a block the newest
 //! ```
 //!
-//! A read only counts up to 3, so sparing a block is paid for by its reads. Still, a shard full of blocks that were all
-//! read could be walked through before one goes: after [`SPARED_MAX`] the next goes however often it was read.
+//! The access counter saturates at 3, so reinsertions are amortised over reads. One eviction could still walk a whole shard of hot blocks,
+//! so after [`SPARED_MAX`] reinsertions the next block is evicted regardless of its counter.
 
 use bytes::Bytes;
 
@@ -16,13 +16,13 @@ use super::ghosts::Ghosts;
 use super::slots::{Queue, Slots, charge};
 use super::{BlockKey, CachePolicy, CacheStatistics};
 
-/// Reads are counted up to here: two bits.
+/// The access counter saturates here (two bits).
 const FREQUENCY_MAX: u8 = 3;
-/// Reads in the small queue from which a block moves on to the main one.
+/// Hits in the small queue that promote a block to the main queue.
 const FREQUENCY_KEPT: u8 = 2;
-/// Blocks that are spared, at most, before one goes.
+/// Maximum reinsertions per eviction.
 const SPARED_MAX: usize = 128;
-/// The small queue's share: one in so many bytes.
+/// The small queue gets 1/N of the capacity.
 const SMALL_SHARE: usize = 10;
 
 /// One shard of the cache, inside its lock.
@@ -61,7 +61,7 @@ impl Shard {
 
     pub(super) fn insert(&mut self, hash: u64, key: BlockKey, block: Bytes) {
         let present = self.slots.find(hash, key);
-        // Beyond the capacity only while `set_capacity` is at work: what is new does not make it harder.
+        // Usage exceeds the capacity only during `set_capacity`; reject inserts until it finishes.
         if charge(&block) > self.capacity_bytes || self.slots.bytes() > self.capacity_bytes {
             if let Some(number) = present {
                 self.slots.remove(number);
@@ -91,7 +91,7 @@ impl Shard {
         self.ghosts.limit(self.ghost_bytes_max());
     }
 
-    /// Evicts blocks beyond the capacity, at most so many. Whether there are more.
+    /// Evicts up to `blocks_max` blocks while over capacity. Returns whether the shard is still over capacity.
     pub(super) fn evict_excess(&mut self, blocks_max: usize) -> bool {
         for _ in 0..blocks_max {
             if self.slots.bytes() <= self.capacity_bytes {
@@ -112,12 +112,12 @@ impl Shard {
         sum.capacity_bytes += self.capacity_bytes as u64;
     }
 
-    /// As many ghosts as the main queue could hold blocks.
+    /// The ghost queue tracks as many blocks as the main queue can hold.
     fn ghost_bytes_max(&self) -> usize {
         self.capacity_bytes - self.capacity_bytes / SMALL_SHARE
     }
 
-    /// Lets one block go. There must be one.
+    /// Evicts one block. The shard must not be empty.
     fn evict(&mut self) {
         let mut spared = 0;
         loop {

@@ -1,4 +1,4 @@
-//! The blocks of a shard: slots in one array, found by an index, chained into queues.
+//! Storage of a cache shard: an array of slots, a hash index, and doubly linked queues.
 //!
 //! ```text
 //!   index   hash ──▶ slot number                       hashbrown, never iterated
@@ -6,7 +6,7 @@
 //!   queue   newest ◀─▶ ... ◀─▶ oldest, and the sum of the charges
 //! ```
 //!
-//! Numbers instead of pointers: half the size, and no `unsafe`.
+//! Links are slot numbers, which are half the size of pointers and need no `unsafe`.
 
 use bytes::Bytes;
 use hashbrown::HashTable;
@@ -49,7 +49,7 @@ pub(super) struct Slots {
     queues: [Ends; 2],
 }
 
-/// What a block is charged.
+/// The memory charge of a block.
 pub(super) fn charge(block: &Bytes) -> usize {
     block.len() + BLOCK_OVERHEAD_BYTES
 }
@@ -60,7 +60,6 @@ impl Slots {
         Self { index: HashTable::new(), slots: Vec::new(), free: NONE, queues: [empty; 2] }
     }
 
-    /// Blocks that are here.
     pub(super) fn len(&self) -> usize {
         self.index.len()
     }
@@ -90,12 +89,12 @@ impl Slots {
         &self.slots[number as usize].block
     }
 
-    /// How often the block was read since it came into its queue, or was spared; counted up to what the policy says.
+    /// The block's saturating access counter. The eviction policy maintains it.
     pub(super) fn frequency(&mut self, number: u32) -> &mut u8 {
         &mut self.slots[number as usize].frequency
     }
 
-    /// Takes in a block whose key is not here, as the newest of a queue.
+    /// Inserts a block as the newest of a queue. Its key must be absent.
     pub(super) fn insert(&mut self, hash: u64, key: BlockKey, block: Bytes, queue: Queue) {
         let slot = Slot { key, block, newer: NONE, older: NONE, queue, frequency: 0 };
         let number = if self.free == NONE {
@@ -112,7 +111,7 @@ impl Slots {
         self.link(number, queue);
     }
 
-    /// Puts another block into a slot, which keeps its place.
+    /// Replaces a slot's block without changing its queue position.
     pub(super) fn replace(&mut self, number: u32, block: Bytes) {
         let slot = &mut self.slots[number as usize];
         let ends = &mut self.queues[slot.queue as usize];
@@ -126,7 +125,7 @@ impl Slots {
         self.link(number, queue);
     }
 
-    /// Lets a block go.
+    /// Removes a block and frees its slot.
     pub(super) fn remove(&mut self, number: u32) -> BlockKey {
         self.unlink(number);
         let key = self.slots[number as usize].key;

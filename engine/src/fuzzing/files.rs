@@ -1,9 +1,9 @@
-//! Decoders of whole files: the log, the manifest and the pointer to it, markers, what a backup consists of.
+//! Fuzz targets for whole files: WAL segments, manifests, `CURRENT`, markers and backup files.
 //!
 //! ```text
-//!   log        start │ batch │ ... ─▶ records one behind the other; what is no record is torn or corrupt, and all of it
-//!   manifest   preamble │ edit │ ... ─▶ pieces that cover the file; edits that add up to a state, or are refused
-//!   texts      marker, CURRENT ─▶ accepted only as they are written
+//!   log        start │ batch │ ... ─▶ contiguous records; any remainder is classified as torn or corrupt
+//!   manifest   preamble │ edit │ ... ─▶ pieces that cover the file; edits that produce a state or are rejected
+//!   texts      marker, CURRENT ─▶ accepted only in canonical form
 //! ```
 
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ use crate::version::{self, CURRENT, Piece, VersionState, manifest_name};
 use crate::wal::{Chain, Ending, Reader, Record, segment_name, walk};
 use crate::{backup as backups, inspect};
 
-/// The number of every file of records.
+/// The file number used for every log, manifest and backup.
 pub(super) const NUMBER: u32 = 1;
 
 /// The folder that everything is in.
@@ -32,7 +32,7 @@ fn path(name: &str) -> PathBuf {
     Path::new(FOLDER).join(name)
 }
 
-/// A segment of the write-ahead log, on its own, as the first of all, and as one that has a successor.
+/// Fuzzes a WAL segment: standalone, as the first segment, and as one with a successor.
 pub fn log(bytes: &[u8]) -> bool {
     segment(&mend::framed(WAL_MAGIC, NUMBER, bytes));
     segment(&Bytes::copy_from_slice(bytes))
@@ -85,7 +85,7 @@ fn walked(disk: &Memory, file_bytes: u64, mut chain: Chain, has_successor: bool)
     Some(ending)
 }
 
-/// A manifest, and the state that its edits add up to.
+/// Fuzzes a manifest and the state that its edits produce.
 pub fn manifest(bytes: &[u8]) -> bool {
     edits(&mend::framed(MANIFEST_MAGIC, NUMBER, bytes));
     edits(&Bytes::copy_from_slice(bytes))
@@ -114,7 +114,7 @@ fn edits(bytes: &Bytes) -> bool {
     state.is_ok()
 }
 
-/// Looks at a file of edits, whose pieces must cover it; says whether one of them is damaged, and nothing of a newer one.
+/// Asserts that the pieces of a file of edits cover it. Returns whether any is damaged, or `None` for a newer format.
 fn pieces_cover(disk: &Memory, name: &Path, magic: Magic, file_bytes: u64) -> Option<bool> {
     let look = match now(version::look(disk, name, NUMBER, magic)) {
         Ok(look) => look,
@@ -143,7 +143,7 @@ fn pieces_cover(disk: &Memory, name: &Path, magic: Magic, file_bytes: u64) -> Op
     Some(damaged)
 }
 
-/// The pointer to the manifest.
+/// Fuzzes the `CURRENT` file.
 pub fn current(bytes: &[u8]) -> bool {
     let read = |content: Bytes| {
         let disk = Memory::default().with(path(CURRENT), content);
@@ -164,7 +164,7 @@ pub fn current(bytes: &[u8]) -> bool {
     }
 }
 
-/// The markers of a data directory and of a folder of backups.
+/// Fuzzes the markers of data and backup directories.
 pub fn marker(bytes: &[u8]) -> bool {
     let mut accepted = false;
     for whose in [DATA, BACKUPS] {
@@ -180,7 +180,7 @@ pub fn marker(bytes: &[u8]) -> bool {
     accepted
 }
 
-/// What a backup consists of.
+/// Fuzzes a backup's metadata file.
 pub fn backup(bytes: &[u8]) -> bool {
     listed(mend::framed(BACKUP_MAGIC, NUMBER, bytes));
     listed(Bytes::copy_from_slice(bytes))

@@ -1,7 +1,7 @@
-//! Files in memory: what the decoders that read files are given. Nothing waits, so a future is done when it is first asked.
+//! In-memory files for the decoders that read from a disk. Every future completes on its first poll.
 //!
 //! ```text
-//!   Memory   path ─▶ bytes          opened and listed; the rest of a disk is refused
+//!   Memory   path ─▶ bytes          supports open and list; other operations fail
 //!   Content  bytes                  read, and appended to while a sample is built
 //! ```
 
@@ -15,7 +15,7 @@ use bytes::Bytes;
 
 use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
 
-/// The result of a future that waits for nothing.
+/// Polls a future that must be ready immediately.
 pub(super) fn now<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(done) => done,
@@ -23,7 +23,7 @@ pub(super) fn now<T>(future: impl Future<Output = T>) -> T {
     }
 }
 
-/// A folder of files that can be read.
+/// A read-only directory.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Memory(Vec<(PathBuf, Bytes)>);
 
@@ -32,7 +32,7 @@ pub(super) struct Memory(Vec<(PathBuf, Bytes)>);
 pub(super) struct Content(Arc<Mutex<Bytes>>);
 
 impl Memory {
-    /// The same folder with another file.
+    /// Adds a file.
     pub(super) fn with(mut self, path: impl Into<PathBuf>, content: impl Into<Bytes>) -> Self {
         self.0.push((path.into(), content.into()));
         self
@@ -44,7 +44,6 @@ impl Content {
         Self(Arc::new(Mutex::new(bytes)))
     }
 
-    /// What is in it.
     pub(super) fn bytes(&self) -> Bytes {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

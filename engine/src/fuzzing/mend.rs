@@ -1,12 +1,11 @@
-//! Makes the checksums of arbitrary bytes hold. A fuzzer cannot guess a crc32; without this, none of its mutations would
-//! get past the first check, and nothing that lies behind would ever be tried.
+//! Fixes up the checksums in fuzzer input. A fuzzer cannot guess a crc32, so its mutations would otherwise never get past the first check.
 //!
 //! ```text
-//!   log, manifest   preamble │ header, payload │ header, payload │ ...          each checksum as its place asks for
-//!   table           footer ─▶ its blocks ─▶ partitions ─▶ data blocks           then the sums in the properties
+//!   log, manifest   preamble │ header, payload │ header, payload │ ...          each checksum seeded by its position
+//!   table           footer ─▶ its blocks ─▶ partitions ─▶ data blocks           then the totals in the properties
 //! ```
 //!
-//! The decoders themselves say which checksum they expect. What the bytes claim, true or not, stays as it is.
+//! The expected checksums come from the decoders' errors. Other fields are left as they are, valid or not.
 
 use std::path::Path;
 
@@ -23,13 +22,13 @@ use crate::format::segment::{Magic, PREAMBLE_BYTES, decode_preamble};
 use crate::format::table::{FOOTER_BYTES, Footer, MAGIC};
 use crate::table::{PartKind, survey};
 
-/// Blocks that are mended: enough for every honest file of a fuzzer's size.
+/// Limit on the blocks fixed up; enough for any valid file of the fuzzer's input size.
 const BLOCKS_MAX: usize = 512;
 
-/// Where the checksum of a footer stands in it.
+/// Offset of the checksum within the footer.
 const FOOTER_CHECKSUM: usize = FOOTER_BYTES - MAGIC.len() - 4;
 
-/// Puts the checksum at `offset` that a decoder computed.
+/// Writes the checksum that the decoder computed at `offset`.
 fn put<T>(bytes: &mut [u8], offset: usize, decoded: Result<T, Fault>) {
     if let Err(Fault::BadChecksum { computed, .. }) = decoded
         && let Some(stored) = bytes.get_mut(offset..offset + 4)
@@ -38,7 +37,7 @@ fn put<T>(bytes: &mut [u8], offset: usize, decoded: Result<T, Fault>) {
     }
 }
 
-/// A file of records, whose number is `number`.
+/// Fixes up a file of records with file number `number`.
 pub(super) fn framed(magic: Magic, number: u32, bytes: &[u8]) -> Bytes {
     let mut bytes = bytes.to_vec();
     let preamble = decode_preamble(magic, number, &bytes);
@@ -50,7 +49,7 @@ pub(super) fn framed(magic: Magic, number: u32, bytes: &[u8]) -> Bytes {
     Bytes::from(bytes)
 }
 
-/// The record at a place; returns its length, when it ends within the bytes.
+/// Fixes up the record at `place` and returns its length; `None` if it is truncated.
 fn record(bytes: &mut [u8], place: Place) -> Option<usize> {
     let offset = usize::try_from(place.offset).ok()?;
     let (head, rest) = bytes.get(offset..)?.split_first_chunk::<HEADER_BYTES>()?;
@@ -61,7 +60,7 @@ fn record(bytes: &mut [u8], place: Place) -> Option<usize> {
     usize::try_from(header.record_bytes()).ok()
 }
 
-/// A table file; the number is the one that its footer claims.
+/// Fixes up a table, using the number in its footer.
 pub(super) fn table(bytes: &[u8]) -> Bytes {
     let mut bytes = bytes.to_vec();
     let Some(footer) = mended_footer(&mut bytes) else { return Bytes::from(bytes) };
@@ -70,7 +69,7 @@ pub(super) fn table(bytes: &[u8]) -> Bytes {
     Bytes::from(bytes)
 }
 
-/// The number that the footer of a table claims; 0 when the file has no room for one.
+/// The table number in the footer; 0 if there is no readable footer.
 pub(super) fn table_number(bytes: &[u8]) -> u64 {
     let footer = bytes.len().checked_sub(FOOTER_BYTES).map(|begin| Footer::claimed(&bytes[begin..]));
     footer.and_then(Result::ok).map_or(0, |footer| footer.number)
@@ -106,7 +105,7 @@ fn handles(index: Result<Index<'_>, Fault>, left: &mut usize) -> Vec<Handle> {
     (0..count).filter_map(|number| index.handle(number).ok()).collect()
 }
 
-/// Mends a block; returns its payload.
+/// Fixes up a block and returns its payload.
 fn block(number: u64, handle: Handle, bytes: &mut [u8]) -> Option<Bytes> {
     let (begin, end) = (usize::try_from(handle.offset).ok()?, usize::try_from(handle.end()?).ok()?);
     let sealed = Bytes::copy_from_slice(bytes.get(begin..end)?);
@@ -115,7 +114,7 @@ fn block(number: u64, handle: Handle, bytes: &mut [u8]) -> Option<Bytes> {
     seal::open(number, handle.offset, &Bytes::copy_from_slice(&bytes[begin..end])).ok()
 }
 
-/// Makes the properties say what the rest of the table adds up to. The range of its keys stays as it is claimed.
+/// Rewrites the totals in the properties to match the table's contents. The key range is left unchanged.
 fn sums(footer: &Footer, bytes: &mut [u8]) {
     let file = Content::of(Bytes::copy_from_slice(bytes));
     let mut tally = Tally::default();

@@ -1,19 +1,18 @@
-//! What a fuzzer drives: every decoder of the engine, handed bytes from anywhere, and what must hold of its answer. Behind
-//! the feature `fuzzing`, which only `engine/fuzz` and the engine's own tests turn on.
+//! Fuzz targets for every decoder of the engine. Requires the `fuzzing` feature, which only `engine/fuzz` and the engine's tests enable.
 //!
 //! ```text
-//!   bytes ──┬────────────────────────▶ decoder ──▶ refused: fine.  accepted: encoded again it says the same,
-//!           └─▶ mend: checksums that                                entries are ordered, `get` agrees with the cursor
-//!               hold ────────────────▶ decoder ──▶ the same
+//!   bytes ──┬────────────────────────▶ decoder ──▶ rejected: fine.  accepted: the value round-trips,
+//!           └─▶ mend: fix up the                                    entries are ordered, `get` agrees with the cursor
+//!               checksums ───────────▶ decoder ──▶ the same checks
 //!
 //!   parts    decoders of a slice: varint, record, operations, edit, block, index, partition, ...
 //!   files    decoders of whole files: log, manifest, CURRENT, markers, backup      tables   table files
-//!   mend     makes checksums hold, so that mutations reach what lies behind them   memory   files in memory
-//!   samples  what the engine writes, for a fuzzer to begin with
+//!   mend     fixes checksums so that mutations reach the code after them           memory   in-memory files
+//!   samples  the seed corpus
 //! ```
 //!
-//! A decoder that panics, loops or takes memory without end is found by the fuzzer itself; everything else that is wrong
-//! is an assertion here. Each function says whether it accepted the bytes as they are.
+//! The fuzzer itself detects panics, hangs and unbounded allocation; assertions here check everything else. Each target returns whether
+//! the unmodified input was accepted.
 
 mod files;
 mod memory;
@@ -32,7 +31,7 @@ pub use tables::table;
 /// Drives one decoder; true when it accepts the bytes.
 pub type Target = fn(&[u8]) -> bool;
 
-/// Every target by the name that its corpus has, too.
+/// All targets by name. Each target's corpus has the same name.
 pub const TARGETS: [(&str, Target); 18] = [
     ("backup", backup),
     ("block", block),

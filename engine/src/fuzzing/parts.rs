@@ -1,8 +1,8 @@
-//! Decoders of a slice: what one record, one block or one field is made of.
+//! Fuzz targets for the decoders of a single record, block or field.
 //!
 //! ```text
 //!   bytes ─▶ decode ─▶ value ─▶ encode ─▶ decode ─▶ the same value
-//!   blocks and indexes, whose decoders believe the order: their entries, where ordered, built anew and looked up
+//!   block and index decoders trust the key order: if the entries are sorted, they are rebuilt and looked up
 //! ```
 
 use bytes::{BufMut, Bytes, BytesMut};
@@ -19,13 +19,13 @@ use crate::format::table::{FOOTER_BYTES, Footer};
 use crate::format::{Fault, Sequence};
 use crate::version::{VersionEdit, VersionState};
 
-/// Where a record and a block stand that are read on their own.
+/// The assumed position of a standalone record.
 pub(super) const PLACE: Place = Place { log_number: 1, offset: 16 };
 
-/// The table of a block that is read on its own, and its offset.
+/// The assumed table number and offset of a standalone block.
 pub(super) const BLOCK: (u64, u64) = (7, 100);
 
-/// Numbers of variable length, at every position of the bytes.
+/// Fuzzes varint decoding at every offset of the input.
 pub fn varint(bytes: &[u8]) -> bool {
     use crate::format::varint;
     for begin in 0..=bytes.len() {
@@ -52,7 +52,7 @@ pub fn varint(bytes: &[u8]) -> bool {
     varint::read_u64(bytes, &mut 0).is_some()
 }
 
-/// One record of a log, as it is and with a checksum that holds.
+/// Fuzzes one WAL record, as given and with a corrected checksum.
 pub fn record(bytes: &[u8]) -> bool {
     let Some((head, rest)) = bytes.split_first_chunk::<HEADER_BYTES>() else { return false };
     let header = Header::read(head);
@@ -87,7 +87,7 @@ fn record_again(header: &Header, body: &Body, payload: &[u8]) -> BytesMut {
     encoded
 }
 
-/// The operations of a batch, in both formats of the log.
+/// Fuzzes the operations of a batch, in both WAL formats.
 pub fn operations(bytes: &[u8]) -> bool {
     let payload = Bytes::copy_from_slice(bytes);
     let decoded = [1, 2].map(|version| Operations::decode(&payload, version));
@@ -109,7 +109,7 @@ pub fn operations(bytes: &[u8]) -> bool {
     decoded[1].is_ok()
 }
 
-/// A change of the manifest, and the state that it leaves.
+/// Fuzzes a version edit and the state that it produces.
 pub fn edit(bytes: &[u8]) -> bool {
     let Ok(edit) = VersionEdit::decode(bytes) else { return false };
     assert_eq!(VersionEdit::decode(&edit.encode()).as_ref(), Ok(&edit), "an edit comes back");
@@ -120,7 +120,7 @@ pub fn edit(bytes: &[u8]) -> bool {
     true
 }
 
-/// A state, written down as one edit, comes back.
+/// Asserts that a state round-trips through a single edit.
 pub(super) fn state_comes_back(state: &VersionState) {
     let everything = state.everything();
     let mut again = VersionState::default();
@@ -130,7 +130,7 @@ pub(super) fn state_comes_back(state: &VersionState) {
     assert!(state.log.is_none_or(|log| log.next_sequence > Sequence::ZERO), "no write has sequence 0");
 }
 
-/// A block with what stands around it: with its checksum, and with one that holds.
+/// Fuzzes a block with its trailer, as given and with a corrected checksum.
 pub fn sealed(bytes: &[u8]) -> bool {
     let (number, offset) = BLOCK;
     let sealed = Bytes::copy_from_slice(bytes);
@@ -149,7 +149,7 @@ pub fn sealed(bytes: &[u8]) -> bool {
     opened.is_ok()
 }
 
-/// An entry that owns what it says.
+/// An owned copy of an entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Owned {
     pub(super) key: Vec<u8>,
@@ -170,12 +170,12 @@ impl Owned {
     }
 }
 
-/// Whether entries are in the order of all cursors, each once.
+/// Whether the entries are in strictly ascending cursor order.
 pub(super) fn is_ordered(entries: &[Owned]) -> bool {
     entries.windows(2).all(|pair| pair[0].entry().order(&pair[1].entry()).is_lt())
 }
 
-/// The entries of a data block: read as they are, and then as the engine would have written them.
+/// Fuzzes a data block: reads its entries, then rebuilds the block and reads them again.
 pub fn block(bytes: &[u8]) -> bool {
     let Ok(layout) = Layout::of(bytes) else { return false };
     let entries = forward(layout, bytes);
@@ -241,7 +241,7 @@ fn rebuilt(entries: &[Owned]) {
     }
 }
 
-/// Separators and handles: read as they are, and then as the engine would have written them.
+/// Fuzzes an index: reads its separators and handles, then rebuilds it and reads them again.
 pub fn index(bytes: &[u8]) -> bool {
     let Ok(index) = Index::parse(bytes) else { return false };
     searched(index)
@@ -277,14 +277,14 @@ fn searched(index: Index<'_>) -> bool {
     true
 }
 
-/// A partition: filter and index.
+/// Fuzzes a partition: its filter and its index.
 pub fn partition(bytes: &[u8]) -> bool {
     let Ok(partition) = Partition::parse(bytes) else { return false };
     filter(partition.filter);
     searched(partition.index)
 }
 
-/// A filter; and the filter of the hashes that the bytes are taken for.
+/// Fuzzes a filter. Also treats the input as hashes and checks a filter built from them.
 pub fn filter(bytes: &[u8]) -> bool {
     use crate::format::filter;
     let hashes: Vec<u64> = bytes.as_chunks::<8>().0.iter().map(|chunk| u64::from_le_bytes(*chunk)).collect();
@@ -300,7 +300,7 @@ pub fn filter(bytes: &[u8]) -> bool {
     filter::check(bytes).is_ok()
 }
 
-/// What a table says of itself.
+/// Fuzzes a table's properties block.
 pub fn properties(bytes: &[u8]) -> bool {
     let Ok(properties) = Properties::decode(bytes) else { return false };
     let mut encoded = BytesMut::new();
@@ -309,7 +309,7 @@ pub fn properties(bytes: &[u8]) -> bool {
     true
 }
 
-/// The range tombstones of a table.
+/// Fuzzes a table's range tombstone block.
 pub fn tombstones(bytes: &[u8]) -> bool {
     use crate::format::tombstones;
     let Ok(decoded) = tombstones::decode(bytes) else { return false };
@@ -320,7 +320,7 @@ pub fn tombstones(bytes: &[u8]) -> bool {
     true
 }
 
-/// The end of a table.
+/// Fuzzes a table's footer.
 pub fn footer(bytes: &[u8]) -> bool {
     let (number, offset) = BLOCK;
     let decoded = Footer::decode(number, offset, bytes);

@@ -1,4 +1,4 @@
-//! What the engine writes, small: the files that a fuzzer's corpus begins with, and that must always be accepted.
+//! The seed corpus: small files written by the engine, which the decoders must always accept.
 //!
 //! ```text
 //!   tables (no compression, LZ4, zstd, versions over several partitions, range tombstones only) ─▶ their parts
@@ -28,7 +28,7 @@ use crate::table::{Builder, PartKind, TableOptions, survey};
 use crate::version::{self, TableRecord, VersionEdit, manifest_name};
 use crate::wal::LogStart;
 
-/// A file to begin with.
+/// One seed input.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sample {
     /// The target that accepts it.
@@ -43,7 +43,7 @@ fn sample(target: &'static str, name: impl Into<String>, bytes: impl Into<Vec<u8
     Sample { target, name: name.into(), bytes: bytes.into() }
 }
 
-/// All samples: the same whenever and wherever they are made.
+/// Generates all samples, deterministically.
 pub fn samples() -> Vec<Sample> {
     let mut samples = Vec::new();
     for (name, bytes) in tables() {
@@ -64,7 +64,7 @@ pub fn samples() -> Vec<Sample> {
     samples
 }
 
-/// The content of `CURRENT`, written without the code that is tried.
+/// Encodes `CURRENT` independently of the code under test.
 pub(super) fn current(number: u32) -> Vec<u8> {
     let line = format!("{}\n", manifest_name(number));
     let mut checksum = Checksum::seeded(0, 0);

@@ -1,9 +1,9 @@
-//! Table files: opened, read in both directions, looked up, verified and surveyed.
+//! The fuzz target for table files: open, scan in both directions, look up, verify and survey.
 //!
 //! ```text
-//!   any bytes       survey ends; open refuses, or cursors and lookups answer or refuse, and end
-//!   verify said yes cursor forwards = cursor backwards = survey, ordered, within the range; get and seek find every entry;
-//!                   what it holds, built anew, verifies too
+//!   any input       survey terminates; open fails, or cursors and lookups terminate with a result or an error
+//!   verified input  forward scan = backward scan = survey, ordered, within the key range; get and seek find every entry;
+//!                   a table rebuilt from the entries verifies too
 //! ```
 
 use std::path::Path;
@@ -23,13 +23,13 @@ use crate::format::entry::key_hash;
 use crate::inspect;
 use crate::table::{Builder, CursorSettings, Table, TableCursor, TableOptions, survey, table_name};
 
-/// Entries that a cursor is followed for: an invented table may name one block many times.
+/// Limit on the entries scanned, because a crafted table may reference one block many times.
 const ENTRIES_MAX: usize = 4096;
 
 /// Entries that are looked up.
 const LOOKUPS_MAX: usize = 64;
 
-/// A table file.
+/// Fuzzes a table file.
 pub fn table(bytes: &[u8]) -> bool {
     driven(mend::table(bytes));
     driven(Bytes::copy_from_slice(bytes))
@@ -89,7 +89,7 @@ fn dump(bytes: &Bytes, path: &Path) {
     assert!(!matches!(dumped, Err(Error::Corrupt { .. })), "damage is what a dump is for");
 }
 
-/// The entries in order, whichever way they were passed; `None` when there was a fault or no end.
+/// Scans in either direction and returns the entries in ascending order; `None` on an error or at `ENTRIES_MAX`.
 fn walked(table: &Arc<Table<Content>>, settings: CursorSettings, forward: bool) -> Option<Vec<Owned>> {
     let mut cursor = table.cursor(settings);
     let mut entries = Vec::new();
@@ -107,7 +107,7 @@ fn walked(table: &Arc<Table<Content>>, settings: CursorSettings, forward: bool) 
     Some(entries)
 }
 
-/// Loads what a movement waits for; whether it led to an entry. `None` after a fault.
+/// Completes pending loads and returns whether the cursor is at an entry; `None` on an error.
 fn standing(cursor: &mut TableCursor<Content>) -> Option<bool> {
     while cursor.at() == At::Unloaded {
         now(cursor.load()).ok()?;
@@ -115,7 +115,7 @@ fn standing(cursor: &mut TableCursor<Content>) -> Option<bool> {
     Some(cursor.at() == At::Entry)
 }
 
-/// Asks everything that takes a key, of a table that may answer anything.
+/// Runs every keyed operation on a possibly corrupt table, ignoring the results.
 fn touched(table: &Arc<Table<Content>>, entry: &Owned) {
     let (key, hash) = (&entry.key[..], key_hash(&entry.key));
     for sequence in [Sequence::ZERO, entry.sequence, Sequence(u64::MAX)] {
@@ -154,7 +154,7 @@ fn found_again(table: &Arc<Table<Content>>, entry: &Owned, all: &[Owned]) {
     }
 }
 
-/// What a table holds, written by the engine, verifies and is the same.
+/// Asserts that a table rebuilt from the entries verifies and has the same contents.
 fn built_anew(table: &Arc<Table<Content>>, entries: &[Owned]) {
     let options = TableOptions { block_bytes: 64, ..TableOptions::default() };
     let file = Content::default();

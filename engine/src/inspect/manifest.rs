@@ -8,7 +8,7 @@
 //!   torn at offset 431, 20 bytes: ...
 //! ```
 //!
-//! Behind damage it goes on with the next whole edit. Edits that contradict those before them are damage too.
+//! After damage the dump resumes at the next intact edit. An edit that contradicts earlier ones also counts as damage.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ const TORN_ADVICE: &str = "nothing to do: the edit never happened, opening begin
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
 pub enum ManifestLine {
-    /// A file begins.
+    /// The start of a manifest.
     Manifest {
         /// Its path.
         file: PathBuf,
@@ -41,46 +41,46 @@ pub enum ManifestLine {
     Edit {
         /// Where it begins in the file.
         offset: u64,
-        /// The segment with which the log goes on, and the sequence that comes next in it.
+        /// The WAL segment and sequence number at which recovery starts.
         log: Option<(u32, Sequence)>,
         /// The number of the next table.
         next_table: Option<u64>,
-        /// The newest write that is in tables.
+        /// The last sequence number flushed to tables.
         last_sequence: Option<Sequence>,
-        /// Keyspaces that come, number and name.
+        /// Created keyspaces, by number and name.
         keyspaces: Vec<(u16, String)>,
-        /// Keyspaces that go.
+        /// Dropped keyspaces.
         keyspaces_dropped: Vec<u16>,
     },
-    /// A table comes.
+    /// An added table.
     Added {
         /// Its number.
         table: u64,
-        /// The level it comes into.
+        /// Its level.
         level: u64,
-        /// Where in the level: a new run, in place of those that go, or the oldest run.
+        /// Its position in the level: a new run, in place of the removed runs, or the oldest run.
         place: &'static str,
         /// Bytes of its file.
         bytes: u64,
-        /// Its versions.
+        /// Its number of entries.
         entries: u64,
-        /// Its keys.
+        /// Its key range.
         keys: String,
     },
-    /// A table goes.
+    /// A removed table.
     Removed {
         /// Its number.
         table: u64,
-        /// The level it goes from.
+        /// Its level.
         level: u64,
     },
-    /// Bytes that are no edit, or an edit that cannot be.
+    /// An unreadable byte range or an invalid edit.
     Damage {
         /// The file.
         file: PathBuf,
-        /// Where they begin.
+        /// Offset of the range.
         offset: u64,
-        /// How many.
+        /// Length of the range.
         length_bytes: u64,
         /// What is wrong.
         what: String,
@@ -91,31 +91,31 @@ pub enum ManifestLine {
     },
 }
 
-/// The end of the dump: what the edits add up to.
+/// Totals of a manifest dump, after replaying its edits.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct ManifestSummary {
     /// Edits that could be read.
     pub edits: u64,
     /// Bytes of the file.
     pub bytes: u64,
-    /// Tables that are left.
+    /// Live tables.
     pub tables: u64,
-    /// Bytes of them.
+    /// Their total size.
     pub table_bytes: u64,
     /// Keyspaces with names.
     pub keyspaces: u64,
     /// Whether its end is torn.
     pub torn: bool,
-    /// Damaged places that make opening refuse.
+    /// Damaged ranges that prevent opening.
     pub corruptions: u64,
 }
 
-/// Dumps the manifest at `path`, or the one that holds in the data directory `path`, to `sink`.
+/// Dumps a manifest to `sink`. If `path` is a data directory, dumps its current manifest.
 ///
 /// # Errors
 ///
-/// `NotThis` for a file that is no manifest and a folder without one; `Corrupt` when the pointer to it is
-/// damaged; `Disk`, `NewerFormat`. Damage in the manifest is no error.
+/// `NotThis` if `path` is not a manifest or a directory with one; `Corrupt` if `CURRENT` is damaged; `Disk`, `NewerFormat`.
+/// Damage in the manifest itself is reported to `sink`.
 pub async fn manifest<D: Disk>(
     disk: &D,
     path: &Path,
@@ -165,7 +165,7 @@ pub async fn manifest<D: Disk>(
     Ok(summary)
 }
 
-/// The manifest that is meant, and its number.
+/// Resolves `path` to a manifest file and its number.
 async fn find<D: Disk>(disk: &D, path: &Path) -> Result<(PathBuf, u32), Error> {
     match disk.list(path).await {
         Ok(_) => {
@@ -181,7 +181,7 @@ async fn find<D: Disk>(disk: &D, path: &Path) -> Result<(PathBuf, u32), Error> {
     if let Some(number) = manifest_number(&name) {
         return Ok((path.to_path_buf(), number));
     }
-    // A copy under another name: the header of its first record claims a number.
+    // The file was renamed: take the number from its first record's header.
     let beginning = disk.open(path, Access::Read).await?.read_at(0, 32).await?;
     if !beginning.starts_with(&MANIFEST_MAGIC) {
         return Err(Error::NotThis { path: path.to_path_buf(), what: "a manifest" });

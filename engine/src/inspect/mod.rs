@@ -1,14 +1,14 @@
-//! What is on the disk, for people: dumps that say where each thing is, and point at what is wrong.
+//! Human-readable dumps of the engine's files, with offsets and any damage found.
 //!
 //! ```text
-//!   wal        segments, records, operations; where the log is torn or corrupt, and what to do
-//!   table      properties, parts, rows with their old versions; every damaged block
-//!   manifest   edit after edit: tables that come and go, the log, keyspaces; a torn or corrupt end
-//!   tree       levels, runs and tables as the manifest leaves them: sizes, ranges, overlap, debt; on request, what lives
+//!   wal        segments, records, operations; torn or corrupt ranges, with advice
+//!   table      properties, layout, rows with their old versions; every damaged block
+//!   manifest   each edit: added and removed tables, log position, keyspaces; a torn or corrupt tail
+//!   tree       levels, runs and tables: sizes, ranges, overlap, compaction debt; optionally live data
 //! ```
 //!
-//! Inspecting only reads. It takes no lock, so it works on a directory in use and on a copy; what is being written
-//! while it looks may show as a torn tail.
+//! Inspection is read-only and takes no lock, so it works on a directory in use as well as on a copy. A write in progress may appear as
+//! a torn tail.
 
 mod manifest;
 mod table;
@@ -21,7 +21,7 @@ pub use table::{TableLine, TableProperties, TableSummary, table};
 pub use tree::{Living, TreeLevel, TreeReport, TreeTable, shape, tree};
 pub use wal::{Row, RowKind, Verdict, WalLine, WalSummary, escaped_key, wal};
 
-/// A half-open range of internal keys, as people say it. Most end with the successor of the last key.
+/// Formats a half-open range of internal keys. An end that is a key's successor is shown as that key, inclusive.
 fn key_range(start: &[u8], end: &[u8], name_key: fn(&[u8]) -> String) -> String {
     let start = wal::readable(start, name_key);
     match end.split_last() {

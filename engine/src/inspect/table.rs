@@ -1,4 +1,4 @@
-//! A dump of a table: what it says of itself, where its parts are, every damaged one, and its rows on request.
+//! A dump of a table: its properties, its layout, all damaged blocks and optionally its rows.
 //!
 //! ```text
 //!   data/table-00000000000000000003.sst, 48120 bytes, table 3
@@ -12,8 +12,8 @@
 //!   CORRUPT in data/table-00000000000000000003.sst at offset 4120, 4088 bytes, data: bad checksum: ...
 //! ```
 //!
-//! Every block that can be reached is looked at, whatever else is damaged. When none is, the table is also held against
-//! itself: order, separators, filters, sums. Rows of damaged blocks are left out up to where they can be read.
+//! Every reachable block is checked, even after damage is found. If all are intact, the table's internal consistency is checked too:
+//! key order, index separators, filters and totals. The unreadable rows of damaged blocks are omitted.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -33,40 +33,40 @@ use crate::format::{Compression, Sequence};
 use crate::table::{ADVICE, PartKind, Survey, Table, survey, table_number};
 use crate::world::{Access, Disk, File};
 
-/// What a table says of itself.
+/// The properties stored in a table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TableProperties {
     /// Versions in it, tombstones included.
     pub entries: u64,
-    /// Tombstones of single keys.
+    /// Point tombstones.
     pub tombstones: u64,
-    /// Values that expire some day.
+    /// Values with a TTL.
     pub expiring: u64,
-    /// Tombstones of ranges.
+    /// Range tombstones.
     pub range_tombstones: u64,
-    /// Bytes of keys and of values, as they were written.
+    /// Uncompressed size of the keys.
     pub raw_key_bytes: u64,
-    /// Bytes of values, as they were written.
+    /// Uncompressed size of the values.
     pub raw_value_bytes: u64,
-    /// The first key, and the last or the one behind it.
+    /// The key range, formatted.
     pub keys: String,
-    /// The oldest write.
+    /// The smallest sequence number.
     pub min_sequence: Sequence,
-    /// The newest write.
+    /// The largest sequence number.
     pub max_sequence: Sequence,
     /// Data blocks.
     pub data_blocks: u64,
-    /// Uncompressed bytes at which one was full.
+    /// Target uncompressed size of a data block.
     pub block_bytes: u64,
-    /// How they are compressed.
+    /// The compression algorithm.
     pub compression: &'static str,
-    /// Thousandths of a bit of filter a key.
+    /// Filter size in thousandths of a bit per key.
     pub filter_millibits_per_key: u64,
     /// Bytes of the filters.
     pub filter_bytes: u64,
     /// The sum of the hashes of its entries, in hexadecimal.
     pub set_hash: String,
-    /// Wall time at which it was begun, in microseconds since 1970.
+    /// Creation time, in microseconds since 1970.
     pub created_micros: u64,
 }
 
@@ -74,7 +74,7 @@ pub struct TableProperties {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
 pub enum TableLine {
-    /// A file begins.
+    /// The start of a table.
     Table {
         /// Its path.
         file: PathBuf,
@@ -83,9 +83,9 @@ pub enum TableLine {
         /// The number of the table.
         number: u64,
     },
-    /// What it says of itself, when that can be read.
+    /// The table's properties, if readable.
     Properties(TableProperties),
-    /// The parts of one kind that can be reached.
+    /// Totals for the reachable blocks of one kind.
     Parts {
         /// Which kind.
         part: &'static str,
@@ -98,28 +98,28 @@ pub enum TableLine {
     Columns,
     /// A version of a key, or a range tombstone.
     Entry {
-        /// When it was written.
+        /// Its sequence number.
         sequence: Sequence,
-        /// What it is.
+        /// The kind of operation.
         operation: RowKind,
         /// Bytes of the value.
         value_bytes: Option<u64>,
-        /// Wall time from which it has expired, in microseconds; 0 for never.
+        /// Expiry time in microseconds; 0 for never.
         expires_micros: u64,
         /// The key, or the range.
         key: String,
         /// Whether the table holds a newer version of the key.
         is_old: bool,
     },
-    /// Bytes that are not what they should be.
+    /// A corrupt byte range.
     Damage {
         /// The file.
         file: PathBuf,
-        /// Where they begin.
+        /// Offset of the range.
         offset: u64,
-        /// How many.
+        /// Length of the range.
         length_bytes: u64,
-        /// What they should be.
+        /// The kind of block expected there.
         part: &'static str,
         /// What is wrong.
         what: String,
@@ -128,28 +128,28 @@ pub enum TableLine {
     },
 }
 
-/// The end of the dump.
+/// Totals of a table dump.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct TableSummary {
-    /// Parts that were looked at.
+    /// Blocks examined.
     pub parts: u64,
     /// Bytes of the file.
     pub bytes: u64,
     /// Versions that could be read.
     pub entries: u64,
-    /// Of them, tombstones.
+    /// Entries that are tombstones.
     pub tombstones: u64,
-    /// Of them, versions older than another one of their key.
+    /// Entries shadowed by a newer version in this table.
     pub old_versions: u64,
-    /// Damaged parts, and contradictions between whole ones.
+    /// Damaged blocks, and inconsistencies between intact ones.
     pub damages: u64,
 }
 
-/// Dumps the table at `path` to `sink`; with `rows`, every entry of it. `name_key` makes a key readable.
+/// Dumps the table at `path` to `sink`, including every entry if `rows` is set. `name_key` formats keys.
 ///
 /// # Errors
 ///
-/// `NotThis` for a file that is no table by its name and by its last bytes; `Disk`, `NewerFormat`. Damage is no error.
+/// `NotThis` if neither the file's name nor its footer identifies a table; `Disk`, `NewerFormat`. Damage is reported to `sink`.
 pub async fn table<D: Disk>(
     disk: &D,
     path: &Path,
@@ -195,12 +195,12 @@ pub async fn table<D: Disk>(
     Ok(TableSummary { parts, bytes: length_bytes, entries, tombstones, old_versions, damages })
 }
 
-/// The number and the length of a table, which may be a copy under any name: its number is then what its footer claims.
+/// Returns a table's number and length. If the file was renamed, takes the number from its footer.
 async fn identify<D: Disk>(disk: &D, path: &Path) -> Result<(u64, u64), Error> {
     let file = disk.open(path, Access::Read).await?;
     let length = file.len().await?;
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    // In a folder of backups the number stands at the same place.
+    // Names in a backup directory have the number at the same position.
     let named = table_number(&name).or_else(|| table_number(&format!("{}.sst", name.get(..26)?)));
     let footer = file.read_at(length.saturating_sub(FOOTER_BYTES as u64), FOOTER_BYTES).await?;
     let is_table = footer.ends_with(&table::MAGIC);
@@ -212,7 +212,7 @@ async fn identify<D: Disk>(disk: &D, path: &Path) -> Result<(u64, u64), Error> {
     }
 }
 
-/// What whole parts contradict each other in, if they do.
+/// Checks the table's internal consistency and returns the first violation.
 async fn contradiction<D: Disk>(
     disk: &D,
     path: &Path,
@@ -288,7 +288,7 @@ fn parts(survey: &Survey) -> Vec<(&'static str, u64, u64)> {
     sums.into_iter().map(|(kind, (count, bytes))| (part_name(kind), count, bytes)).collect()
 }
 
-/// A part as the dumps call it.
+/// The display name of a block kind.
 pub(super) fn part_name(kind: PartKind) -> &'static str {
     match kind {
         PartKind::Data => "data block",

@@ -1,5 +1,4 @@
-//! The tree as the manifest leaves it: what lies in which level, how much of the next level it overlaps, how far the shape
-//! is from what a strategy wants.
+//! A report on the LSM tree: the tables of each level, their overlap with the next level, and the compaction debt.
 //!
 //! ```text
 //!   level  runs  tables         bytes     entries  tombstones   overlaps below
@@ -9,7 +8,7 @@
 //!   alive: 2900 keys of 90123 bytes; 1286 old versions, 14 tombstones      (read from the tables, on request)
 //! ```
 //!
-//! Only the manifest is read, unless what lives is asked for: that reads every table. The log's writes are not in it.
+//! Only the manifest is read, unless live data is counted, which reads every table. Writes that are only in the WAL are not included.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -31,7 +30,7 @@ use crate::version::{OpenTable, RunCursor, TableRecord, VersionState, manifest_n
 use crate::wal::segment_number;
 use crate::world::Disk;
 
-/// Bytes that counting reads at once.
+/// Readahead when counting live data.
 const READAHEAD_BYTES: usize = 256 * 1024;
 
 /// A table of the tree.
@@ -47,18 +46,18 @@ pub struct TreeTable {
     pub entries: u64,
     /// Its tombstones, those of ranges included.
     pub tombstones: u64,
-    /// The oldest write in it.
+    /// The smallest sequence number.
     pub min_sequence: Sequence,
-    /// The newest write in it.
+    /// The largest sequence number.
     pub max_sequence: Sequence,
-    /// Its keys.
+    /// Its key range.
     pub keys: String,
 }
 
 /// A level of the tree.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TreeLevel {
-    /// Its number; 0 takes the flushed memtables.
+    /// Its number; flushes go to level 0.
     pub level: u64,
     /// Sorted runs.
     pub runs: u64,
@@ -68,51 +67,51 @@ pub struct TreeLevel {
     pub entries: u64,
     /// Tombstones in them.
     pub tombstones: u64,
-    /// Its keys.
+    /// Its key range.
     pub keys: String,
-    /// Bytes of the tables of the next level that overlap one of its tables: what merging all of it would rewrite.
+    /// Size of the overlapping tables in the next level, which a compaction of this whole level would rewrite.
     pub overlap_bytes: u64,
     /// Its tables, the newest run first.
     pub tables: Vec<TreeTable>,
 }
 
-/// What a reader of all tables would see.
+/// Live and obsolete data in all tables.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Living {
-    /// Keys that have a value. Expiry is not looked at.
+    /// Keys that have a value, ignoring expiry.
     pub keys: u64,
-    /// Bytes of those keys and values, as they were written.
+    /// Uncompressed size of those keys and values.
     pub bytes: u64,
-    /// Versions that a newer one, or a deletion, hides.
+    /// Versions shadowed by a newer version or a deletion.
     pub old_versions: u64,
-    /// Tombstones of single keys.
+    /// Point tombstones.
     pub tombstones: u64,
 }
 
-/// The tree.
+/// A report on the LSM tree of a data directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TreeReport {
-    /// The manifest that says so.
+    /// The manifest that was read.
     pub manifest: PathBuf,
     /// Levels with tables.
     pub levels: Vec<TreeLevel>,
     /// Bytes of all tables.
     pub table_bytes: u64,
-    /// The newest write that is in tables.
+    /// The last sequence number flushed to tables.
     pub last_sequence: Sequence,
-    /// Segments of the log, and bytes in them.
+    /// Number of WAL segments.
     pub log_segments: u64,
     /// Bytes of the log.
     pub log_bytes: u64,
-    /// The strategy that the debt is about.
+    /// The strategy for which the debt is computed.
     pub strategy: Strategy,
-    /// How far the tree is from what it wants.
+    /// The compaction debt.
     pub debt: Debt,
-    /// What lives, if that was asked for.
+    /// Live data counts, if requested.
     pub living: Option<Living>,
 }
 
-/// Describes the tree of a data directory; `count` reads every table to say what lives.
+/// Describes the LSM tree of a data directory. With `count`, reads every table to count live data.
 ///
 /// # Errors
 ///
@@ -146,7 +145,7 @@ pub async fn tree<D: Disk>(
     })
 }
 
-/// The tables of a data directory as its manifest leaves them: what `compaction::pick` would choose from.
+/// The shape recorded in a data directory's manifest, as `compaction::pick` would see it.
 ///
 /// # Errors
 ///

@@ -9,8 +9,8 @@
 //!   CORRUPT at offset 60, 79 bytes: bad checksum: stored 0x9f3c11d2, computed 0x51a0b7e4
 //! ```
 //!
-//! It sees what recovery sees: both read through `wal::walk`. Behind damage it goes on with the next whole record,
-//! without holding that one against what is missing.
+//! The dump and recovery both read through `wal::walk`, so they see the same records. After damage the dump resumes at the next
+//! intact record, without checking its continuity.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -41,7 +41,7 @@ pub enum RowKind {
     Delete,
     /// A range of keys was deleted.
     DeleteRange,
-    /// The segment was ended on purpose.
+    /// The segment was closed cleanly.
     Seal,
 }
 
@@ -52,11 +52,11 @@ pub struct Row {
     pub offset: u64,
     /// Bytes of the record.
     pub record_bytes: u64,
-    /// The sequence of the operation; of the next one, for a record without.
+    /// The operation's sequence number, or the next one for a record without operations.
     pub sequence: Sequence,
-    /// What it is.
+    /// The kind of operation or record.
     pub operation: RowKind,
-    /// The key, as the caller names keys; for a start, its predecessor.
+    /// The key, formatted by the caller; for a start record, the previous segment.
     pub key: String,
     /// Bytes of the value.
     pub value_bytes: Option<u64>,
@@ -68,9 +68,9 @@ pub struct Row {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
-    /// Nothing proves these bytes synced: a torn write, which opening cuts off.
+    /// Nothing proves that these bytes were synced: a torn write, which recovery truncates.
     TornTail,
-    /// They had been synced, or contradict the log: opening refuses.
+    /// The bytes were synced, or contradict the log: opening fails.
     Corrupt,
 }
 
@@ -78,7 +78,7 @@ pub enum Verdict {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "line", rename_all = "snake_case")]
 pub enum WalLine {
-    /// A file begins.
+    /// The start of a segment.
     Segment {
         /// Its path.
         file: PathBuf,
@@ -91,9 +91,9 @@ pub enum WalLine {
     Damage {
         /// The file.
         file: PathBuf,
-        /// Where they begin.
+        /// Offset of the damage.
         offset: u64,
-        /// How many, up to the next whole record or the end.
+        /// Its length, up to the next intact record or the end of the file.
         length_bytes: u64,
         /// What is wrong.
         what: String,
@@ -104,7 +104,7 @@ pub enum WalLine {
     },
 }
 
-/// The end of the dump.
+/// Totals of a WAL dump.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct WalSummary {
     /// Segments that were read.
@@ -125,16 +125,16 @@ pub struct WalSummary {
     pub closed_cleanly: bool,
     /// Whether its end is torn.
     pub torn_tail: bool,
-    /// Damaged ranges that make opening refuse.
+    /// Damaged ranges that prevent opening.
     pub corruptions: u64,
 }
 
-/// A key as it is: printable ASCII, other bytes escaped. For callers of [`wal`] whose keys have no inner layout.
+/// Formats a key as ASCII with escapes. For callers of [`wal`] whose keys have no structure.
 pub fn escaped_key(key: &[u8]) -> String {
     key.escape_ascii().to_string()
 }
 
-/// An internal key as people know it: the user's key, behind the number of its keyspace unless that is the default.
+/// Formats an internal key as the user key, prefixed by the keyspace number unless it is the default keyspace.
 pub(super) fn readable(internal: &[u8], name_key: fn(&[u8]) -> String) -> String {
     let Some((keyspace, key)) = internal.split_first_chunk::<2>() else { return name_key(internal) };
     match u16::from_be_bytes(*keyspace) {
@@ -143,12 +143,12 @@ pub(super) fn readable(internal: &[u8], name_key: fn(&[u8]) -> String) -> String
     }
 }
 
-/// Dumps one segment, or all segments of a data directory, to `sink`. A single segment is judged without its
-/// neighbours. `name_key` makes a key readable: the engine does not know what its users' keys are made of.
+/// Dumps one segment, or all segments of a data directory, to `sink`. A single segment is checked without its neighbours.
+/// `name_key` formats keys, whose structure the engine does not know.
 ///
 /// # Errors
 ///
-/// `Disk` when reading fails, `NewerFormat`. Damage is no error: it is what the dump is for.
+/// `Disk` if reading fails; `NewerFormat`. Damage is reported to `sink`, not as an error.
 pub async fn wal<D: Disk>(
     disk: &D,
     path: &Path,
@@ -185,9 +185,8 @@ pub async fn wal<D: Disk>(
     Ok(dump.summary)
 }
 
-/// In front of which chain the segments of a data directory stand, and where the log begins that recovery needs. With
-/// tables beside it a log does not begin at the beginning any more: the manifest says where. Nothing is known when that
-/// cannot be read.
+/// The chain state before the first segment, and the log position at which recovery starts. After a flush, the manifest records that
+/// position. Both are unknown if the manifest is unreadable.
 async fn beginning<D: Disk>(disk: &D, directory: &Path) -> Result<(Chain, Option<LogStart>), Error> {
     let content = match read_current(disk, directory).await {
         Ok(None) => return Ok((Chain::BEGINNING, None)),
@@ -199,7 +198,7 @@ async fn beginning<D: Disk>(disk: &D, directory: &Path) -> Result<(Chain, Option
     Ok((Chain::UNKNOWN, state.ok().and_then(|state| state.log)))
 }
 
-/// Opens a segment that may be a copy under any name: its number is then the one that its first record claims.
+/// Opens a segment. If the file was renamed, takes the segment number from its first record.
 async fn open_single<D: Disk>(disk: &D, path: &Path) -> Result<Reader<D::File>, Error> {
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let number = match segment_number(&name) {
@@ -251,7 +250,7 @@ impl<'a, S: FnMut(WalLine) + Send> Dump<'a, S> {
                     summary.corruptions += 1;
                     summary.closed_cleanly = false;
                     *chain = Chain::UNKNOWN;
-                    // The damage may be the predecessor's: this segment then goes on where it was.
+                    // If the damage is in the previous segment, resume this one from its start.
                     let is_here = number == reader.number();
                     let damaged = if is_here { file.to_path_buf() } else { file.with_file_name(segment_name(number)) };
                     self.damage(damaged, (offset, length), &fault, Verdict::Corrupt);

@@ -1,15 +1,15 @@
-//! What a flush or a compaction changes: some tables go, others come. The engine and the compaction simulator apply the
-//! same edits; the manifest holds them.
+//! The tables that a flush or compaction removes and adds. The engine and the compaction simulator apply the same edits, and the
+//! manifest stores them.
 //!
 //! ```text
 //!   Edit  removed (level, number) ...     added (level, place, tables) ...
 //!
-//!   place   Newest    a new run in front of the level's others                     flush, tiered
-//!           InPlace   a new run where the removed ones stood, which must be gone   merges inside a level
+//!   place   Newest    a new run, the newest of its level                           flush, tiered
+//!           InPlace   a new run that replaces runs emptied by this edit            merges inside a level
 //!           Oldest    joins the level's oldest run, or becomes its only one        leveled
 //! ```
 //!
-//! Places are relative, so an edit that was decided a while ago still means the same after others were applied.
+//! Places are relative, so an edit keeps its meaning if other edits are applied first.
 
 use super::{HasFacts, Run, Shape, Whereabouts};
 
@@ -18,16 +18,16 @@ use super::{HasFacts, Run, Shape, Whereabouts};
 pub enum Place {
     /// A new run in front of the others.
     Newest,
-    /// A new run where the runs stood that the same edit empties. There must be one.
+    /// A new run in the position of the runs that this edit empties. It must empty at least one.
     InPlace,
-    /// Into the level's oldest run; its only run when it has none.
+    /// The level's oldest run, which is created if the level is empty.
     Oldest,
 }
 
-/// Tables that come.
+/// Tables that an edit adds to one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Added<T> {
-    /// The level they come into.
+    /// The target level.
     pub level: usize,
     /// Where in the level.
     pub place: Place,
@@ -35,37 +35,37 @@ pub struct Added<T> {
     pub tables: Vec<T>,
 }
 
-/// Tables that go and tables that come, all at once.
+/// An atomic set of table removals and additions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Edit<T> {
-    /// Level and number of those that go.
+    /// Level and number of each removed table.
     pub removed: Vec<(usize, u64)>,
-    /// Those that come.
+    /// The added tables.
     pub added: Vec<Added<T>>,
 }
 
 impl<T> Edit<T> {
-    /// Nothing goes and nothing comes.
+    /// The empty edit.
     pub fn none() -> Self {
         Self { removed: Vec::new(), added: Vec::new() }
     }
 
-    /// What a flush does: a new run in front of level 0.
+    /// The edit of a flush: adds the newest run of level 0.
     pub fn flush(tables: Vec<T>) -> Self {
         Self { removed: Vec::new(), added: vec![Added { level: 0, place: Place::Newest, tables }] }
     }
 }
 
-/// Why an edit does not fit a shape. From a manifest it means damage, from a job a bug.
+/// Why an edit cannot be applied. Indicates corruption if the edit came from a manifest, and a bug if it came from a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Misfit {
-    /// A table that should go is not there.
+    /// A table to remove is not in the given level.
     #[error("table {number} is not where it should be removed")]
     Missing {
         /// Its number.
         number: u64,
     },
-    /// A table comes whose number is there already.
+    /// An added table's number is already in use.
     #[error("table {number} is there already")]
     Present {
         /// Its number.
@@ -74,12 +74,12 @@ pub enum Misfit {
     /// Two tables of one run overlap.
     #[error("tables {number} and {other} of one run overlap")]
     Overlap {
-        /// The one that comes.
+        /// The added table.
         number: u64,
-        /// The one that is there.
+        /// The existing table.
         other: u64,
     },
-    /// A table whose range ends before it begins.
+    /// A table's key range is empty.
     #[error("the key range of table {number} is empty")]
     EmptyRange {
         /// Its number.
@@ -99,17 +99,16 @@ pub enum Misfit {
     },
 }
 
-/// No shape has more levels; far more than data could fill.
+/// The maximum number of levels, far more than any data set needs.
 pub const LEVELS_MOST: usize = 32;
 
-/// Applies an edit, or refuses it and leaves the shape as it was. Costs O(log tables) for each table of the edit, and
-/// one step for each run of the shape.
+/// Applies an edit, leaving the shape unchanged on error. Costs O(log tables) per table of the edit plus O(1) per run.
 pub fn apply<T: HasFacts + Clone>(shape: &mut Shape<T>, edit: &Edit<T>) -> Result<(), Misfit> {
     *shape = applied(shape.clone(), edit)?;
     Ok(())
 }
 
-/// The same of a shape that is not needed any more as it was: what no copy shares is changed where it is.
+/// Like [`apply`], but consumes the shape, so that unshared nodes are updated in place.
 pub fn applied<T: HasFacts + Clone>(mut shape: Shape<T>, edit: &Edit<T>) -> Result<Shape<T>, Misfit> {
     let mut removed = &edit.removed[..];
     while !removed.is_empty() {
@@ -127,8 +126,8 @@ pub fn applied<T: HasFacts + Clone>(mut shape: Shape<T>, edit: &Edit<T>) -> Resu
     Ok(shape)
 }
 
-/// Takes out the first of these tables, and with it those behind it in the list that follow it in its run too, as those
-/// of a job do. What is left of the list comes back. A run that is empty afterwards keeps its place until the edit is done.
+/// Removes the first listed table, together with the following ones that are adjacent in its run, as a job's inputs are. Returns the
+/// rest of the list. An emptied run keeps its position until the edit is complete.
 fn remove<'e, T: HasFacts + Clone>(
     shape: &mut Shape<T>,
     removed: &'e [(usize, u64)],

@@ -1,7 +1,7 @@
-//! What choosing a compaction knows of a table.
+//! The table metadata that the compaction picker uses.
 //!
 //! ```text
-//!   number │ bytes, entries, tombstones, expiring │ smallest .. end │ sequences │ when it was made, when all expires
+//!   number │ bytes, entries, tombstones, expiring │ smallest .. end │ sequence range │ creation time, latest expiry
 //! ```
 
 use std::sync::Arc;
@@ -10,35 +10,35 @@ use bytes::Bytes;
 
 use crate::format::Sequence;
 
-/// What is known of a table without opening it. The manifest holds it.
+/// Table metadata, stored in the manifest and available without opening the table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TableFacts {
-    /// The number in its file's name; never used twice.
+    /// The file number, never reused.
     pub number: u64,
     /// Length of the file.
     pub bytes: u64,
     /// Entries, tombstones included.
     pub entries: u64,
-    /// Tombstones of single keys and of ranges.
+    /// Point and range tombstones.
     pub tombstones: u64,
-    /// Entries that expire some day.
+    /// Entries with a TTL.
     pub expiring: u64,
-    /// The first key it says something about.
+    /// The smallest key covered.
     pub smallest: Bytes,
-    /// The first key behind all that it says something about.
+    /// Exclusive upper bound of the keys covered.
     pub end: Bytes,
-    /// The oldest write in it.
+    /// The smallest sequence number.
     pub min_sequence: Sequence,
-    /// The newest write in it.
+    /// The largest sequence number.
     pub max_sequence: Sequence,
-    /// Wall time in microseconds from which everything in it has expired; 0 when something never does (a tombstone).
+    /// Wall time in microseconds at which the last entry expires; 0 if any entry never does (a tombstone, for example).
     pub max_expires_micros: u64,
     /// Wall time in microseconds at which the oldest of its data was flushed.
     pub created_micros: u64,
 }
 
 impl TableFacts {
-    /// The share of tombstones from which a table is dense with them.
+    /// The percentage of tombstones at which a table counts as tombstone-dense.
     pub const DENSE_PERCENT: u64 = 50;
 
     /// Whether at least half of its entries are tombstones.
@@ -52,9 +52,9 @@ impl TableFacts {
     }
 }
 
-/// A table of a shape: its facts, or what carries them (the engine's open table, in an `Arc`).
+/// Anything that carries table metadata: the metadata itself, or the engine's open table in an `Arc`.
 pub trait HasFacts {
-    /// The facts. They never change while the table is part of a shape.
+    /// The metadata. It must not change while the table is part of a shape.
     fn facts(&self) -> &TableFacts;
 }
 

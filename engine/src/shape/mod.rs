@@ -1,4 +1,4 @@
-//! The shape of the tree: which tables lie in which run of which level. Facts about tables, and no data.
+//! The layout of the LSM tree: which tables are in which sorted run of which level. Metadata only.
 //!
 //! ```text
 //!   level 0   run │ a ────── m │          newest first: each flush is a run
@@ -6,13 +6,13 @@
 //!   level 1   run │ a ── c │ e ── k │ ...  tables of a run are disjoint and ordered by key
 //!   level 2   run │ a ─ b │ c ─── f │ ...
 //!
-//!   newer above, older below: for one key, a newer version lies in a lower level, or a newer run, than an older one
+//!   a newer version of a key is in a lower-numbered level, or a newer run, than an older version
 //! ```
 //!
-//! A shape is a value: a copy costs a few pointers, an edit of some tables costs O(log tables) and leaves every other
-//! copy as it was. So readers keep the shape they began with, and a job is chosen from one that nobody changes.
+//! A shape is a persistent data structure: a clone copies a few pointers, and an edit costs O(log tables) without affecting other clones.
+//! Readers keep the shape they started with, and the compaction picker works on a stable one.
 //!
-//! `tree` is the ordered map below it, `run` a sorted run, `edit` what a flush or a compaction changes.
+//! `tree` is the underlying ordered map, `run` a sorted run, and `edit` the change made by a flush or compaction.
 
 mod edit;
 mod facts;
@@ -28,7 +28,7 @@ pub use edit::{Added, Edit, LEVELS_MOST, Misfit, Place, applied, apply};
 pub use facts::{HasFacts, TableFacts};
 pub use run::Run;
 
-/// Where a table lies: the way from its number to its place in a run.
+/// Index entry that locates a table by its number.
 #[derive(Debug, Clone)]
 struct Whereabouts {
     number: u64,
@@ -53,7 +53,7 @@ impl Item for Whereabouts {
     fn combined((): (), (): ()) {}
 }
 
-/// Levels of runs of tables. `T` is a table: its facts alone, or whatever carries them ([`HasFacts`]).
+/// Tables arranged in levels and sorted runs. `T` is table metadata or anything that carries it ([`HasFacts`]).
 #[derive(Debug, Clone)]
 pub struct Shape<T: HasFacts + Clone> {
     /// By level, newest run first. No run is empty.
@@ -73,12 +73,12 @@ impl<T: HasFacts + Clone> Shape<T> {
         Self::default()
     }
 
-    /// The runs of a level, newest first; none for a level that nobody wrote to.
+    /// The runs of a level, newest first; empty for an unused level.
     pub fn runs(&self, level: usize) -> &[Run<T>] {
         self.levels.get(level).map_or(&[], Vec::as_slice)
     }
 
-    /// Levels up to the deepest that has a table.
+    /// Number of levels, up to the deepest non-empty one.
     pub fn depth(&self) -> usize {
         self.levels.len()
     }
@@ -98,7 +98,7 @@ impl<T: HasFacts + Clone> Shape<T> {
         self.newest_first().map(|(_, run)| run.bytes()).fold(0, u64::saturating_add)
     }
 
-    /// Tables of all levels.
+    /// Number of tables in all levels.
     pub fn tables(&self) -> u64 {
         self.newest_first().map(|(_, run)| run.len()).sum()
     }

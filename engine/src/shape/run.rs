@@ -1,7 +1,7 @@
 //! A sorted run: tables that are disjoint in key range, ordered by key.
 //!
 //! ```text
-//!   │ smallest ── end │   │ smallest ───── end │ │ ...        with the sums of bytes and the extremes of dates on the way
+//!   │ smallest ── end │   │ smallest ───── end │ │ ...        subtrees cache total sizes and earliest timestamps
 //! ```
 
 use bytes::Bytes;
@@ -11,16 +11,16 @@ use super::facts::{HasFacts, TableFacts};
 use super::tree::{Item, Tree, mixed};
 use crate::format::Sequence;
 
-/// What tables amount to.
+/// Aggregates over a set of tables.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Totals {
     pub(crate) tables: u64,
     pub(crate) bytes: u64,
     pub(crate) entries: u64,
     pub(crate) max_sequence: Sequence,
-    /// The smallest newest sequence of a table that is dense with tombstones; `u64::MAX` when none is.
+    /// Minimum `max_sequence` among the tombstone-dense tables; `u64::MAX` if there are none.
     pub(crate) dense_sequence_min: u64,
-    /// When the first table has expired as a whole; `u64::MAX` for never.
+    /// The earliest time at which a table fully expires; `u64::MAX` for never.
     pub(crate) expires_min_micros: u64,
     /// When the oldest table was made.
     pub(crate) created_min_micros: u64,
@@ -79,7 +79,7 @@ impl<T: HasFacts + Clone> Item for Table<T> {
     }
 }
 
-/// A sorted run. A copy is free, an edit costs O(log tables) for each table.
+/// A sorted run. Cloning is O(1); an edit costs O(log tables) per table.
 #[derive(Debug, Clone)]
 pub struct Run<T: HasFacts + Clone> {
     tables: Tree<Table<T>>,
@@ -92,14 +92,14 @@ impl<T: HasFacts + Clone> Default for Run<T> {
 }
 
 impl<T: HasFacts + Clone> Run<T> {
-    /// A run of these tables, in any order. Refuses tables that overlap or are empty ranges.
+    /// Builds a run from tables in any order. Fails on an overlapping or empty key range.
     pub fn of(tables: impl IntoIterator<Item = T>) -> Result<Self, Misfit> {
         let mut run = Self::default();
         tables.into_iter().try_for_each(|table| run.insert(table))?;
         Ok(run)
     }
 
-    /// Tables in it.
+    /// Number of tables.
     pub fn len(&self) -> u64 {
         self.totals().tables
     }
@@ -119,12 +119,12 @@ impl<T: HasFacts + Clone> Run<T> {
         self.totals().entries
     }
 
-    /// The first key its tables say something about.
+    /// The smallest key covered.
     pub fn smallest(&self) -> Option<&Bytes> {
         self.tables.iter().next().map(|table| &table.0.facts().smallest)
     }
 
-    /// The first key behind all that its tables say something about.
+    /// Exclusive upper bound of the keys covered.
     pub fn end(&self) -> Option<&Bytes> {
         self.tables.last().map(|table| &table.0.facts().end)
     }
@@ -140,7 +140,7 @@ impl<T: HasFacts + Clone> Run<T> {
         self.tables.iter().map(|table| &table.0)
     }
 
-    /// The tables in order, from the first that begins at or behind a key.
+    /// The tables in order, from the first that starts at or after `key`.
     pub fn from<'a>(&'a self, key: &[u8]) -> impl Iterator<Item = &'a T> + use<'a, T> {
         self.tables.from(key).map(|table| &table.0)
     }
@@ -162,14 +162,14 @@ impl<T: HasFacts + Clone> Run<T> {
         before(end).saturating_sub(before(first))
     }
 
-    /// The table, from the one that begins at `smallest` on, with which they come to more than so many bytes.
+    /// The table at which the cumulative size, counted from `smallest`, first exceeds `bytes`.
     pub(crate) fn beyond(&self, smallest: &[u8], bytes: u64) -> Option<&T> {
         let before = self.tables.summary_before(smallest).map_or(0, |totals| totals.bytes);
         let most = before.saturating_add(bytes);
         self.tables.reaching(|totals| totals.bytes > most).map(|table| &table.0)
     }
 
-    /// Takes in a table. Refuses one whose range is empty or overlaps another table's.
+    /// Inserts a table. Fails if its range is empty or overlaps another table's.
     pub(super) fn insert(&mut self, table: T) -> Result<(), Misfit> {
         let facts = table.facts();
         if facts.smallest >= facts.end {
@@ -182,7 +182,7 @@ impl<T: HasFacts + Clone> Run<T> {
         Ok(())
     }
 
-    /// Takes in tables, at one go where they lie in order side by side, as those of a job do.
+    /// Inserts tables, in one operation if they are sorted and adjacent, as a job's outputs are.
     pub(super) fn insert_all(&mut self, tables: &[T]) -> Result<(), Misfit> {
         let (Some(first), Some(last)) = (tables.first(), tables.last()) else { return Ok(()) };
         let is_table = |table: &T| table.facts().smallest < table.facts().end;
@@ -197,19 +197,19 @@ impl<T: HasFacts + Clone> Run<T> {
         tables.iter().cloned().try_for_each(|table| self.insert(table))
     }
 
-    /// Takes out the tables from the one that begins at `first` to the one that begins at `last`.
+    /// Removes the tables whose smallest keys are in `first..=last`.
     pub(super) fn remove(&mut self, first: &[u8], last: &[u8]) {
         self.tables.remove_together(first, last);
     }
 
-    /// This run and a table. Refuses one whose range is empty or overlaps another table's.
+    /// Returns a copy with `table` added. Fails if its range is empty or overlaps another table's.
     pub fn with(&self, table: T) -> Result<Self, Misfit> {
         let mut run = self.clone();
         run.insert(table)?;
         Ok(run)
     }
 
-    /// This run without the tables that `removed` says, and with others: all in one, or not at all.
+    /// Returns a copy with `removed` taken out and `added` inserted, or an error if any change does not apply.
     pub fn with_edit(&self, removed: &[&TableFacts], added: impl IntoIterator<Item = T>) -> Result<Self, Misfit> {
         let mut run = self.clone();
         for facts in removed {
@@ -222,13 +222,12 @@ impl<T: HasFacts + Clone> Run<T> {
         Ok(run)
     }
 
-    /// What its tables amount to.
     pub(crate) fn totals(&self) -> Totals {
         self.tables.summary().unwrap_or(Totals::NOTHING)
     }
 
-    /// The first `most` tables, in order, of which `wants` says yes; it must say yes of tables together whenever it does
-    /// of one of them. Costs O(log tables) for each, not a walk over all.
+    /// The first `most` tables, in order, that satisfy `wants`, in O(log tables) each. `wants` must hold for an aggregate whenever it
+    /// holds for one of its tables.
     pub(crate) fn wanted(&self, most: usize, wants: impl Fn(&Totals) -> bool) -> Vec<&T> {
         self.tables.wanted(most, &wants).into_iter().map(|table| &table.0).collect()
     }

@@ -1,24 +1,22 @@
-//! An ordered map whose copies are free: an edit copies what other copies still share of the path to what it changes,
-//! and changes the rest where it is.
+//! A persistent ordered map. Cloning is O(1); an edit copies the shared nodes on its path and updates unshared ones in place.
 //!
 //! ```text
-//!            node: item, the sum over its subtree
+//!            node: item, summary of its subtree
 //!           ╱    ╲            a node's priority, a hash of its item, is above those of its children
 //!       smaller   greater
 //! ```
 //!
-//! It is a treap (Aragon and Seidel 1989) whose priorities are hashes of the items instead of random numbers: its form
-//! depends on what is in it and not on how it came to be, and its depth is logarithmic as long as nobody chooses the
-//! numbers of tables to spite it. Every node sums up its subtree, so the bytes of a range and the next table that is due
-//! are found without looking at all.
+//! It is a treap (Aragon and Seidel 1989) with hashed instead of random priorities. Its structure depends only on its contents, and its
+//! depth is logarithmic unless table numbers are chosen adversarially. The subtree summaries give the size of a range, or the next table
+//! due for compaction, without a full scan.
 
 use std::sync::Arc;
 
-/// Something that lies in a tree.
+/// An element of a tree.
 pub(super) trait Item: Clone {
-    /// What it is ordered by; no two items of a tree have the same.
+    /// The sort key, unique within a tree.
     type Key: Ord + ?Sized;
-    /// What is summed up over items.
+    /// The aggregate kept for each subtree.
     type Summary: Copy + std::fmt::Debug;
 
     fn key(&self) -> &Self::Key;
@@ -27,7 +25,7 @@ pub(super) trait Item: Clone {
     fn combined(left: Self::Summary, right: Self::Summary) -> Self::Summary;
 }
 
-/// A fixed mixing of a number (the finalizer of splitmix64).
+/// The splitmix64 finalizer.
 pub(super) fn mixed(number: u64) -> u64 {
     let mut bits = number.wrapping_add(0x9e37_79b9_7f4a_7c15);
     bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -73,12 +71,12 @@ impl<I: Item> Tree<I> {
         self.root.as_ref().map(|node| node.summary)
     }
 
-    /// Takes in an item whose key is not in it.
+    /// Inserts an item. Its key must be absent.
     pub(super) fn insert(&mut self, item: I) {
         self.root = Some(with(self.root.take(), item));
     }
 
-    /// Takes in items in order, between whose keys none lies.
+    /// Inserts sorted items. No existing key may lie within their range.
     pub(super) fn insert_together(&mut self, items: impl IntoIterator<Item = I>) {
         let single = |item: I| Some(Arc::new(Node { left: None, right: None, summary: item.summary(), item }));
         let middle = items.into_iter().fold(None, |tree, item| join(tree, single(item)));
@@ -87,7 +85,7 @@ impl<I: Item> Tree<I> {
         self.root = join(join(left, middle), right);
     }
 
-    /// Takes out every item from one key to another, both included.
+    /// Removes all items in `first..=last`.
     pub(super) fn remove_together(&mut self, first: &I::Key, last: &I::Key) {
         let (left, rest) = split(self.root.take(), first);
         let (_, right) = split(rest, last);
@@ -112,7 +110,6 @@ impl<I: Item> Tree<I> {
         found
     }
 
-    /// The last item of all.
     pub(super) fn last(&self) -> Option<&I> {
         let mut node = self.root.as_ref()?;
         while let Some(right) = &node.right {
@@ -136,8 +133,7 @@ impl<I: Item> Tree<I> {
         sum
     }
 
-    /// The first item up to which the sum from the beginning is as `wants` says. `wants` must say yes of every sum that
-    /// holds more, too.
+    /// The first item whose prefix sum satisfies `wants`. `wants` must be monotonic: true for all longer prefixes too.
     pub(super) fn reaching(&self, wants: impl Fn(&I::Summary) -> bool) -> Option<&I> {
         let (mut link, mut sum) = (&self.root, None);
         while let Some(node) = link {
@@ -155,7 +151,7 @@ impl<I: Item> Tree<I> {
         None
     }
 
-    /// The items in order, from the first at or behind a key.
+    /// The items in order, from the first at or after `key`.
     pub(super) fn from<'a>(&'a self, key: &I::Key) -> Items<'a, I> {
         let (mut link, mut waiting) = (&self.root, Vec::new());
         while let Some(node) = link {
@@ -176,8 +172,7 @@ impl<I: Item> Tree<I> {
         items
     }
 
-    /// The first `most` items, in order, that `wants` of their own summaries. `wants` must say yes of a sum whenever it
-    /// does of a part of it.
+    /// The first `most` items, in order, whose summaries satisfy `wants`. `wants` must hold for a sum whenever it holds for a part.
     pub(super) fn wanted(&self, most: usize, wants: &impl Fn(&I::Summary) -> bool) -> Vec<&I> {
         let mut found = Vec::new();
         collect_wanted(&self.root, most, wants, &mut found);
@@ -187,7 +182,7 @@ impl<I: Item> Tree<I> {
 
 /// Items in order.
 pub(super) struct Items<'a, I: Item> {
-    /// Nodes whose left sides are done, the next one last.
+    /// Stack of unvisited ancestors; the top is the next item.
     waiting: Vec<&'a Node<I>>,
 }
 
@@ -225,7 +220,7 @@ impl<I: Item> Node<I> {
     }
 }
 
-/// A tree and an item whose key is not in it.
+/// Inserts an item whose key is absent.
 fn with<I: Item>(link: Link<I>, item: I) -> Arc<Node<I>> {
     match link {
         Some(mut top) if top.item.priority() >= item.priority() => {
@@ -252,7 +247,7 @@ fn smallest<I: Item>(link: &Link<I>) -> Option<&I> {
     Some(&node.item)
 }
 
-/// What is before a key, and what is at or behind it.
+/// Splits into the items before `key` and the items at or after it.
 fn split<I: Item>(link: Link<I>, key: &I::Key) -> (Link<I>, Link<I>) {
     let Some(mut top) = link else { return (None, None) };
     let node = Arc::make_mut(&mut top);
@@ -269,7 +264,7 @@ fn split<I: Item>(link: Link<I>, key: &I::Key) -> (Link<I>, Link<I>) {
     }
 }
 
-/// One tree of two, where everything in `left` is before everything in `right`.
+/// Joins two trees. All keys in `left` must precede those in `right`.
 fn join<I: Item>(left: Link<I>, right: Link<I>) -> Link<I> {
     match (left, right) {
         (None, link) | (link, None) => link,
@@ -292,7 +287,7 @@ fn without<I: Item>(link: Link<I>, key: &I::Key) -> Link<I> {
     let mut top = link?;
     let order = key.cmp(top.item.key());
     if order.is_eq() {
-        // The item itself need not be copied where others share it.
+        // Avoids cloning the removed item if its node is shared.
         return match Arc::try_unwrap(top) {
             Ok(node) => join(node.left, node.right),
             Err(shared) => join(shared.left.clone(), shared.right.clone()),

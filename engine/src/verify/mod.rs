@@ -1,14 +1,14 @@
-//! Reads everything of a data directory and says whether it is sound. Nothing is changed, and nobody need have it open.
+//! Verifies a whole data directory. Read-only; the database need not be open.
 //!
 //! ```text
-//!   marker ─▶ CURRENT ─▶ manifest ─▶ tables: there, their length, every checksum, order, filters, sums,
+//!   marker ─▶ CURRENT ─▶ manifest ─▶ tables: existence, length, every checksum, order, filters, totals,
 //!                            │                against their properties and against the manifest; runs disjoint
-//!                            └─────▶ log: every record, from where the manifest says it begins
-//!   what nothing names is listed as harmless: opening removes it
+//!                            └─────▶ log: every record, from the position in the manifest
+//!   unreferenced files are listed as harmless: the next open removes them
 //! ```
 //!
-//! It goes on behind damage, so that one look shows all of it. Beside a running node a table may go while it is looked
-//! at; it counts as missing only while the manifest still names it.
+//! Verification continues past damage, so one run reports all of it. A running node may delete a table concurrently, so a table counts
+//! as missing only if the manifest still references it.
 
 mod report;
 
@@ -30,11 +30,11 @@ use crate::wal::{read_log, segment_number};
 use crate::world::{Access, Directory, Disk};
 pub use report::{Harmless, Problem, Report};
 
-/// Reads all of the data directory. `progress` hears of each table before it is read: how many are done, and of how many.
+/// Verifies the data directory. Before each table, `progress` receives the number of tables done and the total.
 ///
 /// # Errors
 ///
-/// `Missing`, `NotOurs`: there is no data directory. `NewerFormat`, `Disk`. Damage is no error: the report says it.
+/// `Missing` or `NotOurs` if it is not a data directory; `NewerFormat`, `Disk`. Damage is listed in the report, not returned as an error.
 pub async fn verify<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -64,14 +64,14 @@ pub async fn verify<D: Disk>(
     }
     log(disk, directory, &entries, (state.as_ref(), &content), &mut report).await?;
     if let Some(manifest) = content.map(|content| directory.join(manifest_name(content.number))) {
-        // Its torn end is no harm only while nothing relies on it.
+        // A torn manifest tail is harmless only if nothing depends on the lost edit.
         let is_blamed = report.problems.iter().any(|problem| problem.file == manifest);
         report.harmless.retain(|harmless| !is_blamed || harmless.file != manifest);
     }
     Ok(report)
 }
 
-/// What the manifest adds up to; `None` when it cannot be told.
+/// Replays the manifest; `None` if it is missing or damaged.
 async fn manifest<D: Disk>(
     disk: &D,
     directory: &Path,
@@ -102,7 +102,7 @@ async fn manifest<D: Disk>(
             }
             Piece::Damage { offset, length, fault, .. } => ((*offset, *length), fault.clone()),
             Piece::Edit { offset, payload } => {
-                // Behind damage the edits need not fit any more: that says nothing new.
+                // Edits after damage may not apply, which would add no information.
                 let applied =
                     if is_whole { VersionEdit::decode(payload).and_then(|edit| state.apply(&edit)) } else { Ok(()) };
                 let Err(fault) = applied else { continue };
@@ -141,7 +141,7 @@ async fn table<D: Disk>(
         }
         return Ok(());
     }
-    // Checking stops at the first fault; a person wants them all.
+    // `check_table` stops at the first fault; survey the table to report all of them.
     report.tables += 1;
     let file = disk.open(&path, Access::Read).await?;
     let found = survey(file, &path, number, |_| ()).await?;
@@ -152,7 +152,7 @@ async fn table<D: Disk>(
     report.note(error)
 }
 
-/// Whether the manifest of this moment names the table.
+/// Rereads the manifest and returns whether it still references the table.
 async fn is_named_now<D: Disk>(disk: &D, directory: &Path, number: u64) -> bool {
     let Ok(Some(content)) = version::read_current(disk, directory).await else { return true };
     let state = VersionState::of(&content, &directory.join(manifest_name(content.number)));
@@ -177,7 +177,7 @@ async fn log<D: Disk>(
             report.log_segments = log.recovery().segments;
             report.log_bytes = log.recovery().log_bytes;
         }
-        // Without the manifest nobody knows where the log begins.
+        // Without the manifest the start of the log is unknown.
         Err(Error::Corrupt { .. }) if state.is_none() => {}
         Err(error) => report.note(blame(directory, content, error))?,
     }
@@ -212,7 +212,7 @@ async fn log<D: Disk>(
     Ok(())
 }
 
-/// Lists what nothing names.
+/// Lists unreferenced files.
 fn orphans(directory: &Path, entries: &Directory, state: &VersionState, current: Option<u32>, report: &mut Report) {
     let named = |shape: &Shape<TableRecord>, number| shape.table(number).is_some();
     for entry in entries {

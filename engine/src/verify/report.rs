@@ -1,4 +1,4 @@
-//! What verifying found: problems with their place and what to do, what is harmless, and how much was read.
+//! The result of verification: corrupt ranges with advice, harmless findings, and totals.
 //!
 //! ```text
 //!   CORRUPT in data/table-00000000000000000003.sst at offset 4120, 4088 bytes: bad checksum: ...
@@ -16,14 +16,14 @@ use serde::Serialize;
 use crate::error::Error;
 use crate::format::Fault;
 
-/// Bytes that are not what they should be.
+/// A corrupt byte range.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Problem {
     /// The file.
     pub file: PathBuf,
-    /// Where they begin.
+    /// Offset of the range.
     pub offset: u64,
-    /// How many.
+    /// Length of the range.
     pub length_bytes: u64,
     /// What is wrong.
     pub what: String,
@@ -31,7 +31,7 @@ pub struct Problem {
     pub advice: &'static str,
 }
 
-/// Something that is not as usual and does no harm.
+/// A finding that needs no action, such as an orphaned file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Harmless {
     /// The file.
@@ -40,7 +40,7 @@ pub struct Harmless {
     pub what: String,
 }
 
-/// What verifying found.
+/// The result of verifying a data directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
     /// What is wrong, in the order in which it was found.
@@ -49,21 +49,21 @@ pub struct Report {
     pub harmless: Vec<Harmless>,
     /// Tables that were read.
     pub tables: u64,
-    /// Runs they lie in, each of disjoint tables.
+    /// Sorted runs.
     pub runs: u64,
-    /// Bytes of the sound ones.
+    /// Total size of the intact tables.
     pub table_bytes: u64,
     /// Their data blocks and partitions.
     pub blocks: u64,
-    /// Their versions of keys.
+    /// Their entries.
     pub entries: u64,
-    /// Edits and damages of the manifest.
+    /// Manifest edits plus damaged manifest ranges.
     pub edits: u64,
     /// Bytes of the manifest.
     pub manifest_bytes: u64,
     /// Segments of the log that recovery would read.
     pub log_segments: u64,
-    /// Bytes of them.
+    /// Their total size.
     pub log_bytes: u64,
     /// Writes in them.
     pub log_writes: u64,
@@ -93,7 +93,7 @@ impl Report {
         self.add(Problem { file, offset, length_bytes, what: fault.to_string(), advice });
     }
 
-    /// Adds an error that is damage, and gives back any other.
+    /// Records a corruption error as a problem; returns any other error.
     pub(super) fn note(&mut self, error: Error) -> Result<(), Error> {
         match error {
             Error::Corrupt { file, offset, length, fault, advice } => {

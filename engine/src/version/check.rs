@@ -1,7 +1,7 @@
-//! Reads a whole table and holds it against what the manifest says of it: for those who must know before they rely on it.
+//! Reads a whole table and verifies it against its manifest record.
 //!
 //! ```text
-//!   there? ─▶ its length ─▶ footer, properties ─▶ every block, every entry, their sum ─▶ facts and set-hash as written down
+//!   exists ─▶ length ─▶ footer, properties ─▶ every block and entry, totals ─▶ metadata and set-hash match the record
 //! ```
 
 use std::path::Path;
@@ -16,7 +16,7 @@ use crate::format::properties::Properties;
 use crate::table::{ADVICE, Table};
 use crate::world::{Access, Disk, DiskErrorKind, File};
 
-/// Checks the file at `path`, which must be the table that `record` says; returns what the table says of itself.
+/// Verifies that the file at `path` is the table that `record` describes, and returns its properties.
 ///
 /// # Errors
 ///

@@ -1,4 +1,4 @@
-//! One change of the database's tables, as the manifest holds it.
+//! The version edit: one manifest record, and its encoding.
 //!
 //! ```text
 //!   payload      field ...                                   field: tag u8 │ length u32 │ bytes
@@ -12,8 +12,8 @@
 //!                │ smallest length u32 │ smallest │ end length u32 │ end
 //! ```
 //!
-//! The first edit of a manifest says everything; the others what changed. A field of an unknown tag makes the manifest one
-//! of a newer program: it is refused, for what it says cannot be left out.
+//! A manifest's first edit holds the full state; later edits are deltas. An unknown tag means that a newer program wrote the manifest.
+//! It is rejected, because no field can safely be ignored.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +33,7 @@ const NUMBERS: u8 = 4;
 const KEYSPACE: u8 = 5;
 const KEYSPACE_DROPPED: u8 = 6;
 
-/// A table as the manifest knows it.
+/// A table's metadata in the manifest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TableRecord {
     pub(crate) facts: TableFacts,
@@ -42,7 +42,7 @@ pub(crate) struct TableRecord {
 }
 
 impl TableRecord {
-    /// A hash of all that is known of the table. Folders of backups have files that are named by it: it must stay as it is.
+    /// A hash of all metadata of the table. Backup file names contain it, so it must never change.
     pub(crate) fn fingerprint(&self) -> u64 {
         let mut bytes = Vec::new();
         put_table(&mut bytes, self);
@@ -181,7 +181,7 @@ fn put_field(buffer: &mut Vec<u8>, tag: u8, put: impl FnOnce(&mut Vec<u8>)) {
     buffer[at..at + 4].copy_from_slice(&length.to_le_bytes());
 }
 
-/// The places, by the number that stands for each.
+/// Indexed by the on-disk code of each place.
 const PLACES: [Place; 3] = [Place::Newest, Place::InPlace, Place::Oldest];
 
 fn put_table(buffer: &mut Vec<u8>, TableRecord { facts, set_hash }: &TableRecord) {
@@ -222,7 +222,7 @@ fn take_table(field: &mut Fields<'_>) -> Result<TableRecord, Fault> {
     Ok(TableRecord { facts, set_hash: field.u64()? })
 }
 
-/// Bytes of a field that numbers are taken off.
+/// A cursor over the bytes of one field.
 struct Fields<'a>(&'a [u8]);
 
 impl<'a> Fields<'a> {

@@ -1,16 +1,16 @@
-//! The manifest: a log of edits, of which every one was synced before anything relied on it, and the pointer to it.
+//! The manifest, a log of version edits, and the `CURRENT` file that points to it. Each edit is synced before anything relies on it.
 //!
 //! ```text
-//!   CURRENT ─▶ manifest-7    preamble │ everything, as one edit │ edit │ edit │ torn
+//!   CURRENT ─▶ manifest-7    preamble │ full state, as one edit │ edit │ edit │ torn
 //!
-//!   switch     write manifest-8 with everything, sync, sync the folder
-//!              write CURRENT.tmp, sync ─▶ rename to CURRENT ─▶ sync the folder ─▶ remove manifest-7
+//!   switch     write manifest-8 with the full state, sync, sync the directory
+//!              write CURRENT.tmp, sync ─▶ rename to CURRENT ─▶ sync the directory ─▶ remove manifest-7
 //! ```
 //!
-//! Records are framed as in the write-ahead log, seeded with the manifest's number and the record's offset. An edit
-//! proves the one before it: damage there is refused. The last edit may be torn, and then it never happened: nothing was
-//! removed on its word yet. (If it had been, a file that the edits before it name is missing, and that is refused.) Every
-//! opening begins a new manifest, so no manifest is ever appended to after a crash.
+//! Records are framed as in the WAL, with checksums seeded by the manifest's number and the record's offset. Each edit proves that its
+//! predecessor was synced, so damage before the last edit is corruption. A torn last edit is ignored, because no file was deleted on the
+//! basis of it. (Otherwise a file that earlier edits reference would be missing, and opening fails.) Every open starts a new manifest,
+//! so none is appended to after a crash.
 
 use std::path::{Path, PathBuf};
 
@@ -27,7 +27,7 @@ use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
 /// The format of the manifests that this program writes, and the newest that it reads.
 pub(crate) const FORMAT_VERSION: u32 = 1;
 
-/// What an operator does about a damaged manifest.
+/// Operator advice for a corrupt manifest.
 pub(crate) const ADVICE: &str = "nothing was changed; restore the directory from a backup, or let the other replicas fill a \
                                  new one (`stormglass inspect manifest` shows what is readable)";
 
@@ -41,14 +41,13 @@ pub(crate) struct ManifestWriter<D: Disk> {
 }
 
 impl<D: Disk> ManifestWriter<D> {
-    /// Writes manifest `number`, which begins with `everything`, and makes it the one that holds.
+    /// Writes manifest `number`, starting with the edit `everything`, and makes it current.
     pub(crate) async fn begin(disk: &D, directory: &Path, number: u32, everything: &[u8]) -> Result<Self, DiskError> {
         let prepared = Self::prepare(disk, directory, number, everything).await?;
         prepared.switch(disk, directory).await
     }
 
-    /// Writes manifest `number`, and the pointer to it under its temporary name. Until [`ManifestWriter::switch`] nothing
-    /// relies on either: a failure changes nothing.
+    /// Writes manifest `number` and `CURRENT.tmp`. Nothing relies on either until [`ManifestWriter::switch`], so a failure is harmless.
     pub(crate) async fn prepare(disk: &D, directory: &Path, number: u32, everything: &[u8]) -> Result<Self, DiskError> {
         let path = directory.join(manifest_name(number));
         let file = disk.create(&path).await?;
@@ -61,15 +60,15 @@ impl<D: Disk> ManifestWriter<D> {
         Ok(Self { path, number, file, length, is_intact: true })
     }
 
-    /// Makes a manifest that was prepared the one that holds.
+    /// Makes a prepared manifest current.
     pub(crate) async fn switch(self, disk: &D, directory: &Path) -> Result<Self, DiskError> {
         disk.rename(&directory.join(CURRENT_TEMPORARY), &directory.join(CURRENT)).await?;
         disk.sync_dir(directory).await?;
         Ok(self)
     }
 
-    /// Appends an edit; when it returns, the edit holds. After an error nobody knows, unless the manifest is still intact:
-    /// there was no room for the edit, and what was written of it is cut off again.
+    /// Appends and syncs an edit. After an error the outcome is unknown, unless the manifest is still intact: then the disk was full
+    /// and the partial record has been truncated.
     pub(crate) async fn append(&mut self, disk: &D, edit: &[u8]) -> Result<(), DiskError> {
         let mut buffer = BytesMut::new();
         let place = Place { log_number: self.number, offset: self.length };
@@ -96,7 +95,7 @@ impl<D: Disk> ManifestWriter<D> {
         Ok(())
     }
 
-    /// Cuts off what is left of an edit. The handle is poisoned, so another one goes on.
+    /// Truncates a partial edit through a new handle, because the old one is poisoned.
     async fn take_back(&mut self, disk: &D) -> Result<(), DiskError> {
         let file = disk.open(&self.path, Access::Append).await?;
         file.truncate(self.length).await?;
@@ -105,7 +104,7 @@ impl<D: Disk> ManifestWriter<D> {
         Ok(())
     }
 
-    /// Whether it says what it said before the last append, or all of that.
+    /// Whether the last append is known to have either completed or been rolled back.
     pub(crate) fn is_intact(&self) -> bool {
         self.is_intact
     }
@@ -114,7 +113,6 @@ impl<D: Disk> ManifestWriter<D> {
         self.number
     }
 
-    /// Bytes in it.
     pub(crate) fn length(&self) -> u64 {
         self.length
     }
@@ -123,8 +121,8 @@ impl<D: Disk> ManifestWriter<D> {
 async fn write_pointer<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
     let temporary = directory.join(CURRENT_TEMPORARY);
     match disk.remove(&temporary).await {
-        // A leftover must be gone for good before another file takes its name: else a power loss may keep the renaming
-        // alone, and `CURRENT` would be the leftover.
+        // Make the removal durable before reusing the name. Otherwise a power loss could persist only the rename, and the stale
+        // file would become `CURRENT`.
         Ok(()) => disk.sync_dir(directory).await?,
         Err(error) if error.kind == DiskErrorKind::NotFound => {}
         Err(error) => return Err(error),
@@ -148,15 +146,15 @@ fn decode_current(content: &[u8]) -> Option<u32> {
     (encode_current(number) == content).then_some(number)
 }
 
-/// What a manifest says.
+/// The records of a manifest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ManifestContent {
     pub(crate) number: u32,
-    /// Each edit's offset and payload; the first says everything.
+    /// Each edit's offset and payload; the first holds the full state.
     pub(crate) edits: Vec<(u64, Bytes)>,
-    /// Bytes in it.
+    /// File size in bytes.
     pub(crate) length: u64,
-    /// Where an edit that was never completed begins, and what is wrong there.
+    /// Offset and fault of a torn last edit.
     pub(crate) torn: Option<(u64, Fault)>,
 }
 
@@ -201,16 +199,16 @@ pub(crate) async fn read<D: Disk>(disk: &D, path: &Path, number: u32) -> Result<
     Ok(ManifestContent { number, edits, length: look.length, torn })
 }
 
-/// A stretch of a manifest.
+/// A byte range of a manifest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Piece {
-    /// A whole edit, still encoded.
+    /// An intact edit, still encoded.
     Edit { offset: u64, payload: Bytes },
-    /// Bytes that are none, up to the next whole edit or the end. Torn: nothing proves that they had been synced.
+    /// Invalid bytes, up to the next intact edit or the end of the file. `torn` if no later record proves that they were synced.
     Damage { offset: u64, length: u64, fault: Fault, torn: bool },
 }
 
-/// All that can be read of a manifest, and all that cannot.
+/// A manifest split into intact edits and damaged ranges.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Look {
     pub(crate) pieces: Vec<Piece>,
@@ -218,7 +216,7 @@ pub(crate) struct Look {
     pub(crate) length: u64,
 }
 
-/// Looks at a file of edits, whatever is damaged.
+/// Scans a file of edits, continuing past damage.
 pub(crate) async fn look<D: Disk>(disk: &D, path: &Path, number: u32, magic: Magic) -> Result<Look, Error> {
     let file = disk.open(path, Access::Read).await?;
     let length = file.len().await?;
@@ -261,7 +259,7 @@ pub(crate) async fn look<D: Disk>(disk: &D, path: &Path, number: u32, magic: Mag
     Ok(Look { pieces, length })
 }
 
-/// A file of edits that is written once and whole.
+/// Encodes a complete file of edits.
 pub(crate) fn encode(magic: Magic, number: u32, edits: &[&[u8]]) -> Bytes {
     let mut buffer = BytesMut::new();
     put_preamble(&mut buffer, magic, number, FORMAT_VERSION);
@@ -294,13 +292,13 @@ fn header_at(bytes: &Bytes, offset: u64) -> Result<(Header, [u8; HEADER_BYTES], 
     Ok((Header::read(head), *head, (rest.len() - HEADER_BYTES) as u64))
 }
 
-/// Whether a whole record behind `offset` knows that the bytes there were synced.
+/// Whether an intact record after `offset` proves that the bytes at `offset` were synced.
 fn proven(bytes: &Bytes, number: u32, offset: u64) -> bool {
     let synced = |at| header_at(bytes, at).is_ok_and(|(header, _, _)| header.synced_offset > offset);
     whole_behind(bytes, number, offset).any(synced)
 }
 
-/// The places behind `offset` where whole records begin.
+/// Offsets of the intact records after `offset`.
 fn whole_behind(bytes: &Bytes, number: u32, offset: u64) -> impl Iterator<Item = u64> {
     let candidates = offset + 1..(bytes.len() as u64).saturating_sub(HEADER_BYTES as u64 - 1);
     candidates.filter(move |candidate| {

@@ -1,12 +1,12 @@
-//! Which tables make up the database: held open in levels and runs, and written down in the manifest.
+//! The set of live tables: open in levels and sorted runs, and recorded in the manifest.
 //!
 //! ```text
-//!   names        file names of manifests
-//!   edit         one change, as bytes
-//!   manifest     the log of changes, and the pointer to it
-//!   state        what the changes add up to
-//!   open_table   tables held open; cursors over runs of them
-//!   check        a whole table, read and held against what is written down of it
+//!   names        manifest file names
+//!   edit         one version edit and its encoding
+//!   manifest     the log of edits, and the CURRENT file that points to it
+//!   state        the result of replaying the edits
+//!   open_table   open tables; cursors over runs of them
+//!   check        verifies a whole table against its manifest record
 //! ```
 
 mod check;

@@ -1,14 +1,14 @@
-//! Names of the files that say what the database consists of.
+//! File names of manifests and of `CURRENT`.
 //!
 //! ```text
 //!   manifest-00000000000000000007.log     a manifest
-//!   CURRENT                               which manifest holds; replaced by renaming CURRENT.tmp over it
+//!   CURRENT                               names the active manifest; replaced by renaming CURRENT.tmp over it
 //! ```
 
 /// The file that names the manifest.
 pub(crate) const CURRENT: &str = "CURRENT";
 
-/// Where `CURRENT` is written before it gets its name.
+/// The temporary file that is renamed to `CURRENT`.
 pub(crate) const CURRENT_TEMPORARY: &str = "CURRENT.tmp";
 
 /// The name of manifest `number`.
@@ -16,7 +16,7 @@ pub(crate) fn manifest_name(number: u32) -> String {
     format!("manifest-{number:020}.log")
 }
 
-/// The number of the manifest that `name` names, if it names one.
+/// Parses the number from a manifest's file name.
 pub(crate) fn manifest_number(name: &str) -> Option<u32> {
     let digits = name.strip_prefix("manifest-")?.strip_suffix(".log")?;
     let is_number = digits.len() == 20 && digits.bytes().all(|byte| byte.is_ascii_digit());

@@ -1,7 +1,7 @@
-//! Tables as they are held open, and cursors over runs of them.
+//! Open tables, and cursors over sorted runs of them.
 //!
 //! ```text
-//!   run       [ table ][ table ][ table ]        disjoint, in key order: one cursor walks from one into the next
+//!   run       [ table ][ table ][ table ]        disjoint, in key order: one cursor concatenates them
 //!   source    a memtable or a run: what a merge reads from
 //! ```
 
@@ -19,7 +19,7 @@ use crate::shape::{HasFacts, Shape, TableFacts};
 use crate::table::{CursorSettings, Gap, Table, TableCursor};
 use crate::world::File;
 
-/// A table that is part of the database, open.
+/// An open, live table.
 pub(crate) struct OpenTable<F: File> {
     pub(crate) facts: TableFacts,
     pub(crate) table: Arc<Table<F>>,
@@ -40,7 +40,7 @@ impl<F: File> OpenTable<F> {
         !self.table.range_tombstones().is_empty()
     }
 
-    /// What the manifest holds of it.
+    /// The table's manifest record.
     pub(crate) fn record(&self) -> TableRecord {
         TableRecord { facts: self.facts.clone(), set_hash: self.table.properties().tally.set_hash }
     }
@@ -58,7 +58,7 @@ impl<F: File> HasFacts for OpenTable<F> {
     }
 }
 
-/// What picking needs to know of a table.
+/// Extracts the metadata that the compaction picker needs.
 pub(crate) fn facts_of(properties: &Properties) -> TableFacts {
     let tally = &properties.tally;
     let all_expire = tally.expiring == tally.entries && tally.range_tombstones == 0;
@@ -81,7 +81,7 @@ pub(crate) fn facts_of(properties: &Properties) -> TableFacts {
 pub(crate) struct RunCursor<F: File> {
     tables: Vec<Arc<OpenTable<F>>>,
     settings: CursorSettings,
-    /// The table the cursor is in, and its place among the tables.
+    /// Index and cursor of the current table.
     current: Option<(usize, TableCursor<F>)>,
     cost: ReadCost,
     forward: bool,
@@ -94,7 +94,7 @@ impl<F: File> RunCursor<F> {
         Self { tables, settings, current: None, cost: ReadCost::default(), forward: true, skipped: Vec::new() }
     }
 
-    /// What was read since the last time this was asked.
+    /// Returns and resets the read counters.
     pub(crate) fn take_cost(&mut self) -> ReadCost {
         let mut cost = std::mem::take(&mut self.cost);
         if let Some((_, cursor)) = &mut self.current {
@@ -117,7 +117,7 @@ impl<F: File> RunCursor<F> {
         }
     }
 
-    /// Goes on in the neighbouring table while the present one has ended.
+    /// Moves to the adjacent table while the current one is exhausted.
     fn pass_on(&mut self) {
         while let Some((index, cursor)) = &self.current {
             if cursor.at() != At::End {
@@ -213,7 +213,7 @@ impl<F: File> Source<F> {
         }
     }
 
-    /// What was read since the last time this was asked.
+    /// Returns and resets the read counters.
     pub(crate) fn take_cost(&mut self) -> ReadCost {
         match self {
             Self::Memtable(_) => ReadCost::default(),

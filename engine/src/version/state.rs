@@ -1,8 +1,8 @@
-//! What the manifest says as a whole, kept beside the manifest so that the next one can begin with it.
+//! The state that a manifest's edits produce, kept in memory so that a new manifest can start with a snapshot of it.
 //!
 //! ```text
-//!   edit ─▶ checked against the state ─▶ appended and synced ─▶ the state follows
-//!                                            └ the manifest has grown long? the next one begins with the state
+//!   edit ─▶ applied to the state ─▶ appended and synced (the state is rolled back on error)
+//!                                       └ manifest too long? start a new one with the full state
 //! ```
 
 use std::collections::BTreeMap;
@@ -17,19 +17,19 @@ use crate::shape::{Added, Edit, HasFacts, Place, Shape, apply};
 use crate::wal::LogStart;
 use crate::world::{Disk, DiskError, DiskErrorKind};
 
-/// What the database consists of, by its manifest.
+/// The tables, log position and keyspaces that the manifest records.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct VersionState {
     pub(crate) shape: Shape<TableRecord>,
     pub(crate) log: Option<LogStart>,
     pub(crate) next_table: u64,
-    /// The newest write that is in tables.
+    /// The last sequence number flushed to tables.
     pub(crate) last_sequence: Sequence,
     pub(crate) keyspaces: BTreeMap<u16, String>,
 }
 
 impl VersionState {
-    /// The state that the edits of a manifest add up to.
+    /// Replays the edits of a manifest.
     pub(crate) fn of(content: &ManifestContent, path: &Path) -> Result<Self, Error> {
         let mut state = Self::default();
         for (offset, payload) in &content.edits {
@@ -42,7 +42,7 @@ impl VersionState {
         Ok(state)
     }
 
-    /// Lets an edit happen; one that contradicts the state is refused, and the state is then not to be used.
+    /// Applies an edit. Fails if it contradicts the state, which must then be discarded.
     pub(crate) fn apply(&mut self, edit: &VersionEdit) -> Result<(), Fault> {
         if apply(&mut self.shape, &edit.tables).is_err() {
             return Err(Fault::ImpossibleHeader { what: "it does not fit the tables that the edits before it leave" });
@@ -57,7 +57,7 @@ impl VersionState {
         Ok(())
     }
 
-    /// One edit that says everything.
+    /// The full state as one edit.
     pub(crate) fn everything(&self) -> VersionEdit {
         VersionEdit {
             tables: placing_all(&self.shape),
@@ -70,30 +70,30 @@ impl VersionState {
     }
 }
 
-/// The edit that makes `shape` out of nothing: the oldest run of a level first.
+/// The edit that builds `shape` from empty, adding each level's oldest run first.
 pub(crate) fn placing_all<T: HasFacts + Clone>(shape: &Shape<T>) -> Edit<T> {
     let runs = shape.newest_first().collect::<Vec<_>>().into_iter().rev();
     let added = runs.map(|(level, run)| Added { level, place: Place::Newest, tables: run.iter().cloned().collect() });
     Edit { removed: Vec::new(), added: added.collect() }
 }
 
-/// The manifest, with what it says.
+/// The open manifest and its current state.
 pub(crate) struct ManifestState<D: Disk> {
     disk: D,
     directory: PathBuf,
     writer: ManifestWriter<D>,
     pub(crate) state: VersionState,
-    /// Length at which the next manifest begins.
+    /// Length at which the manifest is rotated.
     rotate_at_bytes: u64,
-    /// The shortest manifest that is replaced.
+    /// Lower bound of `rotate_at_bytes`.
     rotate_bytes_min: u64,
     bytes_before: u64,
-    /// The next manifest is taking the place of this one, or failed to.
+    /// A rotation is in progress or has failed.
     is_switching: bool,
 }
 
 impl<D: Disk> ManifestState<D> {
-    /// Begins manifest `number` with `state`.
+    /// Creates manifest `number` with `state` and makes it current.
     pub(crate) async fn begin(
         disk: D,
         directory: PathBuf,
@@ -115,8 +115,8 @@ impl<D: Disk> ManifestState<D> {
         })
     }
 
-    /// Makes an edit hold. After an error nobody knows whether it does, and the engine must be reopened, unless the manifest
-    /// [is intact](Self::is_intact): then there was no room, and the edit does not hold.
+    /// Commits an edit durably. After an error the outcome is unknown and the engine must be reopened, unless the manifest
+    /// [is intact](Self::is_intact): then the disk was full and the edit was not committed.
     pub(crate) async fn commit(&mut self, edit: &VersionEdit) -> Result<(), DiskError> {
         let before = self.state.clone();
         self.state.apply(edit).expect("an edit of our own fits what the manifest says");
@@ -133,7 +133,7 @@ impl<D: Disk> ManifestState<D> {
         Ok(())
     }
 
-    /// Begins the next manifest. Without room for it the present one goes on.
+    /// Rotates the manifest. If the disk is full, keeps using the current one.
     async fn replace(&mut self) -> Result<(), DiskError> {
         let everything = self.state.everything().encode();
         let number = self.writer.number();
@@ -151,17 +151,17 @@ impl<D: Disk> ManifestState<D> {
         self.bytes_before += self.writer.length();
         self.writer = prepared.switch(&self.disk, &self.directory).await?;
         self.rotate_at_bytes = rotate_at(self.writer.length(), self.rotate_bytes_min);
-        // Nothing names it any more. Failing is no harm: the next opening removes it.
+        // The old manifest is unreferenced. If removal fails, the next open removes it.
         let _ = self.disk.remove(&self.directory.join(manifest_name(number))).await;
         Ok(())
     }
 
-    /// Whether it is known which edits hold: all whose commit succeeded, and no other.
+    /// Whether the manifest is known to hold exactly the edits whose commit succeeded.
     pub(crate) fn is_intact(&self) -> bool {
         self.writer.is_intact() && !self.is_switching
     }
 
-    /// Lets the next edit be the last of this manifest, however short it is.
+    /// Forces a rotation after the next edit.
     pub(crate) fn replace_soon(&mut self) {
         self.rotate_at_bytes = 0;
     }
@@ -172,7 +172,7 @@ impl<D: Disk> ManifestState<D> {
     }
 }
 
-/// A manifest is replaced when its edits outweigh what they add up to.
+/// A manifest is rotated at four times the size of its initial snapshot.
 fn rotate_at(length: u64, rotate_bytes_min: u64) -> u64 {
     rotate_bytes_min.max(length * 4)
 }
