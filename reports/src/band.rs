@@ -1,11 +1,11 @@
-//! The band of virtual time: which faults share a row, and which cells of the row they cover.
+//! Timeline layout: groups faults into lanes and maps them to cells of virtual time.
 //!
 //! ```text
 //!   n3 power lost   ....####.......##....     one lane; each cell is virtual_micros / cells wide
 //!   n2 wiped        ........|............     a fault without duration
 //! ```
 //!
-//! A fault covers every cell that it touches, so that the shortest one is seen. Text and pictures use the same lanes.
+//! A fault covers every cell that it touches, so short faults stay visible. Text and charts use the same lanes.
 
 use crate::facts::{FaultFact, RunFacts};
 
@@ -14,9 +14,9 @@ use crate::facts::{FaultFact, RunFacts};
 pub(crate) struct Lane {
     /// Targets and name, as one label.
     pub(crate) label: String,
-    /// Begin and end of each of them; no end for what has no duration.
+    /// Start and end of each fault; no end if it is instantaneous.
     pub(crate) spans: Vec<(u64, Option<u64>)>,
-    /// Messages or operations that they hit together.
+    /// Their total hit count.
     pub(crate) met: u64,
 }
 
@@ -25,7 +25,7 @@ pub(crate) struct Lane {
 pub(crate) enum Cell {
     /// No fault.
     Quiet,
-    /// A fault that lasts.
+    /// A fault with a duration.
     Lasting,
     /// A fault without duration.
     Moment,
@@ -48,8 +48,7 @@ pub(crate) fn lanes(faults: &[FaultFact]) -> Vec<Lane> {
     lanes
 }
 
-/// The end of the time axis: the run's own end, or the end of whatever lies beyond it; a second when
-/// nothing has a length.
+/// The end of the time axis: the end of the run or of the last event, whichever is later; one second if that is 0.
 pub(crate) fn axis_micros(facts: &RunFacts) -> u64 {
     let faults = facts.faults.iter().map(|fault| fault.until_micros.unwrap_or(fault.at_micros));
     let buckets = facts.throughput.last().map(|bucket| bucket.at_micros.saturating_add(facts.bucket_micros));
@@ -61,7 +60,7 @@ pub(crate) fn axis_micros(facts: &RunFacts) -> u64 {
     }
 }
 
-/// Which of `count` cells the moment lies in; what lies beyond the axis is in the last.
+/// The index of the cell that contains a time. Times beyond the axis map to the last cell.
 pub(crate) fn cell_of(at_micros: u64, axis_micros: u64, count: usize) -> usize {
     assert!(axis_micros > 0 && count > 0, "a band has a length and at least one cell");
     let cell = u128::from(at_micros) * count as u128 / u128::from(axis_micros);

@@ -1,11 +1,11 @@
-//! What the page of a run shows beyond its facts: every operation with its consistency report, and some of the messages.
+//! The extra data for a run's HTML page: every operation with its consistency report, and a sample of the messages.
 //!
 //! ```text
-//!   facts.anomalies[..].operations ──ids──▶ detail.operations ── report ──▶ who was asked, who answered when, with what
+//!   facts.anomalies[..].operations ──ids──▶ detail.operations ── report ──▶ each replica's response and its timing
 //! ```
 //!
-//! It is many times the size of the facts, so `report.json` does not hold it and a campaign never makes it. Times are
-//! virtual microseconds since the workload began, as in the facts.
+//! It is much larger than the run's results, so `report.json` omits it and campaigns never build it. Times are virtual microseconds
+//! since the workload began, as in the results.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,17 +23,17 @@ pub struct RunDetail {
 /// One operation of a client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperationFact {
-    /// What anomalies name it by.
+    /// The id that anomalies refer to.
     pub id: u64,
-    /// The session that asked; one operation in flight at a time.
+    /// The client session, which has one operation in flight at a time.
     pub session: u64,
-    /// The node that was asked.
+    /// The coordinator node.
     pub coordinator: String,
     /// The key.
     pub key: String,
     /// `read`, `write`, `delete`, ...
     pub kind: String,
-    /// The level asked for.
+    /// The requested consistency level.
     pub consistency: String,
     /// What it wrote.
     pub written: Option<String>,
@@ -43,7 +43,7 @@ pub struct OperationFact {
     pub invoked_micros: u64,
     /// When it ended; `None` when it never did.
     pub completed_micros: Option<u64>,
-    /// What the coordinator told of it; `None` when it told nothing (the client gave up first).
+    /// The coordinator's consistency report; `None` if the client timed out first.
     pub report: Option<ConsistencyFact>,
 }
 
@@ -53,17 +53,17 @@ pub struct OperationFact {
 pub enum OutcomeFact {
     /// Acknowledged.
     Ok {
-        /// What a read returned; `None` when the key was absent, and for whatever reads nothing.
+        /// The value read; `None` if the key was absent or the operation is not a read.
         value: Option<String>,
     },
-    /// Refused without effect.
+    /// Failed without effect.
     Fail {
-        /// Why.
+        /// The error.
         reason: String,
     },
-    /// Neither.
+    /// Indeterminate: it may or may not have taken effect.
     Unknown {
-        /// Why.
+        /// The error.
         reason: String,
     },
 }
@@ -86,7 +86,7 @@ pub struct ConsistencyFact {
     pub required: u64,
     /// From the request's arrival at the coordinator to its decision.
     pub took_micros: u64,
-    /// Every replica that was asked, in order.
+    /// One entry per replica contacted, in order.
     pub answers: Vec<AnswerFact>,
 }
 
@@ -95,24 +95,24 @@ pub struct ConsistencyFact {
 pub struct AnswerFact {
     /// The replica.
     pub node: String,
-    /// What it said, in words: `holds`, `stored`, `nothing in time`, ...
+    /// Its response: `holds`, `stored`, `nothing in time`, ...
     pub said: String,
-    /// The version that it spoke of.
+    /// The version in its response.
     pub version: Option<String>,
-    /// When, after the request's arrival at the coordinator; `None` while it has said nothing.
+    /// Response time, from the request's arrival at the coordinator; `None` if it had not responded.
     pub after_micros: Option<u64>,
-    /// Whether it was brought up to date before the client got its answer.
+    /// Whether it was repaired before the client got its response.
     pub repaired: bool,
 }
 
-/// Some of a run's messages between nodes.
+/// A sample of a run's messages between nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessagesFact {
-    /// Those that are to be shown, ordered by when they were sent.
+    /// The sampled messages, ordered by send time.
     pub shown: Vec<MessageFact>,
     /// How many there were in all.
     pub total: u64,
-    /// Which are shown, as the end of a sentence: `those sent from 5 s to 5.2 s, around the first fault`.
+    /// Describes the sample, as the end of a sentence: `those sent from 5 s to 5.2 s, around the first fault`.
     pub chosen: String,
 }
 
@@ -127,7 +127,7 @@ pub struct MessageFact {
     pub what: String,
     /// When it was sent.
     pub sent_micros: u64,
-    /// When it arrived, or was lost; `None` when it was still under way at the end.
+    /// When it arrived or was lost; `None` if it was still in flight at the end.
     pub ended_micros: Option<u64>,
     /// Why it was lost; `None` when it was not.
     pub lost: Option<String>,

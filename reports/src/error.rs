@@ -1,6 +1,6 @@
-//! Why a report was not written, and what to do about it.
+//! Errors in writing a report.
 //!
-//! What a user can cure (a directory, a file) names the path; the rest is a bug of ours and says so.
+//! File system errors name the path. The other errors indicate a bug.
 
 use std::io;
 use std::path::PathBuf;
@@ -8,31 +8,31 @@ use std::path::PathBuf;
 /// Why a report was not written.
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
-    /// The directory could not be made: choose another, or free its name.
+    /// The directory could not be created.
     #[error("cannot create the report's directory {}: {source}", .path.display())]
     CreateDirectory {
         /// The directory.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A file could not be written: see whether the disk is full, or the file protected.
+    /// A file could not be written, for example because the disk is full or the file is read-only.
     #[error("cannot write {}: {source}", .path.display())]
     WriteFile {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
-    /// A picture could not be drawn, which is a bug of ours: please report it with the facts.
+    /// A chart could not be drawn. This is a bug: please report it with the input.
     #[error("cannot draw {picture}: {detail}")]
     Draw {
-        /// The picture.
+        /// The chart's file name.
         picture: &'static str,
-        /// What the chart library said.
+        /// The chart library's error message.
         detail: String,
     },
-    /// The facts could not be turned into JSON, which is a bug of ours: please report it.
+    /// The results could not be serialised to JSON. This is a bug: please report it.
     #[error("cannot turn the facts into JSON: {0}")]
     Json(#[from] serde_json::Error),
 }

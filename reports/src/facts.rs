@@ -1,4 +1,4 @@
-//! What is known of one run: plain structs that serde can write and read, filled by whoever ran it.
+//! The results of one run: plain serde structs that the caller fills.
 //!
 //! ```text
 //!   0 µs                                                          virtual_micros
@@ -8,25 +8,24 @@
 //!   ├─bucket─┼─bucket─┼─bucket─┼─ ...  each bucket_micros wide            │
 //! ```
 //!
-//! All times are virtual microseconds since the run began, except `wall_micros`. `report.json` is a [`RunFacts`] as it
-//! stands; its `trace` and `speed_ratio` are the keys that scripts compare. Latencies of operations that ended `fail` or
-//! `unknown` belong to no percentile.
+//! All times except `wall_micros` are virtual microseconds since the run began. `report.json` is a serialised [`RunFacts`]; scripts
+//! compare its `trace` and `speed_ratio` keys. Latency percentiles exclude operations that ended `fail` or `unknown`.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The judgement on a whole run.
+/// The verdict on a whole run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
-    /// Every expectation was met, by a run in which enough happened to prove it.
+    /// The run passed: every expectation was exercised and met.
     Holds,
     /// At least one expectation was not met.
     Fails,
-    /// Too little happened to prove anything: a fault met no traffic, a kind of operation hardly ran.
+    /// Too little happened to prove anything: a fault hit no traffic, or a kind of operation hardly ran.
     Vacuous,
-    /// A check ran out of its bound before it knew.
+    /// A check reached its limit without a result.
     Undecided,
 }
 
@@ -74,7 +73,7 @@ pub enum Held {
     No,
     /// There was nothing, or not enough, to examine.
     Vacuous,
-    /// The check reached its bound before it knew.
+    /// The check reached its limit without a result.
     Undecided,
 }
 
@@ -90,18 +89,18 @@ impl Held {
     }
 }
 
-/// One expectation of the scenario, or one that every run has, and what was seen of it.
+/// The result of one expectation, declared by the scenario or built in.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExpectationFact {
     /// As the scenario names it: `stale_reads`.
     pub name: String,
-    /// What was demanded, in the scenario's words: `>= 1`.
+    /// The required value, as the scenario writes it: `>= 1`.
     pub demanded: String,
-    /// What was seen, in the same words.
+    /// The observed value, in the same form.
     pub observed: String,
     /// How many operations, pairs or rows the check looked at.
     pub examined: u64,
-    /// Whether the demand was met.
+    /// Whether the expectation was met.
     pub held: Held,
     /// One sentence for the reader, or empty.
     pub note: String,
@@ -114,15 +113,15 @@ pub struct PhaseFact {
     pub name: String,
     /// The first microsecond.
     pub from_micros: u64,
-    /// The first microsecond that no longer belongs to it.
+    /// The end, exclusive.
     pub until_micros: u64,
     /// Operations invoked; the sum of the three outcomes.
     pub operations: u64,
     /// Of those, acknowledged.
     pub ok: u64,
-    /// Of those, refused without effect.
+    /// Of those, failed without effect.
     pub fail: u64,
-    /// Of those, neither: a timeout may still take effect.
+    /// Of those, indeterminate: an operation that timed out may still take effect.
     pub unknown: u64,
 }
 
@@ -131,17 +130,17 @@ pub struct PhaseFact {
 pub struct FaultFact {
     /// What it was: `power lost`, `partition`. Faults with the same name and targets share a row.
     pub name: String,
-    /// Whom it struck: `n3`, `n1 n2 | n3 n4 n5`. May be empty.
+    /// The affected nodes: `n3`, `n1 n2 | n3 n4 n5`. May be empty.
     pub targets: String,
     /// When it began.
     pub at_micros: u64,
-    /// When it was healed; `None` for what has no duration (a clock step, a wiped disk).
+    /// When it was healed; `None` for an instantaneous fault (a clock step, a wiped disk).
     pub until_micros: Option<u64>,
-    /// Messages or operations that it hit. A fault that met nothing proves nothing.
+    /// Hit count: the messages or operations affected. A fault without hits proves nothing.
     pub met: u64,
 }
 
-/// Something that a database without faults would not have shown, at one moment.
+/// An observation that a fault-free database would not have produced.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnomalyFact {
     /// When the operation that showed it ended.
@@ -150,8 +149,8 @@ pub struct AnomalyFact {
     pub kind: String,
     /// Which operation saw what, and what it should have seen.
     pub sentence: String,
-    /// The smallest sub-history that shows it, as ids of [`RunDetail`](crate::detail::RunDetail): first the operation that is
-    /// wrong, then those that prove it. Empty where no operation is to blame.
+    /// The minimal sub-history, as operation ids in [`RunDetail`](crate::detail::RunDetail): first the anomalous operation, then the
+    /// witnesses. Empty if the anomaly involves no operation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub operations: Vec<u64>,
 }
@@ -167,9 +166,9 @@ pub struct KindFact {
     pub operations: u64,
     /// Of those, acknowledged.
     pub ok: u64,
-    /// Of those, refused without effect.
+    /// Of those, failed without effect.
     pub fail: u64,
-    /// Of those, neither.
+    /// Of those, indeterminate.
     pub unknown: u64,
 }
 
@@ -184,35 +183,35 @@ pub struct LatencyFact {
     pub count: u64,
     /// The median.
     pub p50_micros: u64,
-    /// Nine of ten were no slower.
+    /// The 90th percentile.
     pub p90_micros: u64,
-    /// 99 of 100 were no slower.
+    /// The 99th percentile.
     pub p99_micros: u64,
-    /// 999 of 1,000 were no slower.
+    /// The 99.9th percentile.
     pub p999_micros: u64,
-    /// The slowest.
+    /// The maximum.
     pub max_micros: u64,
 }
 
-/// The operations that ended in one stretch of `bucket_micros`.
+/// The operations that ended in one interval of `bucket_micros`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BucketFact {
     /// Where the bucket begins.
     pub at_micros: u64,
-    /// Operations that ended acknowledged.
+    /// Operations acknowledged.
     pub ok: u64,
-    /// Operations that ended refused, without effect.
+    /// Operations that failed without effect.
     pub fail: u64,
-    /// Operations that ended as neither.
+    /// Operations with an indeterminate outcome.
     pub unknown: u64,
-    /// The median of the acknowledged ones' latency; `None` when there was none, or nobody took it.
+    /// Latency of acknowledged operations, p50; `None` if there were none or it was not measured.
     #[serde(default)]
     pub p50_micros: Option<u64>,
-    /// The 99th percentile of the acknowledged ones' latency; `None` when there was none.
+    /// Latency of acknowledged operations, p99; `None` if there were none.
     pub p99_micros: Option<u64>,
 }
 
-/// One number worth knowing: messages sent, syncs, read repairs.
+/// A named counter, such as messages sent, syncs or read repairs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CounterFact {
     /// What was counted, unit included: `bytes written`.
@@ -226,7 +225,7 @@ pub struct CounterFact {
 pub struct RunFacts {
     /// The scenario's name, which reads like a sentence.
     pub scenario: String,
-    /// What the scenario teaches.
+    /// The scenario's description.
     pub about: String,
     /// Its file, as the user gave it: the report shows how to replay it.
     pub file: String,
@@ -234,33 +233,33 @@ pub struct RunFacts {
     pub seed: u64,
     /// The cluster in one line: `5 nodes, replication 3, 128 partitions`.
     pub cluster: String,
-    /// The judgement.
+    /// The verdict.
     pub verdict: Verdict,
-    /// What broke the run off or made it fail, when the expectations do not say it.
+    /// Why the run aborted or failed, if the expectations do not explain it.
     pub failure: Option<String>,
     /// The trace hash in hexadecimal digits.
     pub trace: String,
     /// One row each in the verdict table, in the scenario's order.
     pub expectations: Vec<ExpectationFact>,
-    /// In order of time.
+    /// The phases, in time order.
     pub phases: Vec<PhaseFact>,
-    /// In order of time.
+    /// The injected faults, in time order.
     pub faults: Vec<FaultFact>,
-    /// In order of time.
+    /// The anomalies, in time order.
     pub anomalies: Vec<AnomalyFact>,
-    /// In the order in which they are to be shown.
+    /// Outcomes by kind of operation, in display order.
     pub kinds: Vec<KindFact>,
-    /// In the order in which they are to be shown.
+    /// Latency percentiles, in display order.
     pub latencies: Vec<LatencyFact>,
     /// Width of each bucket of `throughput`.
     pub bucket_micros: u64,
-    /// In order of time.
+    /// Outcomes per time bucket, in time order.
     pub throughput: Vec<BucketFact>,
-    /// In the order in which they are to be shown.
+    /// The counters, in display order.
     pub counters: Vec<CounterFact>,
-    /// How long the run was inside the sealed world.
+    /// Simulated duration of the run.
     pub virtual_micros: u64,
-    /// How long it took outside. Not a fact of the seed: it differs from run to run.
+    /// Wall time of the run. The seed does not determine it.
     pub wall_micros: u64,
     /// Virtual over wall time, see [`speed_ratio`].
     pub speed_ratio: f64,

@@ -1,8 +1,8 @@
-//! Puts a report into a directory.
+//! Writes reports to a directory.
 //!
 //! ```text
-//!   DIRECTORY/report.md      the report to read, shows the two pictures
-//!             report.json    the facts as they stand; `trace` and `speed_ratio` are keys of it
+//!   DIRECTORY/report.md      the Markdown report, which embeds the two charts
+//!             report.json    the serialised results, including `trace` and `speed_ratio`
 //!             timeline.svg   operations over virtual time, with the faults above them
 //!             latency.svg    the 99th percentile over virtual time, and the percentiles of each kind
 //!             report.html    all of it and every operation, in one page
@@ -14,8 +14,7 @@
 //!   cap.html, cap.md, cap.csv, cap-unanswered.svg, cap-stale.svg, cap-lost.svg, cap-latency.svg
 //! ```
 //!
-//! Files that are there already are replaced. A report is not data: nothing is synced, and after a failure some of the
-//! files may be there.
+//! Existing files are overwritten. Nothing is synced, and a failure may leave some of the files behind.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -32,16 +31,16 @@ use crate::markdown::markdown;
 use crate::run_page::run_page;
 use crate::svg::{Screen, latency_svg, timeline_svg};
 
-/// Where the four files of a report are.
+/// The paths of a run report's four files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Written {
-    /// The report to read.
+    /// The Markdown report.
     pub markdown: PathBuf,
-    /// The facts.
+    /// The results as JSON.
     pub json: PathBuf,
-    /// The picture of operations and faults.
+    /// The chart of operations and faults.
     pub timeline: PathBuf,
-    /// The picture of latencies.
+    /// The latency chart.
     pub latency: PathBuf,
 }
 
@@ -58,14 +57,14 @@ pub fn write(directory: &Path, facts: &RunFacts) -> Result<Written, ReportError>
     })
 }
 
-/// Writes the page of a run into `directory`; returns where it is.
+/// Writes the HTML page of a run into `directory` and returns its path.
 pub fn write_page(directory: &Path, facts: &RunFacts, detail: &RunDetail) -> Result<PathBuf, ReportError> {
     let page = run_page(facts, detail)?;
     create(directory)?;
     write_file(directory, "report.html", &page)
 }
 
-/// Writes the report of a campaign into `directory`; returns where its page is.
+/// Writes the report of a campaign into `directory` and returns the path of its HTML page.
 pub fn write_campaign(directory: &Path, facts: &CampaignFacts) -> Result<PathBuf, ReportError> {
     let page = campaign::campaign_page(facts)?;
     create(directory)?;
@@ -78,7 +77,7 @@ pub fn write_campaign(directory: &Path, facts: &CampaignFacts) -> Result<PathBuf
     write_file(directory, "campaign.html", &page)
 }
 
-/// Writes the CAP report into `directory`; returns where its page is.
+/// Writes the CAP report into `directory` and returns the path of its HTML page.
 pub fn write_cap(directory: &Path, facts: &CapFacts) -> Result<PathBuf, ReportError> {
     create(directory)?;
     write_file(directory, "cap.md", &cap::cap_markdown(facts))?;
@@ -89,7 +88,7 @@ pub fn write_cap(directory: &Path, facts: &CapFacts) -> Result<PathBuf, ReportEr
     write_file(directory, "cap.html", &cap::cap_page(facts))
 }
 
-/// Writes what no run reached into `directory`; returns where its page is.
+/// Writes the coverage report into `directory` and returns the path of its HTML page.
 pub fn write_coverage(directory: &Path, facts: &CoverageFacts) -> Result<PathBuf, ReportError> {
     let json = serde_json::to_string_pretty(facts)? + "\n";
     create(directory)?;
@@ -97,7 +96,7 @@ pub fn write_coverage(directory: &Path, facts: &CoverageFacts) -> Result<PathBuf
     write_file(directory, "coverage.html", &coverage::coverage_page(facts))
 }
 
-/// Writes where the bytes go into `directory`; returns where its page is.
+/// Writes the amplification report of one simulation into `directory` and returns the path of its HTML page.
 pub fn write_amplification(directory: &Path, facts: &AmplificationFacts) -> Result<PathBuf, ReportError> {
     let page = amplification::amplification_page(facts)?;
     create(directory)?;
@@ -113,7 +112,7 @@ pub fn write_amplification(directory: &Path, facts: &AmplificationFacts) -> Resu
     write_file(directory, "amplification.html", &page)
 }
 
-/// Writes the amplification report into `directory`; returns where its page is.
+/// Writes the compaction simulator's validation report into `directory` and returns the path of its HTML page.
 pub fn write_evidence(directory: &Path, facts: &EvidenceFacts) -> Result<PathBuf, ReportError> {
     let page = evidence::evidence_page(facts)?;
     let json = serde_json::to_string_pretty(facts)? + "\n";

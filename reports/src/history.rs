@@ -1,12 +1,12 @@
-//! A history that has no order, as a page that opens from a file: words, the fewest calls that show it, and a picture.
+//! An HTML page for a linearizability check: each violation with a minimal set of calls and a diagram.
 //!
 //! ```text
-//!   process 1   ├─● write 5 ─┤                       bars    calls, from invocation to completion, in the order of events
-//!   process 2         ├─● write 7 ─┤                 ●       where they take effect in an order of all that came before
-//!   process 3                          ├ read 5 ┤   red     the first call that fits nowhere; filled: it takes part in it
+//!   process 1   ├─● write 5 ─┤                       bars    calls, from invocation to completion, in event order
+//!   process 2         ├─● write 7 ─┤                 ●       linearization points of the longest linearizable prefix
+//!   process 3                          ├ read 5 ┤   red     the first call that cannot be linearized; darker: the minimal set
 //! ```
 //!
-//! The page is one file without scripts, and needs nothing from anywhere. Whatever comes from a history is escaped.
+//! The page is one self-contained file without scripts. All text from the history is escaped.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -19,28 +19,28 @@ const ROW: f64 = 40.0;
 const LEFT: f64 = 110.0;
 const TOP: f64 = 16.0;
 
-/// What is known of a judged history.
+/// The result of checking a history for linearizability.
 #[derive(Debug, Clone, Serialize)]
 pub struct HistoryFacts {
     /// Its file.
     pub file: String,
-    /// The object that was called.
+    /// The model that the history was checked against.
     pub model: String,
-    /// Keys judged.
+    /// Keys checked.
     pub keys: u64,
-    /// Calls judged.
+    /// Calls checked.
     pub calls: u64,
-    /// Keys that have no order.
+    /// Keys that are not linearizable.
     pub failed_keys: u64,
     /// Keys without a verdict, each with the reason.
     pub undecided: Vec<UndecidedFacts>,
-    /// What is wrong, of the first keys that fail.
+    /// Details of the first keys that failed.
     pub violations: Vec<ViolationFacts>,
     /// Bytes read.
     pub bytes: u64,
     /// Time that reading took.
     pub read_seconds: f64,
-    /// Time that judging took.
+    /// Time that the check took.
     pub check_seconds: f64,
 }
 
@@ -51,28 +51,28 @@ pub struct UndecidedFacts {
     pub key: String,
     /// Its calls.
     pub calls: u64,
-    /// Why.
+    /// Why the check was inconclusive.
     pub reason: String,
 }
 
-/// One key that has no order.
+/// A linearizability violation on one key.
 #[derive(Debug, Clone, Serialize)]
 pub struct ViolationFacts {
     /// The key.
     pub key: String,
     /// What is wrong.
     pub sentence: String,
-    /// Acknowledged calls that had completed before, and have an order.
+    /// Acknowledged calls in the longest linearizable prefix.
     pub prefix_calls: u64,
     /// Acknowledged calls of the key.
     pub completed_calls: u64,
-    /// What the object may have held.
+    /// The possible states of the object after that prefix.
     pub states: Vec<String>,
-    /// Whether there are more possibilities.
+    /// Whether `states` is truncated.
     pub more_states: bool,
-    /// The fewest calls that show it.
+    /// The smallest set of calls found that shows the violation.
     pub needed: Vec<BarFacts>,
-    /// What is drawn.
+    /// The calls in the diagram.
     pub bars: Vec<BarFacts>,
 }
 
@@ -81,29 +81,29 @@ pub struct ViolationFacts {
 pub struct BarFacts {
     /// The process that called.
     pub process: i64,
-    /// What it called, and what came back.
+    /// The operation and its result.
     pub label: String,
     /// Lines and times.
     pub place: String,
-    /// The place of its invocation among all events.
+    /// Index of its invocation among all events.
     pub from: u32,
-    /// The place of its completion; none when the outcome is unknown.
+    /// Index of its completion; `None` if the outcome is unknown.
     pub until: Option<u32>,
-    /// Where it takes effect, among all events.
+    /// Its linearization point, on the scale of event indexes.
     pub point: Option<f64>,
-    /// Whether it is among the fewest.
+    /// Whether it is in the minimal set.
     pub is_needed: bool,
-    /// Whether it is the one that fits nowhere.
+    /// Whether it is the call that cannot be linearized.
     pub is_culprit: bool,
 }
 
-/// What is said beside the facts. Made by `Remarks::default()`.
+/// Optional annotations for the page. Start from `Remarks::default()`.
 #[derive(Debug, Clone, Default, Serialize)]
 #[non_exhaustive]
 pub struct Remarks {
-    /// The verdict in a word: `linearizable`, `not linearizable`, `undecided`, or `nothing judged`. Empty: as the facts say.
+    /// The verdict: `linearizable`, `not linearizable`, `undecided` or `nothing judged`. If empty, it is derived from the results.
     pub verdict: String,
-    /// What the verdict hangs on, in sentences.
+    /// Caveats and assumptions of the verdict, as sentences.
     pub notes: Vec<String>,
     /// The names of clients, by the negative numbers that stand for them.
     pub clients: BTreeMap<i64, String>,
@@ -130,12 +130,12 @@ svg text{font:12px system-ui,sans-serif;fill:var(--ink)}svg .row{stroke:var(--li
 svg .bar{fill:var(--bar);stroke:var(--faint)}svg .needed{fill:var(--needed)}svg .wrong{stroke:var(--wrong);stroke-width:2.5}\
 svg .open{stroke-dasharray:4 3}svg .point{fill:var(--point)}svg .misfit{stroke:var(--wrong);stroke-width:2.5}";
 
-/// The page.
+/// Renders the result of a linearizability check as an HTML page.
 pub fn history_page(facts: &HistoryFacts) -> String {
     history_page_with(facts, &Remarks::default())
 }
 
-/// The page, with what is said beside the facts.
+/// Like [`history_page`], with annotations.
 pub fn history_page_with(facts: &HistoryFacts, remarks: &Remarks) -> String {
     let mut page = String::new();
     let HistoryFacts { file, model, keys, calls, failed_keys, violations, undecided, .. } = facts;
@@ -199,7 +199,7 @@ fn section(page: &mut String, violation: &ViolationFacts, remarks: &Remarks) {
     );
 }
 
-/// Where the events of the drawn calls stand, side by side.
+/// The x axis: the events of the drawn calls, evenly spaced.
 struct Axis {
     places: Vec<u32>,
 }
@@ -293,7 +293,7 @@ fn draw(svg: &mut String, axis: &Axis, bar: &BarFacts, y: f64, name: &str) {
     svg.push_str("</g>");
 }
 
-/// Text that is nothing but text to a browser.
+/// Escapes text for HTML.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {

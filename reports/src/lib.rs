@@ -1,30 +1,30 @@
-//! Reports: facts about a run become words, tables and pictures. The crate knows no other crate of the house.
+//! Renders the results of simulation runs as text, tables, charts and HTML. Depends on no other crate of the workspace.
 //!
-//! The rooms, in the order in which facts pass through them:
+//! The modules, in the order of data flow:
 //!
 //! ```text
-//!   facts      what is known of a run: plain serde structs, defined here, filled by whoever ran it; also report.json
-//!   detail     its operations, their consistency reports and some messages: too much for report.json
-//!     ├─ numbers   how a number is written for a person: 1.24 ms, 12,000, 99.2%
-//!     ├─ band      which faults share a row of the timeline, and where; the same for text and pictures
-//!     ├─ tables    rows of words, folded for a terminal or in Markdown
-//!     ├─ rows      the tables that both have
+//!   facts      the results of a run: plain serde structs that the caller fills; serialised as report.json
+//!   detail     the run's operations, their consistency reports and sampled messages: too large for report.json
+//!     ├─ numbers   number formatting: 1.24 ms, 12,000, 99.2%
+//!     ├─ band      layout of faults in timeline rows, shared by text and charts
+//!     ├─ tables    table rendering for a terminal and for Markdown
+//!     ├─ rows      the tables that the output formats share
 //!     │
-//!     ├─▶ text      80 columns for a terminal; the last line is the speed
-//!     ├─▶ markdown  report.md, which shows the two pictures
+//!     ├─▶ text      the 80-column terminal report
+//!     ├─▶ markdown  report.md, which embeds the two charts
 //!     ├─▶ svg       timeline.svg and latency.svg
-//!     └─▶ run_page  report.html, of facts and detail; page is what all pages have in common
-//!   campaign    results.jsonl in, causes, coverage and speed out
-//!   cap         runs of every cell in, the CAP report out; statistics has the intervals
-//!   amplification   where the bytes of a compaction strategy go: what it writes, keeps and reads, and why
-//!   evidence    whether what the simulator says of it can be believed, and what filters, caches and all else cost
-//!   coverage    which code no run reached, the largest function first
-//!   history     a page of its own: a history without an order, from facts of its own, with a picture
-//!   files       puts files into a directory; error says why it could not
+//!     └─▶ run_page  report.html, from facts and detail; page has the shared HTML layout
+//!   campaign        summarises results.jsonl: failure causes, coverage and speed
+//!   cap             the CAP report; statistics computes its confidence intervals
+//!   amplification   write, space and read amplification of a compaction strategy
+//!   evidence        validation of the compaction simulator; the cost of filters, caches and other structures
+//!   coverage        code that no run reached, largest function first
+//!   history         an HTML page for linearizability violations
+//!   files           writes reports to a directory; error has the error type
 //! ```
 //!
-//! Nothing here judges: verdicts come in as facts. Nothing here reads a clock or draws a random number, so the same facts
-//! give the same bytes. Charts use floats; decisions of the laboratory never depend on them.
+//! This crate checks nothing: verdicts are inputs. It uses no clock and no randomness, so the same input gives the same bytes. Charts use
+//! floating point, but no decision of the simulator depends on them.
 
 #![warn(missing_docs, unreachable_pub)]
 

@@ -1,8 +1,8 @@
-//! The report as Markdown: what the terminal shows, with the two pictures, and what a reader needs who was not there.
+//! The Markdown report of a run: the terminal report plus the two charts, replay instructions and an explanation of the verdicts.
 //!
 //! ```text
-//!   # scenario               what it teaches, the verdict and what that means, how to replay it
-//!   ## Expectations          held, demanded, observed, examined, and the notes
+//!   # scenario               description, verdict and its meaning, replay command
+//!   ## Expectations          result, required and observed values, number examined, notes
 //!   ## Timeline              timeline.svg, then fault by fault
 //!   ## Anomalies             the first of them; report.json has all
 //!   ## Operations, Latency   by kind and phase; latency.svg
@@ -10,7 +10,7 @@
 //!   ## What the verdicts mean
 //! ```
 //!
-//! The pictures are named relative to the report: they lie beside it.
+//! The charts are linked by relative path and must be in the same directory.
 
 use crate::facts::{RunFacts, Verdict};
 use crate::numbers::{count, moment};
@@ -18,7 +18,7 @@ use crate::rows;
 use crate::tables::{Column, Rows, escape, plain};
 use crate::text::speed;
 
-/// How many anomalies, and how many faults, are told one by one.
+/// Limit on the anomalies listed, and on the faults listed.
 const ROWS_SHOWN: usize = 50;
 
 /// The report of a run as Markdown, ending in a line break. It shows `timeline.svg` and `latency.svg`.
@@ -57,12 +57,12 @@ fn opening(facts: &RunFacts) -> String {
     page
 }
 
-/// The command that runs it again.
+/// The command that replays the run.
 pub(crate) fn replay(facts: &RunFacts) -> String {
     format!("storm run {} --seed {}", shell_word(&plain(&facts.file)), facts.seed)
 }
 
-/// The verdict as what a run does.
+/// The verdict as a verb phrase.
 fn says(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Holds => "holds",
@@ -72,7 +72,7 @@ fn says(verdict: Verdict) -> &'static str {
     }
 }
 
-/// A path as a shell takes it: quoted when it holds anything but letters, digits and a few harmless marks.
+/// Quotes a path for a shell, unless it has only safe characters.
 pub(crate) fn shell_word(path: &str) -> String {
     let harmless = |char: char| char.is_alphanumeric() || "/._-+:".contains(char);
     if !path.is_empty() && path.chars().all(harmless) {

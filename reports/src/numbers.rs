@@ -1,11 +1,11 @@
-//! How a number is written for a person: three significant digits, a unit, thousands apart.
+//! Number formatting: three significant digits, units and thousands separators.
 //!
 //! ```text
 //!   duration(1_240)      1.24 ms        duration(0)    0 µs      duration(61_000_000)   61.0 s
 //!   count(12_000)        12,000         share(995, 1_000)  99.5%
 //! ```
 //!
-//! Integers throughout: rounding is to the nearest, except shares, which are rounded down, so that 100.0% means all.
+//! Values are rounded to the nearest, except percentages, which are rounded down so that 100.0% means all.
 
 /// A duration with three significant digits and its unit; seconds keep one decimal from 10 s up.
 pub(crate) fn duration(micros: u64) -> String {
@@ -39,7 +39,7 @@ pub(crate) fn seconds_short(micros: u64) -> String {
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
 }
 
-/// A whole number with its thousands apart: `12,000`.
+/// Formats an integer with thousands separators: `12,000`.
 pub fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
@@ -52,7 +52,7 @@ pub fn count(number: u64) -> String {
     text
 }
 
-/// Bytes with three digits and a unit of thousands.
+/// Formats bytes with three significant digits and a decimal (SI) unit.
 pub(crate) fn bytes(bytes: f64) -> String {
     let units = ["bytes", "kB", "MB", "GB", "TB", "PB"];
     let (mut value, mut unit) = (bytes, 0);
@@ -69,8 +69,8 @@ pub(crate) fn bytes(bytes: f64) -> String {
     format!("{text} {}", units[unit])
 }
 
-/// A whole number in at most seven characters: as [`count`] writes it below a million, above it cut to three digits and
-/// `M`, `G`, `T`, `P` or `E` for thousands of thousands and so on.
+/// Formats an integer in at most seven characters: like [`count`] below a million, otherwise truncated to three digits with the suffix
+/// `M`, `G`, `T`, `P` or `E`.
 pub(crate) fn count_short(number: u64) -> String {
     let (mut unit, mut units) = (1_000_000, "MGTPE".chars());
     if number < unit {
@@ -86,7 +86,7 @@ pub(crate) fn count_short(number: u64) -> String {
     format!("{digits} {}", name.unwrap_or('E'))
 }
 
-/// `part` of `whole` in percent with one decimal, rounded down; `-` when there is no whole.
+/// `part` of `whole` in percent with one decimal, rounded down; `-` if `whole` is 0.
 pub(crate) fn share(part: u64, whole: u64) -> String {
     if whole == 0 {
         return "-".to_string();

@@ -1,8 +1,8 @@
-//! The tables that the terminal and the Markdown report have in common: facts as rows of words.
+//! The tables that the terminal, Markdown and HTML reports of a run share.
 //!
 //! ```text
-//!   facts.phases ──▶ Rows { columns, rows } ──▶ terminal()   80 columns, folded
-//!                                           └─▶ markdown()   one line a row
+//!   facts.phases ──▶ Rows { columns, rows } ──▶ terminal()   80 columns, wrapped
+//!                                           └─▶ markdown()   one line per row
 //! ```
 
 use crate::facts::{LatencyFact, RunFacts};
@@ -12,7 +12,7 @@ use crate::tables::{
     Rows,
 };
 
-/// Expectation by expectation, without the notes.
+/// One row per expectation, without the notes.
 pub(crate) fn expectations(facts: &RunFacts) -> Rows {
     let columns = vec![Words("held"), Words("expectation"), Words("demanded"), Words("observed"), Number("examined")];
     let mut rows = Rows::new(columns);

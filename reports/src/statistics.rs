@@ -1,56 +1,56 @@
-//! Shares and percentiles with intervals, where runs are independent of each other and operations within a run are not.
+//! Confidence intervals for proportions and medians, where runs are independent but the operations within a run are correlated.
 //!
 //! ```text
-//!   run 1   ok ok ok -- -- -- ok        one partition fails a hundred operations of a run at once, so a run is one
-//!   run 2   ok ok ok ok ok ok ok        observation, not a thousand: the interval is as wide as runs differ
+//!   run 1   ok ok ok -- -- -- ok        one partition fails many operations of a run at once, so each run is one
+//!   run 2   ok ok ok ok ok ok ok        sample, and the interval reflects the variance between runs
 //!
-//!   share        sum of parts / sum of wholes, variance between runs by linearization (Cochran 1977, section 6)
-//!   interval     Wilson's (1927) for as many independent draws as would vary as much (Korn and Graubard 1998)
-//!   median       of one figure a run, between two order statistics: exact whatever the distribution is
+//!   share        ratio estimator; variance between runs by linearization (Cochran 1977, section 6)
+//!   interval     Wilson's (1927), with the effective sample size (Korn and Graubard 1998)
+//!   median       of one value per run, bounded by two order statistics: distribution-free
 //! ```
 //!
-//! All intervals are of 95%. A share of 0 or 1 in every run shows no variance to estimate: then each run counts as one draw,
-//! as if all its operations stood or fell together. That is the widest interval that the data allow, and never too narrow.
+//! All intervals are 95%. If the proportion is 0 or 1 in every run, there is no variance to estimate, and each run counts as one sample,
+//! as if its operations were perfectly correlated. This is conservative: it gives the widest interval that the data allow.
 
-/// 97.5% of a normal distribution lie below.
+/// The 97.5% quantile of the standard normal distribution.
 const Z: f64 = 1.959_963_984_540_054;
 
-/// 97.5% of Student's distribution with 1 to 30 degrees of freedom lie below.
+/// The 97.5% quantiles of Student's t distribution for 1 to 30 degrees of freedom.
 const STUDENT: [f64; 30] = [
     12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228, 2.201, 2.179, 2.160, 2.145, 2.131, 2.120,
     2.110, 2.101, 2.093, 2.086, 2.080, 2.074, 2.069, 2.064, 2.060, 2.056, 2.052, 2.048, 2.045, 2.042,
 ];
 
-/// From so many values on, ranks come from the normal approximation: 0.5 to that power is still a number before.
+/// Above this many values, ranks use the normal approximation. Up to it, 0.5^n does not underflow.
 const EXACT_RANKS_MOST: usize = 500;
 
-/// A share with its interval.
+/// A proportion with its 95% confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Share {
-    /// What was counted.
+    /// The numerator.
     pub part: u64,
-    /// Of how many.
+    /// The denominator.
     pub whole: u64,
-    /// The share; with several strata not simply `part / whole`, since each stratum weighs the same.
+    /// The proportion. Strata have equal weight, so with several it can differ from `part / whole`.
     pub value: f64,
     /// The lower end of the interval.
     pub low: f64,
     /// The upper end of the interval.
     pub high: f64,
-    /// How many runs had anything to count.
+    /// Number of runs with a non-zero denominator.
     pub runs: u64,
 }
 
-/// The share of all runs together, from each run's part and whole; `None` when there is no whole.
+/// The pooled proportion, from each run's (numerator, denominator); `None` if all denominators are 0.
 pub fn share(runs: &[(u64, u64)]) -> Option<Share> {
     stratified_share(&[runs.to_vec()])
 }
 
-/// The mean of the strata's shares, each weighing the same. A stratum is a list of each run's part and whole, the runs in
-/// the same order in each; strata without a whole are left out.
+/// The unweighted mean of the strata's proportions. Each stratum lists (numerator, denominator) per run, in the same run order.
+/// Strata whose denominators are all 0 are ignored.
 ///
 /// # Panics
-/// When strata differ in their number of runs, or a part is more than its whole.
+/// If strata differ in their number of runs, or a numerator exceeds its denominator.
 pub fn stratified_share(strata: &[Vec<(u64, u64)>]) -> Option<Share> {
     let all = strata.iter().flatten();
     assert!(all.clone().all(|(part, whole)| part <= whole), "a part is never more than its whole");
@@ -78,7 +78,7 @@ pub fn stratified_share(strata: &[Vec<(u64, u64)>]) -> Option<Share> {
     Some(Share { part, whole, value, low, high, runs })
 }
 
-/// Wilson's interval for a share seen in `draws` independent draws.
+/// Wilson's score interval for a proportion observed in `draws` independent trials.
 pub fn wilson(value: f64, draws: f64) -> (f64, f64) {
     let square = Z * Z / draws;
     let centre = (value + square / 2.0) / (1.0 + square);
@@ -96,8 +96,7 @@ fn variance_of_sum(residuals: &[f64], runs: u64) -> f64 {
     squares * runs as f64 / (runs - 1) as f64
 }
 
-/// How many independent draws would vary as much as the runs do: never more than there were operations, and fewer when
-/// few runs say little about how runs vary.
+/// The effective sample size: at most the number of operations, and reduced when the variance is estimated from few runs.
 fn draws(value: f64, variance: f64, runs: u64, whole: u64) -> f64 {
     let spread = value * (1.0 - value);
     if variance <= 0.0 || spread <= 0.0 {
@@ -107,7 +106,7 @@ fn draws(value: f64, variance: f64, runs: u64, whole: u64) -> f64 {
     ((spread / variance).min(whole as f64) * (Z / student) * (Z / student)).max(1.0)
 }
 
-/// Below which 97.5% of Student's distribution lie: from the table, and beyond it interpolated in the inverse.
+/// The 97.5% quantile of Student's t: from the table, or beyond it interpolated in 1/`freedom`.
 fn student(freedom: u64) -> f64 {
     let last = STUDENT.len() as u64;
     match freedom {
@@ -117,18 +116,18 @@ fn student(freedom: u64) -> f64 {
     }
 }
 
-/// The median of one figure a run, and the order statistics between which it lies.
+/// The median of one value per run, with its 95% confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Median {
     /// The median.
     pub value: u64,
-    /// The ends of the interval; `None` with fewer than six figures, of which no two are 95% sure.
+    /// The interval, as two order statistics; `None` with fewer than six values, which cannot reach 95%.
     pub interval: Option<(u64, u64)>,
-    /// How many figures.
+    /// Number of values.
     pub count: u64,
 }
 
-/// The median of some figures; `None` when there are none.
+/// The median of the values; `None` if there are none.
 pub fn median(mut figures: Vec<u64>) -> Option<Median> {
     figures.sort_unstable();
     let value = *figures.get(figures.len().checked_sub(1)? / 2)?;

@@ -1,12 +1,12 @@
-//! Tables, for a terminal of 80 columns and for Markdown, and the folding of sentences.
+//! Table rendering for an 80-column terminal and for Markdown, and text wrapping.
 //!
 //! ```text
-//!   held  expectation  demanded  observed  examined      numbers stand right and are never folded,
-//!   yes   lost_writes  0         0            1,204      words stand left and fold within their column
+//!   held  expectation  demanded  observed  examined      numbers are right-aligned and never wrap,
+//!   yes   lost_writes  0         0            1,204      text is left-aligned and wraps within its column
 //! ```
 //!
-//! Widths are counted in characters: everything that we write ourselves is one column wide each. Control characters in
-//! what scenarios and errors say (a line break, an escape) are shown as spaces, so no fact can break the layout.
+//! Widths are counted in characters; every character that this crate emits is one column wide. Control characters in scenario text and
+//! error messages are replaced by spaces, so that input cannot break the layout.
 
 use comfy_table::presets::{ASCII_MARKDOWN, NOTHING};
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Table};
@@ -14,12 +14,12 @@ use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Table};
 /// How wide a terminal report may be.
 pub(crate) const COLUMNS: usize = 80;
 
-/// A column's heading, and whether it holds words or numbers.
+/// A column's heading, and whether it holds text or numbers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Column {
-    /// Stands left; may fold.
+    /// Left-aligned; may wrap.
     Words(&'static str),
-    /// Stands right; keeps its width.
+    /// Right-aligned; never wraps.
     Number(&'static str),
 }
 
@@ -80,7 +80,7 @@ impl Rows {
         let mut table = self.build(escape);
         table.load_style(ASCII_MARKDOWN).set_content_arrangement(ContentArrangement::Disabled);
         let mut lines: Vec<String> = table.lines().collect();
-        // The style knows no alignment: a colon at the right end of the rule makes a renderer set numbers right.
+        // The style has no alignment markers, so add the trailing colon that right-aligns a numeric column.
         if let Some(rule) = lines.get_mut(1) {
             let mut parts: Vec<String> = rule.split('|').map(str::to_string).collect();
             for (part, column) in parts.iter_mut().skip(1).zip(&self.columns) {
@@ -106,12 +106,12 @@ impl Rows {
     }
 }
 
-/// Text without control characters: each is a space.
+/// Replaces control characters with spaces and trims the text.
 pub(crate) fn plain(text: &str) -> String {
     text.chars().map(|char| if char.is_control() { ' ' } else { char }).collect::<String>().trim().to_string()
 }
 
-/// Text of at most `characters`; where it is cut, an ellipsis says so.
+/// Truncates text to `characters`, ending in an ellipsis if it was cut.
 pub(crate) fn shortened(text: &str, characters: usize) -> String {
     let text = plain(text);
     if text.chars().count() <= characters {
@@ -120,7 +120,7 @@ pub(crate) fn shortened(text: &str, characters: usize) -> String {
     text.chars().take(characters.saturating_sub(1)).chain(['…']).collect()
 }
 
-/// Text that Markdown shows as it stands, on one line.
+/// Escapes text for Markdown, on one line.
 pub(crate) fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for char in plain(text).chars() {
@@ -132,7 +132,7 @@ pub(crate) fn escape(text: &str) -> String {
     escaped
 }
 
-/// Folds a sentence into lines of at most `width` characters, between words where it can.
+/// Wraps text to `width` characters, at word boundaries where possible.
 pub(crate) fn fold(text: &str, width: usize) -> Vec<String> {
     assert!(width > 0, "a line holds at least one character");
     let text = plain(text);
@@ -161,7 +161,7 @@ pub(crate) fn fold(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Folds a sentence behind a label: the label on the first line, the rest of the sentence in line with its beginning.
+/// Wraps text after a label, with a hanging indent.
 pub(crate) fn labelled(label: &str, indent: usize, text: &str) -> Vec<String> {
     let folded = fold(text, COLUMNS - indent);
     let mut lines = Vec::with_capacity(folded.len());

@@ -1,23 +1,23 @@
-//! The scenario library inside the program: every `.yaml` file that lies beside this crate's manifest, as text. `storm` finds
-//! them by name wherever it is started.
+//! The built-in scenario library: the text of every `.yaml` file in this crate's directory, embedded so that `storm` can find a
+//! scenario by name from any working directory.
 //!
-//! What it does not do: read them. That is the work of `sim::scenario`.
+//! Parsing is done by `sim::scenario`.
 
 #![warn(missing_docs, unreachable_pub)]
 
 /// One file of the library.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Scenario {
-    /// The file's, without its ending: `a-cut-off-minority-refuses`.
+    /// The file name without its extension: `a-cut-off-minority-refuses`.
     pub name: &'static str,
-    /// What it holds: YAML.
+    /// The YAML source.
     pub text: &'static str,
 }
 
-/// Every one, ordered by name.
+/// All scenarios, sorted by name.
 pub static LIBRARY: &[Scenario] = include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
-/// The one of this name.
+/// Looks up a scenario by name.
 pub fn named(name: &str) -> Option<&'static Scenario> {
     LIBRARY.binary_search_by_key(&name, |scenario| scenario.name).ok().map(|place| &LIBRARY[place])
 }

@@ -1,7 +1,7 @@
-//! Pictures: who wrote the bytes as bars, and how far compaction was behind over time.
+//! Charts of the amplification report: bytes written by level, compaction debt over time, and the parameter sweep.
 //!
 //! ```text
-//!   memory to level 0    ▬▬ 1.04                          one bar a way, as long as its bytes for each byte of callers
+//!   memory to level 0    ▬▬ 1.04                          one bar per level pair: its share of write amplification
 //!   level 0 to level 5   ▬▬▬▬▬ 2.31
 //!   level 5 to level 6   ▬▬▬▬▬▬▬▬▬▬▬▬▬ 6.12
 //! ```
@@ -13,7 +13,7 @@ use super::sentences::way;
 use crate::error::ReportError;
 use crate::svg::{Bar, Chart, Scatter, Screen, Spot, bar_chart, line_chart, scatter_chart};
 
-/// Who wrote the bytes.
+/// Write amplification by level pair, as SVG.
 pub fn ways_svg(facts: &AmplificationFacts, screen: Screen) -> Result<String, ReportError> {
     let colours = [RGBColor(0xE6, 0x9F, 0x00), RGBColor(0x00, 0x72, 0xB2)];
     let bars: Vec<Bar> = facts
@@ -27,7 +27,7 @@ pub fn ways_svg(facts: &AmplificationFacts, screen: Screen) -> Result<String, Re
     bar_chart("ways.svg", title, &bars, screen)
 }
 
-/// How far compaction was behind; `None` where no disk was named.
+/// Compaction debt over time, as SVG; `None` if no disk was specified.
 pub fn debt_svg(facts: &AmplificationFacts, screen: Screen) -> Option<Result<String, ReportError>> {
     let samples = &facts.budget.as_ref()?.samples;
     let last = samples.last()?.seconds;
@@ -53,7 +53,7 @@ pub fn debt_svg(facts: &AmplificationFacts, screen: Screen) -> Option<Result<Str
     Some(line_chart(&chart, &points))
 }
 
-/// What other settings would write and read; `None` where none were tried.
+/// Write against seek cost for each setting of the sweep, as SVG; `None` without a sweep.
 pub fn sweep_svg(facts: &AmplificationFacts, screen: Screen) -> Option<Result<String, ReportError>> {
     let compared = facts.compared();
     let spots: Vec<Spot> =

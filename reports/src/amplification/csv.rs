@@ -1,9 +1,9 @@
-//! Every figure of who wrote which byte, for spreadsheets: one line for each pair of levels that bytes moved between, from
-//! memory down.
+//! Compaction traffic as CSV: one line per pair of source and target level,
+//! starting with flushes from the memtable.
 
 use super::AmplificationFacts;
 
-/// One line a way, with its headings.
+/// Renders the compaction traffic as CSV with a header line.
 pub fn amplification_csv(facts: &AmplificationFacts) -> String {
     let mut text = "from,to,jobs,bytes_moved,bytes_read,bytes_written\n".to_string();
     for way in &facts.ways {

@@ -1,12 +1,12 @@
-//! Where the bytes go: what a workload makes a compaction strategy write, keep and read, as facts, text and a page.
+//! The write, space and read amplification of a workload under a compaction strategy.
 //!
 //! ```text
-//!   AmplificationFacts ─┬─▶ text       80 columns: the three amplifications, who wrote which byte and why, what would help
-//!                       ├─▶ page       the same with pictures, for somebody who has never seen such a tree
+//!   AmplificationFacts ─┬─▶ text       80 columns: the three factors, bytes written by level and why, alternative settings
+//!                       ├─▶ page       the same with charts, for a reader who is new to LSM trees
 //!                       └─▶ markdown, csv
 //! ```
 //!
-//! Everything was reckoned by whoever made the facts; here it is worded and drawn.
+//! The caller supplies the results; this module renders them.
 
 mod charts;
 mod csv;
@@ -21,10 +21,10 @@ pub use csv::amplification_csv;
 pub use page::amplification_page;
 pub use text::{amplification_markdown, amplification_text};
 
-/// All that is shown of one simulation.
+/// The results of one compaction simulation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AmplificationFacts {
-    /// What the file calls it.
+    /// The name given in the input file.
     pub name: String,
     /// The workload, as a sentence.
     pub workload: String,
@@ -32,32 +32,32 @@ pub struct AmplificationFacts {
     pub strategy: String,
     /// Bytes that callers wrote.
     pub user_bytes: u64,
-    /// Bytes of everything that is alive at the end, written once.
+    /// Size of the live data at the end, one version per key.
     pub live_bytes: u64,
-    /// Who wrote which byte, from the top of the tree to its bottom.
+    /// Bytes written by source and target level, from the top of the tree down.
     pub ways: Vec<WayFact>,
     /// The levels at the end.
     pub levels: Vec<LevelFact>,
     /// What reads cost at the end.
     pub reads: ReadFact,
-    /// The disk's part; `None` where no disk was named.
+    /// Disk bandwidth use; `None` if no disk was specified.
     pub budget: Option<BudgetFact>,
-    /// What else could be chosen, the most helpful first.
+    /// Alternative settings, the most helpful first.
     pub changes: Vec<ChangeFact>,
-    /// Settings of a sweep; empty where none was asked for.
+    /// The settings of a parameter sweep; empty if none was requested.
     pub sweep: Vec<ChangeFact>,
-    /// How to make this again.
+    /// The command that reproduces the report.
     pub command: String,
 }
 
-/// Bytes that were written from one level to another.
+/// Flush or compaction traffic from one level to another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WayFact {
-    /// The level that they came from; `None` for memory.
+    /// The source level; `None` for the memtable.
     pub from: Option<u64>,
     /// The level that they were written to.
     pub to: u64,
-    /// Merges, or flushes.
+    /// Number of compactions or flushes.
     pub jobs: u64,
     /// Bytes that moved down.
     pub bytes_moved: u64,
@@ -76,89 +76,89 @@ pub struct LevelFact {
     pub runs: u64,
     /// Tables in it.
     pub tables: u64,
-    /// Bytes of them.
+    /// Their total size.
     pub bytes: u64,
 }
 
-/// What a read costs, in blocks that nobody has in memory.
+/// Read cost, in uncached blocks.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct ReadFact {
-    /// A key that is there.
+    /// A point lookup of an existing key.
     pub hit_blocks: f64,
-    /// A key that is not.
+    /// A point lookup of a missing key.
     pub miss_blocks: f64,
-    /// The first key of a range.
+    /// The seek that starts a range scan.
     pub seek_blocks: f64,
     /// Bytes read for each byte of a long range.
     pub scan_bytes: f64,
 }
 
-/// Whether the disk keeps up.
+/// Disk bandwidth and write stalls.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct BudgetFact {
-    /// Bytes a second that the disk reads and writes.
+    /// The disk's combined read and write bandwidth.
     pub given_bytes_per_second: u64,
-    /// Bytes a second that the workload needs when writes come as usual.
+    /// The bandwidth that the workload needs at its normal write rate.
     pub needed_bytes_per_second: u64,
     /// How long the workload took, in seconds.
     pub seconds: f64,
-    /// How long writers were held back, in seconds.
+    /// Total time that writes were throttled, in seconds.
     pub held_back_seconds: f64,
-    /// When they were for the first time.
+    /// When writes were first throttled, in seconds.
     pub first_held_back_seconds: Option<f64>,
     /// The state over time.
     pub samples: Vec<SampleFact>,
 }
 
-/// The state at a time.
+/// One sample of the simulation's state.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct SampleFact {
     /// Seconds from the beginning.
     pub seconds: f64,
-    /// Writes that came in a second.
+    /// Writes offered per second.
     pub offered: f64,
-    /// Writes that were let in.
+    /// Writes admitted per second.
     pub admitted: f64,
-    /// Bytes that compaction is behind.
+    /// Compaction debt in bytes.
     pub debt_bytes: u64,
 }
 
-/// Another setting, and what it would do.
+/// An alternative setting and its results.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ChangeFact {
     /// What to change.
     pub change: String,
-    /// Bytes written for each byte that callers write.
+    /// Write amplification.
     pub write: f64,
-    /// Bytes kept for each byte that is alive.
+    /// Space amplification.
     pub space: f64,
-    /// Blocks that a read of a key that is there costs.
+    /// Blocks read per point lookup of an existing key.
     pub hit_blocks: f64,
-    /// Runs that the first key of a range is looked for in.
+    /// Sorted runs searched per seek.
     pub seek_blocks: f64,
-    /// Bytes a second that the disk would have to read and write when writes come as usual.
+    /// The disk bandwidth needed at the normal write rate.
     pub needed_bytes_per_second: u64,
 }
 
 impl BudgetFact {
-    /// The part of the disk that so many bytes a second take: above 1, compaction never catches up.
+    /// The fraction of the disk's bandwidth needed. Above 1, compaction never catches up.
     fn part(&self, needed_bytes_per_second: u64) -> f64 {
         needed_bytes_per_second as f64 / self.given_bytes_per_second.max(1) as f64
     }
 }
 
 impl AmplificationFacts {
-    /// Bytes written to tables for each byte that callers wrote.
+    /// Write amplification: bytes written to tables per byte that callers wrote.
     pub fn write(&self) -> f64 {
         self.written() as f64 / self.user_bytes.max(1) as f64
     }
 
-    /// Bytes kept for each byte that is alive.
+    /// Space amplification: table bytes per live byte.
     pub fn space(&self) -> f64 {
         self.levels.iter().map(|level| level.bytes).sum::<u64>() as f64 / self.live_bytes.max(1) as f64
     }
 
-    /// The settings of the sweep, each with whether no other writes less, keeps less and reads less.
+    /// The settings of the sweep, each with whether it is Pareto-optimal in write, space and seek cost.
     fn compared(&self) -> Vec<(&ChangeFact, bool)> {
         let figures = |fact: &ChangeFact| [fact.write, fact.space, fact.seek_blocks];
         let is_better = |one: &ChangeFact, other: &ChangeFact| {
@@ -169,7 +169,7 @@ impl AmplificationFacts {
         self.sweep.iter().map(|fact| (fact, is_best(fact))).collect()
     }
 
-    /// The ways that carry a hundredth of all bytes or more.
+    /// The level pairs that account for at least 1% of the bytes written.
     fn large_ways(&self) -> impl Iterator<Item = &WayFact> {
         let least = self.written() / 100;
         self.ways.iter().filter(move |way| way.bytes_written >= least)

@@ -1,8 +1,8 @@
-//! amplification.html: for somebody who has never seen such a tree, and wants to know why the disk writes so much.
+//! amplification.html: explains a workload's write amplification to a reader who is new to LSM trees.
 //!
 //! ```text
-//!   three figures · the sentence that explains them · how the tree works, in a few lines
-//!   who writes the bytes (picture, table) · whether the disk keeps up · reads · what else could be chosen
+//!   the three amplification factors · the main cause · a short introduction to LSM trees
+//!   bytes written by level (chart, table) · disk bandwidth · read cost · alternative settings
 //! ```
 
 use maud::{Markup, html};
@@ -16,7 +16,7 @@ use crate::page::{figure, page, section, table};
 use crate::svg::Screen;
 use crate::tables::{Column, Rows};
 
-/// The page.
+/// Renders the amplification report as an HTML page.
 pub fn amplification_page(facts: &AmplificationFacts) -> Result<String, ReportError> {
     let ways = figure(|screen| ways_svg(facts, screen))?;
     let debt = drawn(|screen| debt_svg(facts, screen))?;
@@ -76,7 +76,7 @@ pub fn amplification_page(facts: &AmplificationFacts) -> Result<String, ReportEr
     Ok(page("Where the bytes go", &body, None))
 }
 
-/// The words that people who know such trees use.
+/// A glossary of LSM terms.
 fn words() -> Rows {
     let mut rows = Rows::new(vec![Column::Words("word"), Column::Words("what it means")]);
     for (word, meaning) in [
@@ -93,7 +93,7 @@ fn words() -> Rows {
     rows
 }
 
-/// A picture, if there is anything to draw.
+/// A chart, or `None` if there is no data.
 fn drawn(draw: impl Fn(Screen) -> Option<Result<String, ReportError>>) -> Result<Option<Markup>, ReportError> {
     if draw(Screen::Desk).is_none() {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! Figures as sentences: who wrote the bytes, and why.
+//! The summary sentences of the amplification report: where bytes are written, and why.
 //!
 //! ```text
 //!   ways ─▶ "36% of the bytes are written by merges of level 4 into level 5: each byte that moves down is merged with 5.6 ..."
@@ -19,7 +19,7 @@ pub(super) fn time(seconds: f64) -> String {
     }
 }
 
-/// The name of a way: `memory to level 0`.
+/// The label of a level pair: `memory to level 0`.
 pub(super) fn way(way: &WayFact) -> String {
     match way.from {
         None => format!("memory to level {}", way.to),
@@ -28,7 +28,7 @@ pub(super) fn way(way: &WayFact) -> String {
     }
 }
 
-/// Why a way costs what it does.
+/// Explains a level pair's write cost.
 pub(super) fn cause(way: &WayFact) -> String {
     let along = way.bytes_read.saturating_sub(way.bytes_moved) as f64 / way.bytes_moved.max(1) as f64;
     match way.from {
@@ -38,7 +38,7 @@ pub(super) fn cause(way: &WayFact) -> String {
     }
 }
 
-/// How the ways add up to what each byte costs.
+/// Splits write amplification into flushes and compactions.
 pub(super) fn sum(facts: &AmplificationFacts) -> String {
     let merges: u64 = facts.ways.iter().filter(|way| way.from.is_some()).map(|way| way.bytes_written).sum();
     let a_byte = |bytes: u64| bytes as f64 / facts.user_bytes.max(1) as f64;
@@ -51,7 +51,7 @@ pub(super) fn sum(facts: &AmplificationFacts) -> String {
     )
 }
 
-/// The sentence that a reader takes along.
+/// Names the largest source of writes.
 pub(super) fn headline(facts: &AmplificationFacts) -> String {
     let Some(largest) = facts.ways.iter().max_by_key(|way| way.bytes_written) else {
         return "Nothing was written to tables.".to_string();

@@ -1,5 +1,5 @@
-//! The facts for a terminal of 80 columns, and in Markdown: sentences first, then the tables that they were taken from, which
-//! the page shows too.
+//! The amplification report for an 80-column terminal and as Markdown.
+//! A summary comes first, then the tables, which the HTML page also uses.
 
 use super::sentences::{budget, cause, headline, way};
 use super::{AmplificationFacts, ChangeFact, ReadFact};
@@ -8,7 +8,7 @@ use crate::tables::{Column, Rows, escape, fold};
 
 const COLUMNS: usize = 80;
 
-/// For a terminal.
+/// Renders the amplification report for a terminal.
 pub fn amplification_text(facts: &AmplificationFacts) -> String {
     let mut lines = Vec::new();
     if !facts.name.is_empty() {
@@ -32,7 +32,7 @@ pub fn amplification_text(facts: &AmplificationFacts) -> String {
     lines.join("\n")
 }
 
-/// In Markdown.
+/// Renders the amplification report as Markdown.
 pub fn amplification_markdown(facts: &AmplificationFacts) -> String {
     let name = if facts.name.is_empty() { "Where the bytes go" } else { &facts.name };
     let mut text = format!("# {}\n\n{}\n\n{}\n\n", escape(name), escape(&facts.workload), escape(&facts.strategy));
@@ -123,7 +123,7 @@ fn changes(facts: &AmplificationFacts) -> Rows {
     compared(facts, &facts.changes.iter().collect::<Vec<_>>())
 }
 
-/// Of a sweep, those that no other beats at everything.
+/// The Pareto-optimal settings of a sweep.
 fn best(facts: &AmplificationFacts) -> Rows {
     let mut best: Vec<&ChangeFact> =
         facts.compared().into_iter().filter_map(|(fact, is_best)| is_best.then_some(fact)).collect();

@@ -1,4 +1,4 @@
-//! The two pictures of a campaign: how coverage grew, and how many seeds a second were run.
+//! The two charts of a campaign: coverage growth and seeds per second.
 //!
 //! ```text
 //!   states  │      ___----      runs a second  │ __--__-__
@@ -10,7 +10,7 @@ use super::figures::{growth, speed};
 use crate::error::ReportError;
 use crate::svg::{Chart, Screen, line_chart};
 
-/// How coverage grew, as SVG; `None` where no line tells of coverage.
+/// The coverage chart as SVG; `None` if no result has coverage data.
 pub fn coverage_svg(facts: &CampaignFacts) -> Option<Result<String, ReportError>> {
     let points = growth(facts);
     let chart = Chart {
@@ -23,7 +23,7 @@ pub fn coverage_svg(facts: &CampaignFacts) -> Option<Result<String, ReportError>
     (!points.is_empty()).then(|| line_chart(&chart, &points))
 }
 
-/// How many seeds a second were run, as SVG; `None` where no line tells of time.
+/// The chart of seeds per second as SVG; `None` if no result has timing data.
 pub fn speed_svg(facts: &CampaignFacts) -> Option<Result<String, ReportError>> {
     let points = speed(facts);
     let chart = Chart {

@@ -1,24 +1,24 @@
-//! What the lines of a campaign come to: causes, scenarios, growth of coverage, speed.
+//! Aggregates the results of a campaign: failure causes, scenarios, coverage growth and speed.
 //!
 //! ```text
-//!   cause      runs that did not hold and have one signature (or, where there is none, one list of unmet expectations)
-//!   growth     after run 1, 2, 4, ...: states reached so far, which never falls
-//!   speed      runs a second of processor time, over the processor time spent so far, in equal parts
+//!   cause      failed runs with the same signature (or, without one, the same unmet expectations)
+//!   growth     cumulative states reached, by number of runs
+//!   speed      runs per CPU second, in equal intervals of cumulative CPU time
 //! ```
 //!
-//! Lines carry no clock, on purpose: the same campaign gives the same page. Processor time is what the seeds cost.
+//! Result lines deliberately have no timestamps, so the same results give the same page. Cost is measured in CPU time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{CampaignFacts, ResultLine};
 
-/// Parts of the speed chart.
+/// Number of intervals in the speed chart.
 const PARTS: usize = 60;
 
 /// Points of the growth chart, at most.
 const POINTS_MOST: usize = 400;
 
-/// Runs that did not hold for one reason.
+/// Runs that failed for the same reason.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Cause<'f> {
     pub(super) name: String,
@@ -38,7 +38,7 @@ pub(super) struct OfScenario<'f> {
     pub(super) cpu_micros: u64,
 }
 
-/// A name for what went wrong: the signature, or what was not met, or the verdict.
+/// Names a failure by its signature, or else its unmet expectations, or else its verdict.
 pub(super) fn cause_name(run: &ResultLine) -> String {
     match (run.signature.as_str(), run.unmet.as_slice()) {
         ("", []) => run.verdict.clone(),
@@ -87,7 +87,7 @@ pub(super) fn scenarios(facts: &CampaignFacts) -> Vec<OfScenario<'_>> {
     scenarios.into_values().collect()
 }
 
-/// Runs so far and states reached by then; empty where no line tells of coverage.
+/// Points of (runs, states reached); empty if no result has coverage data.
 pub(super) fn growth(facts: &CampaignFacts) -> Vec<(f64, f64)> {
     let every = facts.runs.len().div_ceil(POINTS_MOST).max(1);
     let (mut reached, mut points) = (0, Vec::new());
@@ -100,7 +100,7 @@ pub(super) fn growth(facts: &CampaignFacts) -> Vec<(f64, f64)> {
     if reached == 0 { Vec::new() } else { points }
 }
 
-/// Processor seconds spent so far, and runs a second of them; empty where no line tells of time.
+/// Points of (cumulative CPU seconds, runs per CPU second); empty if no result has timing data.
 pub(super) fn speed(facts: &CampaignFacts) -> Vec<(f64, f64)> {
     let total: u64 = facts.runs.iter().map(cost).fold(0, u64::saturating_add);
     let part = total.div_ceil(PARTS as u64);
@@ -118,19 +118,19 @@ pub(super) fn speed(facts: &CampaignFacts) -> Vec<(f64, f64)> {
             (runs, before) = (0, spent);
         }
     }
-    // What is left at the end tells a speed only when it is long enough.
+    // Include the last, partial interval only if it is long enough for a meaningful rate.
     if spent - before > part / 2 {
         points.push(point(runs, spent, before));
     }
     points
 }
 
-/// Processor time, or time on the wall where that is all a line tells.
+/// CPU time, or wall time if the result has no CPU time.
 pub(super) fn cost(run: &ResultLine) -> u64 {
     if run.cpu_micros > 0 { run.cpu_micros } else { run.wall_micros }
 }
 
-/// The runs that cost most, the dearest first.
+/// The most expensive runs, in descending order.
 pub(super) fn slowest(facts: &CampaignFacts, most: usize) -> Vec<&ResultLine> {
     let mut runs: Vec<&ResultLine> = facts.runs.iter().filter(|run| cost(run) > 0).collect();
     runs.sort_by(|one, other| {

@@ -1,8 +1,8 @@
-//! campaign.md: the same as the page, in words and tables.
+//! campaign.md: the Markdown version of the campaign page.
 //!
 //! ```text
 //!   # Campaign        one sentence
-//!   ## Failures by cause, ## Scenarios, ## Slowest runs     coverage.svg and speed.svg lie beside it
+//!   ## Failures by cause, ## Scenarios, ## Slowest runs     embeds coverage.svg and speed.svg
 //! ```
 
 use super::CampaignFacts;
@@ -11,7 +11,7 @@ use super::page::{SLOWEST, replay, scenario_rows, slowest_rows, summary};
 use crate::numbers::count;
 use crate::tables::{Column, Rows, escape};
 
-/// Causes told one by one.
+/// Limit on the causes listed.
 const CAUSES_MOST: usize = 50;
 
 /// The report of a campaign as Markdown.

@@ -1,12 +1,12 @@
-//! A campaign: many runs, one line of `results.jsonl` each, become a page that says what failed and why, and what was reached.
+//! The report of a campaign: summarises `results.jsonl`, one line per run, by failure cause and coverage.
 //!
 //! ```text
 //!   {"scenario":"scenarios/standard.yaml","seed":7,"verdict":"fails","signature":"lost_writes","cpu_micros":21000,...}
-//!     └─ read ─▶ [ResultLine] ─ figures ─▶ causes, scenarios, growth, speed ─▶ page, markdown, two pictures
+//!     └─ read ─▶ [ResultLine] ─ figures ─▶ causes, scenarios, growth, speed ─▶ page, markdown, two charts
 //! ```
 //!
-//! The reader is lenient about fields (another build may write more of them, or fewer) and strict about lines: one that is no
-//! object is refused with its number, except the last, which an interrupted campaign may have left half written.
+//! The reader tolerates missing and unknown fields, which other builds may write. It rejects a line that is not a JSON object, except for
+//! a partial last line left by an interrupted campaign.
 
 mod charts;
 mod figures;
@@ -22,10 +22,10 @@ pub use charts::{coverage_svg, speed_svg};
 pub use markdown::campaign_markdown;
 pub use page::campaign_page;
 
-/// No line of a campaign is longer.
+/// Maximum length of a result line.
 const LINE_BYTES_MOST: u64 = 1 << 20;
 
-/// One run of a campaign. What a line does not say is empty or 0.
+/// One run of a campaign. Missing fields are empty or 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResultLine {
     /// The scenario's file, or its name.
@@ -36,25 +36,25 @@ pub struct ResultLine {
     pub verdict: String,
     /// The trace hash.
     pub trace: String,
-    /// By which failures of one cause are known.
+    /// Groups failures that have the same cause.
     pub signature: String,
     /// The expectations that were not met.
     pub unmet: Vec<String>,
-    /// Time on the wall.
+    /// Wall time.
     pub wall_micros: u64,
     /// Processor time.
     pub cpu_micros: u64,
-    /// Abstract states that the campaign had reached by then: as the line says, or all that `new_states` lists up to it.
+    /// Abstract states reached by the campaign so far: from the line itself, or accumulated from `new_states`.
     pub coverage: u64,
 }
 
 impl ResultLine {
-    /// Whether nothing was wrong.
+    /// Whether the run passed.
     pub fn holds(&self) -> bool {
         self.verdict == "holds"
     }
 
-    /// What a line of any build says.
+    /// Parses a line, accepting the field names of any build.
     fn of(value: &Value) -> Option<Self> {
         let fields = value.as_object()?;
         let get = |names: &[&str]| names.iter().find_map(|name| fields.get(*name).filter(|value| !value.is_null()));
@@ -81,7 +81,7 @@ impl ResultLine {
     }
 }
 
-/// A value in words: a text as it is, a list joined, an object by its name where it has one.
+/// Formats a JSON value: strings unquoted, arrays joined, objects by their `name` if they have one.
 fn words(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
@@ -91,18 +91,18 @@ fn words(value: &Value) -> String {
     }
 }
 
-/// What is known of a campaign.
+/// The results of a campaign.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CampaignFacts {
-    /// What was read, as the user named it.
+    /// The input's name, as the user gave it.
     pub source: String,
-    /// The runs, in the order in which they were written down.
+    /// The runs, in file order.
     pub runs: Vec<ResultLine>,
     /// Whether the last line was cut short and left out.
     pub torn: bool,
 }
 
-/// A line that is no run.
+/// An error in reading a campaign's results.
 #[derive(Debug, thiserror::Error)]
 pub enum ResultsError {
     /// The file could not be read.
@@ -123,14 +123,14 @@ pub enum ResultsError {
     },
 }
 
-/// Reads the lines of a campaign; `source` is what the page calls it.
+/// Reads a campaign's results. `source` is the input's name on the page.
 pub fn read_results(source: &str, mut reader: impl BufRead) -> Result<CampaignFacts, ResultsError> {
     let mut facts = CampaignFacts { source: source.to_string(), ..CampaignFacts::default() };
     let (mut bytes, mut line, mut reached) = (Vec::new(), 0, 0_u64);
     loop {
         line += 1;
         bytes.clear();
-        // A line that is too long is cut, and then is no JSON: what it claims is never allocated.
+        // Bounds memory use: an overlong line is truncated and then fails to parse.
         let read = reader.by_ref().take(LINE_BYTES_MOST).read_until(b'\n', &mut bytes);
         if read.map_err(|source| ResultsError::Io { line, source })? == 0 {
             return Ok(facts);

@@ -1,9 +1,9 @@
-//! campaign.html: how many runs held, what the others failed of, what was reached and what it cost.
+//! campaign.html: pass rate, failure causes, coverage and cost of a campaign.
 //!
 //! ```text
-//!   figures   runs · held · failed · seeds a second · states
+//!   totals    runs · passed · failed · seeds per second · states
 //!   causes    each with its number of runs and the command that replays the first
-//!   pictures  coverage, speed          tables: scenarios, slowest runs
+//!   charts    coverage, speed          tables: scenarios, slowest runs
 //! ```
 
 use maud::{Markup, PreEscaped, html};
@@ -16,11 +16,11 @@ use crate::numbers::{count, duration, seconds_short, share};
 use crate::page::{page, section, table};
 use crate::tables::{Column, Rows, plain, shortened};
 
-/// Runs in the table of the slowest, and causes told one by one.
+/// Limits on the slowest runs and on the causes that are listed.
 pub(super) const SLOWEST: usize = 20;
 const CAUSES_MOST: usize = 200;
 
-/// The page of a campaign.
+/// Renders a campaign as an HTML page.
 pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
     let causes_shown = causes(facts);
     let (coverage, speed) = (coverage_svg(facts).transpose()?, speed_svg(facts).transpose()?);
@@ -53,8 +53,7 @@ pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
     Ok(page("Campaign", &body, None))
 }
 
-/// The command that runs one run again; what is no scenario file (a campaign that draws its scenarios) is named with its
-/// seed.
+/// The command that replays a run. A generated scenario has no file, so only its name and seed are given.
 pub(super) fn replay(run: &ResultLine) -> String {
     if run.scenario.ends_with(".yaml") || run.scenario.ends_with(".yml") {
         return format!("storm run {} --seed {}", shell_word(&plain(&run.scenario)), run.seed);
@@ -62,7 +61,7 @@ pub(super) fn replay(run: &ResultLine) -> String {
     format!("{} seed {}", plain(&run.scenario), run.seed)
 }
 
-/// One sentence.
+/// A one-sentence summary of the campaign.
 pub(super) fn summary(facts: &CampaignFacts) -> String {
     let (runs, held) = (facts.runs.len() as u64, facts.runs.iter().filter(|run| run.holds()).count() as u64);
     match (runs, runs - held) {
@@ -98,7 +97,7 @@ fn figures(facts: &CampaignFacts) -> Markup {
 fn picture(svg: Option<&str>, missing: &str) -> Markup {
     html! {
         @match svg {
-            // Drawn by us; its texts were escaped by the chart library.
+            // Safe: this crate generated the SVG, and the chart library escaped its text.
             Some(svg) => figure { (PreEscaped(svg)) },
             None => p.note { (missing) },
         }

@@ -1,16 +1,16 @@
-//! cap.csv: every figure of every cell, one line a cell, for other programs.
+//! cap.csv: the statistics of every cell, one line per cell.
 //!
 //! ```text
 //!   cell,nodes,read,write,fault,runs,reads_answered,reads_answered_low,reads_answered_high,reads_asked,...
 //! ```
 //!
-//! Shares are fractions of 1; an empty field means that there was nothing to count.
+//! Proportions range from 0 to 1. An empty field means no data.
 
 use super::figures::figures;
 use super::{CapCell, CapFacts};
 use crate::statistics::{Median, Share};
 
-/// The figures as CSV (RFC 4180), with a line of names first.
+/// Renders the statistics as CSV (RFC 4180) with a header line.
 pub fn cap_csv(facts: &CapFacts) -> String {
     let mut lines: Vec<Vec<(String, String)>> = facts.cells.iter().map(line).collect();
     let names = lines.first().map(|line| line.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>());

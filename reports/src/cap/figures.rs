@@ -1,62 +1,61 @@
-//! The figures of a cell: shares, medians and their intervals, from its runs.
+//! Statistics of a cell: proportions and medians with confidence intervals, computed from its runs.
 //!
 //! ```text
-//!   runs x nodes (answered, asked) ──▶ the mean of the nodes' shares     each node's clients weigh the same, however many
-//!                                                                        operations they got to send while they waited
-//!   runs (p50, p99, age)           ──▶ the median run, between two order statistics
+//!   runs x nodes (answered, sent)  ──▶ mean of the per-node proportions  nodes have equal weight, because clients that wait
+//!                                                                        send fewer operations
+//!   runs (p50, p99, age)           ──▶ median across runs, bounded by two order statistics
 //! ```
 
 use super::{AGE_CLASSES, CapCell, CapRun};
 use crate::statistics::{Median, Share, median, share, stratified_share};
 
-/// What the runs of a cell come to.
+/// The statistics of one cell.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CellFigures {
-    /// Reads answered, through all nodes, through those that the fault strikes, and through the others.
+    /// Read availability.
     pub reads: BySide,
-    /// Writes acknowledged, likewise.
+    /// Write availability.
     pub writes: BySide,
-    /// Stale reads of those that could have been.
+    /// Stale reads, as a proportion of the reads that could have been stale.
     pub stale: Option<Share>,
     /// Runs in which any read was stale.
     pub runs_with_stale: u64,
-    /// The median age of stale reads, of the median run that had any.
+    /// Median age of stale reads: the median across the runs that had any.
     pub stale_age: Option<Median>,
     /// The greatest age in any run.
     pub stale_age_max_micros: Option<u64>,
-    /// Acknowledged writes that were lost, of those that must be there in the end.
+    /// Lost writes, as a proportion of the acknowledged writes that must survive.
     pub lost: Option<Share>,
-    /// Median latency of reads, of the median run.
+    /// Read latency, p50: the median across runs.
     pub read_p50: Option<Median>,
-    /// 99th percentile of reads, of the median run.
+    /// Read latency, p99: the median across runs.
     pub read_p99: Option<Median>,
-    /// Median latency of writes, of the median run.
+    /// Write latency, p50: the median across runs.
     pub write_p50: Option<Median>,
-    /// 99th percentile of writes, of the median run.
+    /// Write latency, p99: the median across runs.
     pub write_p99: Option<Median>,
-    /// Runs after which the cluster did not come to rest.
+    /// Runs after which the cluster did not converge.
     pub unsettled: u64,
 }
 
-/// A share through all nodes, and apart.
+/// A proportion, split by whether the fault affects the coordinator.
 #[derive(Debug, Clone, PartialEq)]
 pub struct BySide {
-    /// Through all.
+    /// All coordinators.
     pub all: Option<Share>,
-    /// Through those that the fault strikes.
+    /// Coordinators that the fault affects.
     pub struck: Option<Share>,
-    /// Through the others.
+    /// The other coordinators.
     pub others: Option<Share>,
 }
 
-/// The figures of one cell.
+/// Computes the statistics of one cell.
 pub fn figures(cell: &CapCell) -> CellFigures {
     let runs: Vec<&CapRun> = cell.runs.iter().collect();
     figures_of(cell, &runs)
 }
 
-/// The figures of several cells with the same nodes and fault taken together, as of one: what does not depend on how they
-/// differ.
+/// Pools the runs of cells with the same node count and fault, for statistics that do not depend on how the cells differ.
 pub(super) fn figures_together(cells: &[&CapCell]) -> Option<CellFigures> {
     let runs: Vec<&CapRun> = cells.iter().flat_map(|cell| &cell.runs).collect();
     Some(figures_of(cells.first()?, &runs))
@@ -94,7 +93,7 @@ fn by_side(cell: &CapCell, runs: &[&CapRun], of: fn(&CapRun) -> &Vec<(u64, u64)>
     }
 }
 
-/// Stale reads by class of age, each of the examined reads of its class.
+/// The proportion of stale reads in each age bucket.
 pub(super) fn stale_by_age(cell: &CapCell) -> Vec<Option<Share>> {
     let class = |place: usize| {
         let at = |counts: &Vec<u64>| counts.get(place).copied().unwrap_or(0);

@@ -1,15 +1,15 @@
-//! The pictures of the CAP report: a block of squares for each fault and each N, pale where all is well and dark where not.
+//! The heat maps of the CAP report: one block per fault and cluster size. Darker is worse.
 //!
 //! ```text
 //!              no fault        minority cut off   majority split  ...
 //!              one quo all     one quo all
 //!   N = 3  one  ▢   ▢   ▢       ▦   ▦   ▢          rows: R, or reads and writes by side; columns: W, or the level
 //!          quo  ▢   ▣   ▣       ▦   ▣   ▣          a frame: R + W > N, where theory forbids stale reads
-//!          all  ▣   ▣   ▣       ▣   ▣   ▣          blue: not once; grey: nothing to count; !: contradicts theory
+//!          all  ▣   ▣   ▣       ▣   ▣   ▣          blue: never; grey: no data; !: contradicts theory
 //! ```
 //!
-//! Brightness alone carries the meaning, so that neither a colour-blind reader nor a printer loses it; every square says its
-//! figure, and its interval to a pointer that rests on it.
+//! Brightness carries the value, so the maps work for colour-blind readers and in print. Each square shows its value, with the confidence
+//! interval in a tooltip.
 
 use maud::{Markup, html};
 
@@ -19,7 +19,7 @@ use super::{CapCell, CapFacts, CapFault};
 use crate::numbers::{count, duration};
 use crate::statistics::{Median, Share};
 
-/// Room for the legend where few faults are shown.
+/// Minimum width, so that the legend fits when there are few faults.
 const WIDTH_MIN: u32 = 560;
 
 const SQUARE_WIDE: u32 = 42;
@@ -30,24 +30,24 @@ const HEAD: u32 = 92;
 const BETWEEN: u32 = 30;
 const FOOT: u32 = 46;
 
-/// Never, or nothing to count.
+/// Colours for zero and for no data.
 const NEVER: &str = "#dcebf5";
 const NOTHING: &str = "#ececec";
-/// From hardly ever to always.
+/// The colour gradient, from near 0 to 100%.
 const STOPS: [(u8, u8, u8); 5] = [(253, 243, 225), (253, 201, 138), (240, 140, 60), (184, 67, 31), (95, 15, 20)];
 
 const LEVELS: [&str; 3] = ["one", "quorum", "all"];
 
-/// What a picture shows.
+/// The metric that a heat map shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Picture {
-    /// Operations without an answer, by level and side.
+    /// Unanswered operations, by consistency level and side of the fault.
     Unanswered,
     /// Stale reads, by R and W.
     Stale,
     /// Acknowledged writes that were lost, by R and W.
     Lost,
-    /// The 99th percentile of latency, by level.
+    /// Latency, p99, by consistency level.
     Latency,
 }
 
@@ -75,7 +75,7 @@ impl Picture {
         }
     }
 
-    /// What is to be seen on it.
+    /// Its caption.
     pub fn caption(self) -> &'static str {
         match self {
             Self::Unanswered => {
@@ -102,18 +102,18 @@ impl Picture {
 struct Square {
     label: String,
     title: String,
-    /// From 0 (well) to 1 (not); `None` where there is nothing to count.
+    /// From 0 (best) to 1 (worst); `None` if there is no data.
     shade: Option<f64>,
     framed: bool,
     flagged: bool,
 }
 
-/// The picture as SVG.
+/// Renders a heat map as SVG.
 pub fn cap_svg(facts: &CapFacts, picture: Picture) -> String {
     drawing(facts, picture).into_string()
 }
 
-/// The picture as markup, for a page.
+/// Renders a heat map as inline markup.
 pub(super) fn drawing(facts: &CapFacts, picture: Picture) -> Markup {
     let rows = row_names(picture);
     let mut sizes: Vec<u64> = facts.cells.iter().map(|cell| cell.nodes).collect();
@@ -217,7 +217,7 @@ fn block_of(facts: &CapFacts, picture: Picture, fault: &CapFault, nodes: u64) ->
     }
 }
 
-/// No square at all: the fault strikes everybody alike, and is shown in the rows of the others.
+/// An omitted square: the fault affects all nodes equally, so only the "others" rows are drawn.
 fn blank() -> Square {
     Square { title: String::new(), ..nothing() }
 }
@@ -252,7 +252,7 @@ fn unanswered_square(share: Option<&Share>) -> Square {
         count(share.part),
         count(share.whole)
     );
-    // Rounding in the mean of several nodes is no operation without an answer.
+    // Rounding error in the mean across nodes must not appear as unavailability.
     let shade = if share.part == share.whole { 0.0 } else { missing };
     Square { label: short_percent(shade), title, shade: Some(shade), framed: false, flagged: false }
 }
@@ -265,10 +265,10 @@ fn latency_square(what: &str, median: Option<&Median>) -> Square {
         }
         None => format!("p99 of {what}: {}", duration(median.value)),
     };
-    // From a millisecond to a second, by the number of doublings.
+    // A logarithmic scale from 1 ms to 1 s.
     let doublings = (1..).take_while(|power| (1_000_u64 << power) <= median.value).count() as f64;
     let place = (doublings / 10.0).clamp(0.1, 1.0);
-    // Squared, since the scale of colours takes the root of shares.
+    // Squared, because `colour` takes the square root.
     Square { label: short_duration(median.value), title, shade: Some(place * place), framed: false, flagged: false }
 }
 
@@ -315,7 +315,7 @@ fn squares(rows: &[Vec<Square>], left: u32, top: u32) -> Markup {
     }
 }
 
-/// Pixels of a label's letters, so that it fits.
+/// The font size at which a label fits its square.
 fn font_size(label: &str) -> u32 {
     if label.chars().count() > 5 { 10 } else { 11 }
 }

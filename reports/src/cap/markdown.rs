@@ -1,4 +1,4 @@
-//! cap.md: the same as the page, for places that show Markdown: pictures, sentences, tables.
+//! cap.md: the Markdown version of the CAP report.
 //!
 //! ```text
 //!   # CAP report   findings      ## pictures      ## In sentences      ## Against theory      ## Every figure
@@ -11,7 +11,7 @@ use super::page::{KINDS, findings, is_typical, kinds, opening, rows};
 use super::sentences::sentence;
 use crate::tables::{Column, Rows, escape};
 
-/// The report as Markdown. It shows the four pictures, which lie beside it.
+/// Renders the CAP report as Markdown. It embeds the four heat maps from the same directory.
 pub fn cap_markdown(facts: &CapFacts) -> String {
     let mut page =
         format!("# CAP report: what each quorum gives, and what it costs\n\n{}\n\n", escape(&opening(facts)));

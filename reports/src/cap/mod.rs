@@ -1,14 +1,14 @@
-//! The CAP report: what each choice of R and W gives and costs under each kind of fault, as facts and as pages.
+//! The CAP report: availability, staleness, lost writes and latency for each choice of R and W under each kind of fault.
 //!
 //! ```text
-//!   N in {3, 5} x R in {one, quorum, all} x W in {one, quorum, all} x eight kinds of fault  =  cells, a list of runs each
-//!     └─ figures    shares and percentiles of a cell, each with its interval; runs are what is independent
-//!          ├─▶ heat        pictures: squares that are pale where all is well and dark where it is not
+//!   N in {3, 5} x R in {one, quorum, all} x W in {one, quorum, all} x eight kinds of fault  =  cells, each a list of runs
+//!     └─ figures    proportions and percentiles of a cell with confidence intervals; runs are the independent samples
+//!          ├─▶ heat        heat maps; darker is worse
 //!          ├─▶ sentences   "reads at quorum were never stale in 98,212 reads, ..."
 //!          └─▶ page, markdown, csv
 //! ```
 //!
-//! What theory demands of a cell, and whether the cell obeys, comes in as facts: nothing here knows the database.
+//! The caller supplies the theoretical predictions for each cell and whether they held. This module does not depend on the database.
 
 mod csv;
 mod figures;
@@ -26,14 +26,14 @@ pub use markdown::cap_markdown;
 pub use page::cap_page;
 pub use sentences::sentence;
 
-/// Ages at which reads are told apart: how long before the read began its key's newest write had been acknowledged. The last
-/// class is of all that are older.
+/// Boundaries of the age buckets. A read's age is the time from the acknowledgement of its key's newest write to the start of the read.
+/// The last bucket is unbounded.
 pub const AGE_EDGES_MICROS: [u64; 9] = [1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 500_000, 1_000_000];
 
-/// How many classes of age there are.
+/// Number of age buckets.
 pub const AGE_CLASSES: usize = AGE_EDGES_MICROS.len() + 1;
 
-/// The class of an age.
+/// The bucket index of an age.
 pub fn age_class(age_micros: u64) -> usize {
     AGE_EDGES_MICROS.partition_point(|edge| *edge <= age_micros)
 }
@@ -41,7 +41,7 @@ pub fn age_class(age_micros: u64) -> usize {
 /// The whole report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CapFacts {
-    /// The seed that the seeds of all runs follow from.
+    /// The seed from which the seeds of all runs are derived.
     pub seed: u64,
     /// Virtual time of a run's workload.
     pub duration_micros: u64,
@@ -51,7 +51,7 @@ pub struct CapFacts {
     pub fault_until_micros: u64,
     /// Cluster and workload of every cell, as a sentence.
     pub setting: String,
-    /// How to make the report again.
+    /// The command that reproduces the report.
     pub command: String,
     /// The kinds of fault, in the order in which they are shown.
     pub faults: Vec<CapFault>,
@@ -62,17 +62,17 @@ pub struct CapFacts {
 /// A kind of fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CapFault {
-    /// What cells name it by.
+    /// The identifier that cells refer to.
     pub key: String,
     /// Two or three words: `minority cut off`.
     pub title: String,
     /// The beginning of a sentence: `With the minority cut off`.
     pub under: String,
-    /// Where those are whom it strikes: `on the minority side`. Empty when it strikes everybody alike.
+    /// Describes the affected nodes: `on the minority side`. Empty if all nodes are affected equally.
     pub struck: String,
-    /// Where the others are: `on the majority side`. Empty when it strikes everybody alike.
+    /// Describes the other nodes: `on the majority side`. Empty if all nodes are affected equally.
     pub others: String,
-    /// What exactly is done, as a sentence.
+    /// A one-sentence description of the fault.
     pub about: String,
 }
 
@@ -81,30 +81,30 @@ pub struct CapFault {
 pub struct CapCell {
     /// Its name, and that of its scenario file: `n3-quorum-one-flapping`.
     pub key: String,
-    /// Nodes, and replicas of each key.
+    /// N: the number of nodes, which is also the replication factor.
     pub nodes: u64,
-    /// The level of reads: `one`, `quorum`, `all`.
+    /// The read consistency level: `one`, `quorum`, `all`.
     pub read: String,
-    /// The level of writes.
+    /// The write consistency level.
     pub write: String,
-    /// R: how many replicas that is.
+    /// R: the replicas that a read waits for.
     pub read_replicas: u64,
-    /// W.
+    /// W: the replicas that a write waits for.
     pub write_replicas: u64,
     /// The fault, by its key.
     pub fault: String,
-    /// Places of the nodes that the fault strikes, counted from 0.
+    /// Zero-based indexes of the nodes that the fault affects.
     pub struck: Vec<usize>,
     /// The command that replays one of its runs.
     pub replay: String,
-    /// What theory demands of it, and whether it obeys.
+    /// The theoretical predictions, and whether each held.
     pub theory: Vec<TheoryFact>,
     /// Its runs.
     pub runs: Vec<CapRun>,
 }
 
 impl CapCell {
-    /// Whether every read quorum meets every write quorum.
+    /// Whether read and write quorums intersect: R + W > N.
     pub fn quorums_meet(&self) -> bool {
         self.read_replicas + self.write_replicas > self.nodes
     }
@@ -115,34 +115,33 @@ impl CapCell {
     }
 }
 
-/// One demand of theory on a cell.
+/// One theoretical prediction for a cell.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TheoryFact {
-    /// What must be: `no stale read, since 2 + 2 > 3 and clocks are in step`.
+    /// The prediction: `no stale read, since 2 + 2 > 3 and clocks are in step`.
     pub claim: String,
-    /// What was seen: `0 of 98,212`.
+    /// The observation: `0 of 98,212`.
     pub seen: String,
-    /// Whether that agrees.
+    /// Whether the observation matches the prediction.
     pub holds: bool,
 }
 
-/// What one run adds to its cell. Operations count where they were invoked, and only while the fault is in force, unless it
-/// is said otherwise.
+/// The measurements of one run. Unless noted otherwise, only operations invoked while the fault was active are counted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CapRun {
     /// Its seed.
     pub seed: u64,
-    /// Its trace.
+    /// Its trace hash.
     pub trace: String,
-    /// By node that was asked: reads answered, reads asked.
+    /// Per coordinator: reads answered, reads sent.
     pub reads: Vec<(u64, u64)>,
-    /// By node that was asked: writes acknowledged, writes asked.
+    /// Per coordinator: writes acknowledged, writes sent.
     pub writes: Vec<(u64, u64)>,
-    /// Reads that could have been stale: something had been acknowledged before them.
+    /// Reads that could have been stale, because a write was acknowledged before them.
     pub examined: u64,
     /// Of those, stale.
     pub stale: u64,
-    /// The same, over the whole run.
+    /// Like `examined`, over the whole run.
     pub examined_whole: u64,
     /// Of those, stale.
     pub stale_whole: u64,
@@ -150,19 +149,19 @@ pub struct CapRun {
     pub stale_age_p50_micros: Option<u64>,
     /// The greatest age.
     pub stale_age_max_micros: Option<u64>,
-    /// Acknowledged writes that must be there in the end, over the whole run.
+    /// Acknowledged writes that must survive to the end, over the whole run.
     pub kept: u64,
     /// Of those, lost.
     pub lost: u64,
-    /// Median and 99th percentile of answered reads.
+    /// Latency of answered reads: p50 and p99.
     pub read_micros: Option<(u64, u64)>,
-    /// Median and 99th percentile of acknowledged writes.
+    /// Latency of acknowledged writes: p50 and p99.
     pub write_micros: Option<(u64, u64)>,
-    /// Examined reads by class of age.
+    /// Examined reads by age bucket.
     pub reads_by_age: Vec<u64>,
-    /// Stale reads by class of age.
+    /// Stale reads by age bucket.
     pub stale_by_age: Vec<u64>,
-    /// Why the cluster did not come to rest; `None` when it did.
+    /// Why the cluster did not converge; `None` if it did.
     pub unsettled: Option<String>,
 }
 

@@ -1,9 +1,9 @@
-//! cap.html: four pictures that are understood in a minute, then sentences, then every figure with its interval.
+//! cap.html: four heat maps, a prose summary, and all measurements with their confidence intervals.
 //!
 //! ```text
-//!   what was done, and whether theory was contradicted
-//!   who gets no answer · who is told old news · what is forgotten · what it costs in time
-//!   keys of other kinds beside quorums · sentences, fault by fault · ages of stale reads against the closed form · theory · tables · method
+//!   the setup, and whether any result contradicts theory
+//!   unavailability · stale reads · lost writes · latency
+//!   other keyspace types compared with quorums · summary per fault · staleness against the PBS bound · theory · tables · method
 //! ```
 
 use maud::{Markup, html};
@@ -17,7 +17,7 @@ use crate::page::{page, section, table};
 use crate::statistics::{Median, Share};
 use crate::tables::{Column, Rows};
 
-/// The page.
+/// Renders the CAP report as an HTML page.
 pub fn cap_page(facts: &CapFacts) -> String {
     let body = html! {
         h1 { "CAP report: what each quorum gives, and what it costs" }
@@ -39,7 +39,7 @@ pub fn cap_page(facts: &CapFacts) -> String {
     page("CAP report", &body, None)
 }
 
-/// What was done, in a sentence.
+/// A one-sentence description of the experiment.
 pub(super) fn opening(facts: &CapFacts) -> String {
     let runs: usize = facts.cells.iter().map(|cell| cell.runs.len()).sum();
     let asked: u64 = facts.cells.iter().flat_map(|cell| &cell.runs).map(asked).sum();
@@ -58,7 +58,7 @@ fn asked(run: &super::CapRun) -> u64 {
     run.reads.iter().chain(&run.writes).map(|(_, asked)| asked).sum()
 }
 
-/// The findings that a reader takes along, computed from the cells.
+/// The main findings, computed from the cells.
 pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
     let mut told = Vec::new();
     let meet = || facts.cells.iter().filter(|cell| cell.quorums_meet() && in_step(cell));
@@ -120,7 +120,7 @@ fn in_step(cell: &CapCell) -> bool {
     cell.fault != SKEWED
 }
 
-/// The key of the fault that sets clocks apart.
+/// The key of the clock skew fault.
 const SKEWED: &str = "skewed-clocks";
 
 fn under(facts: &CapFacts, cell: &CapCell) -> String {
@@ -166,7 +166,7 @@ fn sentences(facts: &CapFacts) -> Markup {
     }
 }
 
-/// Those that people choose between.
+/// Whether the cell is a common configuration: R = W, other than `all`.
 pub(super) fn is_typical(cell: &CapCell) -> bool {
     cell.read == cell.write && cell.read != "all"
 }
@@ -193,7 +193,7 @@ fn ages(facts: &CapFacts) -> Markup {
     }
 }
 
-/// The names of the classes of age.
+/// Labels of the age buckets.
 const AGE_NAMES: [&str; AGE_EDGES_MICROS.len() + 1] =
     ["< 1 ms", "1-2 ms", "2-5 ms", "5-10 ms", "10-20 ms", "20-50 ms", "50-100 ms", "0.1-0.5 s", "0.5-1 s", "> 1 s"];
 
@@ -237,7 +237,7 @@ fn tables(facts: &CapFacts) -> Markup {
     }
 }
 
-/// What the kinds are that [`kinds`] compares.
+/// The text that introduces the table of [`kinds`].
 pub(super) const KINDS: &str = "Beside rows of which the newest wins (quorum): siblings are sets to which clients add, where values \
     written at the same time are kept side by side; registers are keys with compare-and-set, whose writes are agreed on key by key; group is \
     settings of the Raft group, which agrees on every read and write. No clock decides in any of them. All four need most of the nodes. \

@@ -1,4 +1,4 @@
-//! Figures as sentences, so that a reader need not know what a cell is.
+//! Describes the statistics of a cell in prose.
 //!
 //! ```text
 //!   With the minority cut off, N = 3: reads at quorum with writes at quorum were never stale in 98,212 reads; reads were unavailable
@@ -59,7 +59,7 @@ fn unavailability(fault: &CapFault, figures: &CellFigures) -> String {
     }
 }
 
-/// How often there was no answer, in words, by side.
+/// Formatted unavailability, by side of the fault.
 struct Missing {
     all: Option<String>,
     struck: Option<String>,
@@ -80,7 +80,7 @@ pub(super) fn losses(figures: &CellFigures) -> String {
     }
 }
 
-/// A share in percent with one decimal; none and all are told only where it is none or all.
+/// A percentage with one decimal. Prints 0% and 100% only if exact.
 pub(super) fn percent(share: f64) -> String {
     let percent = share * 100.0;
     match percent {
@@ -92,7 +92,7 @@ pub(super) fn percent(share: f64) -> String {
     }
 }
 
-/// The ends of an interval.
+/// Formats a confidence interval.
 pub(super) fn interval(share: &Share) -> String {
     format!("95%: {:.1}% to {:.1}%", share.low * 100.0, share.high * 100.0)
 }

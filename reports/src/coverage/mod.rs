@@ -1,14 +1,14 @@
-//! Coverage: which code a campaign reached, and above all which it did not, function by function, the largest first.
+//! The code coverage report of a campaign: unreached functions, largest first.
 //!
 //! ```text
-//!   CoverageFacts ─┬─ files       lines that hold code, and those that ran
-//!                  ├─ functions   with lines that no run reached; a reason where there need be none
-//!                  ├─ stale       reasons that explain nothing any more
-//!                  ╰─ not_held    commands that did not end as they should
+//!   CoverageFacts ─┬─ files       executable and executed lines
+//!                  ├─ functions   those with unreached lines, with the reason if they are exempt
+//!                  ├─ stale       exemptions that no longer apply
+//!                  ╰─ not_held    commands that failed
 //!                          └─▶ tables ─▶ coverage_text, coverage_page
 //! ```
 //!
-//! Whoever made the facts has found the functions and their reasons; here they are worded.
+//! The caller finds the functions and their exemptions; this module renders them.
 
 mod page;
 mod tables;
@@ -18,35 +18,35 @@ use serde::{Deserialize, Serialize};
 pub use page::coverage_page;
 pub use tables::coverage_text;
 
-/// All that is shown.
+/// The results of a coverage campaign.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CoverageFacts {
-    /// The command that makes it again.
+    /// The command that reproduces the report.
     pub command: String,
     /// Commands of the campaign that were run.
     pub runs: u64,
-    /// Commands for which there was no time.
+    /// Commands skipped for lack of time.
     pub left_out: u64,
-    /// Commands that did not hold.
+    /// Commands that failed.
     pub not_held: Vec<String>,
-    /// Lines that a function without a reason must have to be too large.
+    /// An unreached function of at least this many lines fails the check unless it is exempt.
     pub lines_most: u64,
     /// The files, by name.
     pub files: Vec<FileFact>,
     /// Functions with lines that no run reached, the most such lines first.
     pub functions: Vec<FunctionFact>,
-    /// Reasons that are out of date.
+    /// Exemptions that no longer apply.
     pub stale: Vec<StaleFact>,
 }
 
 /// One file of the source tree.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileFact {
-    /// From the root of the repository.
+    /// The path, relative to the repository root.
     pub file: String,
-    /// Lines that hold code.
+    /// Executable lines.
     pub lines: u64,
-    /// Those that ran.
+    /// Executed lines.
     pub reached: u64,
 }
 
@@ -55,26 +55,26 @@ pub struct FileFact {
 pub struct FunctionFact {
     /// Its file, from the root of the repository.
     pub file: String,
-    /// The line that it begins in.
+    /// Its first line number.
     pub line: u64,
     /// `Type::name`, or `name`.
     pub name: String,
-    /// Lines that hold code.
+    /// Executable lines.
     pub lines: u64,
-    /// Those that did not run.
+    /// Lines never executed.
     pub unreached: u64,
-    /// Why no run reaches it.
+    /// The reason for its exemption, if it has one.
     pub reason: Option<String>,
 }
 
 impl FunctionFact {
-    /// Whether nothing of it ran.
+    /// Whether none of its lines ran.
     pub fn is_unreached(&self) -> bool {
         self.unreached == self.lines
     }
 }
 
-/// A reason that explains nothing.
+/// An exemption that no longer applies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StaleFact {
     /// The code that it names.
@@ -84,17 +84,17 @@ pub struct StaleFact {
 }
 
 impl CoverageFacts {
-    /// Functions of which nothing ran, and nobody has said why.
+    /// Unreached functions without an exemption.
     pub fn unexplained(&self) -> impl Iterator<Item = &FunctionFact> {
         self.functions.iter().filter(|function| function.is_unreached() && function.reason.is_none())
     }
 
-    /// Those that are too large for that.
+    /// Unreached functions without an exemption that have at least `lines_most` lines.
     pub fn too_large(&self) -> impl Iterator<Item = &FunctionFact> {
         self.unexplained().filter(|function| function.lines >= self.lines_most)
     }
 
-    /// Whether every large function was reached or has its reason, and no reason is out of date.
+    /// Whether the check passes: every large function is reached or exempt, and no exemption is stale.
     pub fn holds(&self) -> bool {
         self.too_large().next().is_none() && self.stale.is_empty()
     }

@@ -1,8 +1,8 @@
-//! coverage.html: what no run reached, then what need not be reached and why, then parts of functions, and files.
+//! coverage.html: the code that no simulated run reached.
 //!
 //! ```text
-//!   lines of each crate
-//!   not reached, without a reason · with one, a fold for each reason · parts of functions that were reached · files
+//!   line coverage per crate
+//!   unreached functions · exempt functions, grouped by reason · partly covered functions · files
 //! ```
 
 use maud::{Markup, html};
@@ -13,10 +13,10 @@ use crate::numbers::count;
 use crate::page::{page, section, table};
 use crate::tables::plain;
 
-/// Functions that were reached in part, and are shown: the page stays light.
+/// Limit on the partly covered functions listed, to keep the page small.
 const PARTS_MOST: usize = 200;
 
-/// The page.
+/// Renders the coverage report as an HTML page.
 pub fn coverage_page(facts: &CoverageFacts) -> String {
     let parts = || facts.functions.iter().filter(|function| !function.is_unreached());
     let body = html! {
@@ -57,7 +57,7 @@ pub fn coverage_page(facts: &CoverageFacts) -> String {
     page("What no simulated run reached", &body, None)
 }
 
-/// A row for each. Name and place share a cell, so that a phone can break between them.
+/// One row per function. Name and location share a cell, so that a narrow screen can wrap between them.
 fn functions<'a>(functions: impl Iterator<Item = &'a FunctionFact>) -> Markup {
     html! {
         table {

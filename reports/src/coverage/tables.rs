@@ -1,8 +1,8 @@
-//! The coverage in tables, and in 80 columns for a terminal.
+//! The tables of the coverage report, and its 80-column terminal summary.
 //!
 //! ```text
 //!   engine      91.2%  of 12,345 lines were reached
-//!   lines  function            where                        the largest that nobody has explained
+//!   lines  function            where                        the largest unreached functions without an exemption
 //!      84  Db::read_only       engine/src/db/open.rs:120
 //! ```
 
@@ -12,13 +12,13 @@ use super::{CoverageFacts, FunctionFact};
 use crate::numbers::{count, share};
 use crate::tables::{COLUMNS, Column, Rows, fold, plain, shortened};
 
-/// Functions that a terminal shows.
+/// Limit on the functions listed in a terminal.
 const SHOWN: usize = 30;
 
-/// Columns in front of a function's name in a terminal, and between it and its place.
+/// Columns taken by the line count and the padding around a function's name.
 const AROUND_NAME: usize = 9;
 
-/// What a long path leaves of a name.
+/// Minimum width of the name column, however long the paths.
 const NAME_LEAST: usize = 20;
 
 /// The summary for a terminal.
@@ -69,7 +69,7 @@ pub(super) fn opening(facts: &CoverageFacts) -> String {
     told
 }
 
-/// Where a function is.
+/// A function's `file:line`.
 pub(super) fn place(function: &FunctionFact) -> String {
     format!("{}:{}", plain(&function.file), function.line)
 }

@@ -1,6 +1,6 @@
-//! The picture of the report: how far the simulator is off the engine, one bar a workload.
+//! The chart of the simulator's deviation from the engine, one bar per workload.
 //!
-//! A bar is the larger of two deviations, of bytes written and of bytes kept; those that are too far off stand out.
+//! Each bar is the larger of the errors in bytes written and in final size. Errors above the threshold are highlighted.
 
 use plotters::prelude::*;
 
@@ -8,7 +8,7 @@ use super::{EvidenceFacts, OFF_MOST};
 use crate::error::ReportError;
 use crate::svg::{Bar, Screen, bar_chart};
 
-/// The larger deviation of each case, those that are flagged in another colour.
+/// Renders the deviation chart as SVG.
 pub fn deviations_svg(facts: &EvidenceFacts, screen: Screen) -> Result<String, ReportError> {
     let colours = [RGBColor(0x00, 0x72, 0xB2), RGBColor(0xD5, 0x5E, 0x00)];
     let bars: Vec<Bar> = facts

@@ -1,15 +1,14 @@
-//! The amplification report: whether the compaction simulator can be believed, and what the engine's other structures cost
-//! and save.
+//! The validation report of the compaction simulator, with the costs and benefits of the engine's auxiliary structures.
 //!
 //! ```text
-//!   EvidenceFacts ─┬─ cases        the simulator beside the real engine: bytes written, bytes kept
-//!                  ├─ growths      the simulator beside what theory says of growing trees
-//!                  ├─ filters, cache   what `stormglass experiment` measured: disk reads saved, hit rates under a scan
-//!                  ╰─ structures   what tables hold beside the data, log, manifest and memory
-//!                          └─▶ tables ─▶ page, markdown, csv        charts: how far off each case is
+//!   EvidenceFacts ─┬─ cases            simulator against engine: bytes written, final size
+//!                  ├─ growths          simulator against closed forms for insert-only trees
+//!                  ├─ filters, cache   results of `stormglass experiment`: disk reads saved, hit rates during a scan
+//!                  ╰─ structures       overhead of table metadata, log, manifest and memory
+//!                          └─▶ tables ─▶ page, markdown, csv        charts: the deviation of each case
 //! ```
 //!
-//! Everything was measured by whoever made the facts; here it is worded and drawn.
+//! The caller supplies the measurements; this module renders them.
 
 mod charts;
 mod page;
@@ -21,99 +20,99 @@ pub use charts::deviations_svg;
 pub use page::evidence_page;
 pub use tables::{evidence_csv, evidence_markdown, evidence_summary};
 
-/// From how far off a figure of the simulator is flagged: 5%.
+/// A deviation of the simulator from the engine is flagged above 5%.
 pub const OFF_MOST: f64 = 0.05;
 
-/// From how far off a simulated growing tree is flagged: nothing but rounding lies between it and its formula.
+/// A deviation from a closed form is flagged above 0.1%, because only rounding should separate them.
 pub const GROWTH_OFF_MOST: f64 = 0.001;
 
-/// All that the report shows.
+/// The measurements of the validation report.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EvidenceFacts {
-    /// Workloads that simulator and engine both had.
+    /// Workloads run on both the simulator and the engine.
     pub cases: Vec<CaseFact>,
-    /// Growing trees whose cost can be written down.
+    /// Insert-only trees whose write amplification has a closed form.
     pub growths: Vec<GrowthFact>,
     /// The same queries with and without filters.
     pub filters: Experiment<FilterFact>,
-    /// A scan through a cache that somebody needs.
+    /// The effect of a scan on cached hot data.
     pub cache: Experiment<CacheFact>,
-    /// What the engine keeps beside the data.
+    /// The overhead of the engine's auxiliary structures.
     pub structures: StructureFacts,
-    /// How to make the report again.
+    /// The command that reproduces the report.
     pub command: String,
 }
 
-/// A workload under a strategy, as simulator and engine see it.
+/// The simulator's and the engine's results for one workload and strategy.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CaseFact {
     /// The strategy in a few words.
     pub strategy: String,
     /// The workload in a few words.
     pub workload: String,
-    /// Bytes that flushes and compactions write for each byte that is put, as simulated.
+    /// Write amplification in the simulator.
     pub simulated_write: f64,
-    /// The same of the engine.
+    /// Write amplification in the engine.
     pub engine_write: f64,
-    /// Bytes of tables at the end, as simulated.
+    /// Final table size in the simulator.
     pub simulated_bytes: u64,
-    /// The same of the engine.
+    /// Final table size in the engine.
     pub engine_bytes: u64,
 }
 
 impl CaseFact {
-    /// How far the simulator is off what the engine wrote, and off what it kept; 0.05 is 5% too much.
+    /// The simulator's relative error in bytes written and in final size; 0.05 is 5% too high.
     pub fn off(&self) -> [f64; 2] {
         let kept = self.simulated_bytes as f64 / self.engine_bytes.max(1) as f64;
         [self.simulated_write / self.engine_write - 1.0, kept - 1.0]
     }
 
-    /// The larger of both, without its sign.
+    /// The larger absolute value of the two errors.
     pub fn off_most(&self) -> f64 {
         self.off().into_iter().map(f64::abs).fold(0.0, f64::max)
     }
 }
 
-/// A growing tree.
+/// Simulated and theoretical write amplification of an insert-only tree.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct GrowthFact {
     /// How many times larger each level is than the one above.
     pub fanout: u64,
-    /// Which levels are one run.
+    /// Which levels are a single sorted run.
     pub tree: String,
-    /// When a level goes down.
+    /// When a level is compacted into the next.
     pub spills: String,
-    /// Bytes written for each byte that is put, as simulated.
+    /// Simulated write amplification.
     pub simulated: f64,
-    /// The same by the formula.
+    /// Write amplification according to the closed form.
     pub expected: f64,
 }
 
 /// What `stormglass experiment` found.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Experiment<Row> {
-    /// How it was asked.
+    /// The command that ran it.
     pub command: String,
-    /// What was measured, in its order.
+    /// Its measurements, in order.
     pub rows: Vec<Row>,
     /// Whether its claim holds.
     pub holds: bool,
-    /// Its last sentence.
+    /// Its conclusion.
     pub conclusion: String,
 }
 
-/// Point reads of a tree with certain filters; each figure is of one read.
+/// The average cost of one point lookup with a given filter configuration.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FilterFact {
-    /// Which filters.
+    /// The filter configuration.
     pub filters: String,
-    /// Bits of them a key.
+    /// Filter bits per key.
     pub bits_per_key: f64,
-    /// Blocks that a filter should have saved.
+    /// Filter false positives.
     pub false_positives: f64,
-    /// Blocks that were looked into.
+    /// Blocks searched.
     pub blocks: f64,
-    /// Reads of the disk.
+    /// Disk reads.
     pub disk_reads: f64,
 }
 
@@ -124,18 +123,18 @@ pub struct CacheFact {
     pub mitigation: String,
     /// Before, during or after the scan.
     pub phase: String,
-    /// Blocks found in the cache, of a hundred.
+    /// Block cache hit rate, in percent.
     pub hit_rate_percent: f64,
-    /// Reads of the disk.
+    /// Disk reads.
     pub disk_reads: u64,
 }
 
-/// What the engine keeps beside the data, after a workload.
+/// The sizes of the engine's structures after a workload.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StructureFacts {
     /// The workload, as a sentence.
     pub workload: String,
-    /// Keys that are alive at the end.
+    /// Live keys at the end.
     pub keys: u64,
     /// The data first, then everything else.
     pub structures: Vec<StructureFact>,
@@ -150,8 +149,8 @@ pub struct StructureFact {
     pub purpose: String,
     /// Bytes on the disk at the end.
     pub disk_bytes: u64,
-    /// Bytes written in all; `None` for a part of tables, which is written whenever they are.
+    /// Total bytes written; `None` for a component of tables, which is written with them.
     pub written_bytes: Option<u64>,
-    /// Bytes in memory while keys are read; `None` where blocks of the cache hold it.
+    /// Bytes in memory during reads; `None` if it is held in the block cache.
     pub memory_bytes: Option<u64>,
 }

@@ -1,6 +1,6 @@
-//! amplification-report.html: the sentence first, then one section for each comparison, with its table.
+//! amplification-report.html: a summary, then one section and table per comparison.
 //!
-//! The tables are those of the Markdown file and of the CSV.
+//! The Markdown report has the same tables.
 
 use maud::html;
 
@@ -10,7 +10,7 @@ use super::tables::{Part, TITLE, evidence_summary, parts};
 use crate::error::ReportError;
 use crate::page::{figure, page, section, table};
 
-/// The page.
+/// Renders the validation report as an HTML page.
 pub fn evidence_page(facts: &EvidenceFacts) -> Result<String, ReportError> {
     let deviations = figure(|screen| deviations_svg(facts, screen))?;
     let body = html! {

@@ -1,18 +1,18 @@
-//! The facts as sentences and tables, which the page and Markdown share; and the comparison with the engine for
-//! spreadsheets.
+//! The text and tables of the validation report, shared by HTML and Markdown.
+//! Also renders the comparison with the engine as CSV.
 
 use super::{CaseFact, EvidenceFacts, GROWTH_OFF_MOST, OFF_MOST, StructureFact};
 use crate::numbers::{bytes, count};
 use crate::tables::{Column, Rows, escape};
 
-/// A part of the report: its heading, what it says, and its table.
+/// A section of the report: heading, introduction and table.
 pub(super) struct Part {
     pub(super) heading: &'static str,
     pub(super) says: String,
     pub(super) rows: Rows,
 }
 
-/// In a sentence: how far the simulator can be believed.
+/// Summarises the simulator's accuracy.
 pub fn evidence_summary(facts: &EvidenceFacts) -> String {
     let mut off: Vec<f64> = facts.cases.iter().flat_map(CaseFact::off).map(f64::abs).collect();
     off.sort_by(f64::total_cmp);
@@ -33,7 +33,7 @@ pub fn evidence_summary(facts: &EvidenceFacts) -> String {
     )
 }
 
-/// In Markdown.
+/// Renders the validation report as Markdown.
 pub fn evidence_markdown(facts: &EvidenceFacts) -> String {
     let mut text = format!("# {TITLE}\n\n{}\n", escape(&evidence_summary(facts)));
     for Part { heading, says, rows } in parts(facts) {
@@ -42,7 +42,7 @@ pub fn evidence_markdown(facts: &EvidenceFacts) -> String {
     text + &format!("\n```\n{}\n```\n", facts.command)
 }
 
-/// The comparison with the engine, one line a workload.
+/// Renders the comparison with the engine as CSV, one line per workload.
 pub fn evidence_csv(facts: &EvidenceFacts) -> String {
     let mut text = "strategy,workload,simulated_write,engine_write,simulated_bytes,engine_bytes\n".to_string();
     for CaseFact { strategy, workload, simulated_write, engine_write, simulated_bytes, engine_bytes } in &facts.cases {
@@ -53,7 +53,6 @@ pub fn evidence_csv(facts: &EvidenceFacts) -> String {
     text
 }
 
-/// What the report is called.
 pub(super) const TITLE: &str = "Where the bytes go: simulator, engine and theory";
 
 /// The parts, in their order.

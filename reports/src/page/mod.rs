@@ -1,12 +1,12 @@
-//! What all pages have in common: one file that opens without a network, and whose every word from outside is escaped.
+//! The shared HTML layout. Each page is one self-contained file, and all external text is escaped.
 //!
 //! ```text
-//!   <style> page.css        <script> timeline.js         both are part of this crate, and the only markup put in unescaped
+//!   <style> page.css        <script> timeline.js         part of this crate; inserted unescaped, as are generated charts
 //!   body(title, ...)        table(rows)                  everything else goes through maud, which escapes it
 //!   data(id, json)          <script type="application/json">, in which `<` is written as \u003c
 //! ```
 //!
-//! Nothing is fetched, and without scripts a page is a still picture with all its tables.
+//! Pages make no network requests. Without JavaScript they still show all charts and tables.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
@@ -17,7 +17,7 @@ use crate::tables::{Rows, plain};
 
 const STYLE: &str = include_str!("page.css");
 
-/// The whole page around its body.
+/// Wraps a body in a complete HTML document.
 pub(crate) fn page(title: &str, body: &Markup, script: Option<&str>) -> String {
     let markup = html! {
         (DOCTYPE)
@@ -25,7 +25,7 @@ pub(crate) fn page(title: &str, body: &Markup, script: Option<&str>) -> String {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                // Whatever should slip past the escaping still cannot load or send anything.
+                // Defence in depth: content that evades escaping still cannot load or send anything.
                 meta http-equiv="Content-Security-Policy"
                     content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; img-src data:";
                 title { (plain(title)) }
@@ -62,7 +62,7 @@ pub(crate) fn table(rows: &Rows) -> Markup {
     }
 }
 
-/// A picture that is drawn twice: for a desk, and for a phone, where each word must be larger.
+/// A chart rendered twice: for desktops, and with relatively larger text for phones.
 pub(crate) fn figure(draw: impl Fn(Screen) -> Result<String, ReportError>) -> Result<Markup, ReportError> {
     let (desk, phone) = (draw(Screen::Desk)?, draw(Screen::Phone)?);
     Ok(html! { figure.drawn { div.desk { (PreEscaped(desk)) } div.phone { (PreEscaped(phone)) } } })
@@ -73,9 +73,9 @@ pub(crate) fn section(heading: &str, shown: bool, body: &Markup) -> Markup {
     html! { @if shown { section { h2 { (heading) } (body) } } }
 }
 
-/// Facts for the page's script.
+/// Embeds JSON data for the page's script.
 pub(crate) fn data(id: &str, facts: &impl Serialize) -> Result<Markup, ReportError> {
-    // Inside a script element only `</script` and `<!--` mean anything, and neither can be without its `<`.
+    // Only `</script` and `<!--` are special inside a script element, so escaping `<` is enough.
     let json = serde_json::to_string(facts)?.replace('<', "\\u003c");
     Ok(html! { script type="application/json" id=(id) { (PreEscaped(json)) } })
 }

@@ -1,11 +1,10 @@
-//! Every anomaly with its sentence, and the smallest sub-history that shows it: a picture, a table, and what each replica
-//! said to each of its operations.
+//! The anomalies section: each anomaly's description and minimal sub-history, with a diagram and the replicas' responses.
 //!
 //! ```text
 //!   stale read   read of k3 at 6.2 s returned v12; v19 had been acknowledged at 5.6 s
 //!                #41 write v12  ▬▬▬
 //!                #57 write v19        ▬▬▬▬
-//!                #60 read = v12             ▬▬      ◀ the one that is wrong
+//!                #60 read = v12             ▬▬      ◀ the anomalous operation
 //! ```
 
 use std::collections::BTreeMap;
@@ -18,17 +17,17 @@ use crate::facts::{AnomalyFact, RunFacts};
 use crate::numbers::{count, duration, moment};
 use crate::tables::{Column, Rows, plain, shortened};
 
-/// Anomalies told with their sub-histories, and of those, how many are unfolded at first.
+/// Number of anomalies shown with their sub-histories, and number of those expanded initially.
 const TOLD_MOST: usize = 100;
 const OPEN: usize = 3;
 
-/// Anomalies told by their sentence alone, after those.
+/// Number of further anomalies listed by description only.
 const SENTENCES_MOST: usize = 1_000;
 
-/// Operations drawn of one sub-history.
+/// Limit on the operations drawn per sub-history.
 const OPERATIONS_MOST: usize = 24;
 
-/// Pixels of a picture.
+/// Diagram dimensions in pixels.
 const NAMES: u64 = 230;
 const PLOT: u64 = 620;
 const ROW: u64 = 24;
@@ -71,7 +70,7 @@ pub(super) fn anomalies(facts: &RunFacts, detail: &RunDetail) -> Markup {
     }
 }
 
-/// The operations in order of time; the first that the anomaly names is the one that is wrong.
+/// Renders an anomaly's operations in time order. The first in `anomaly.operations` is the anomalous one.
 fn sub_history(anomaly: &AnomalyFact, known: &BTreeMap<u64, &OperationFact>) -> Markup {
     let wrong = anomaly.operations.first().copied();
     let named = anomaly.operations.iter().filter_map(|id| known.get(id).copied());

@@ -1,12 +1,12 @@
-//! The facts that the page's script needs to tell what lies under the pointer, as small as JSON allows.
+//! The data for the page's tooltips, encoded as compact JSON.
 //!
 //! ```text
-//!   words        every text once; the rest names them by their place
+//!   words        the string table; other fields refer to it by index
 //!   operations   [id, lane, session, node, key, kind, level, written, outcome, said, invoked, completed, report]
 //!   report       [required, took, [[node, said, version, after, repaired], ...]]
 //! ```
 //!
-//! The order of the fields is that of the structs' tuples below, and `timeline.js` reads it.
+//! `timeline.js` depends on the field order of the tuples below.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::tables::plain;
 type Word = usize;
 type Answer = (Word, Word, Option<Word>, Option<u64>, bool);
 type Report = (u64, u64, Vec<Answer>);
-/// From, to, what, sent, ended, why it was lost; from and to are places among the nodes.
+/// From, to, kind, sent, ended, reason if lost. From and to are node indexes.
 type Message = (usize, usize, Word, u64, Option<u64>, Option<Word>);
 /// When, ok, fail, unknown, median, 99th percentile.
 type Bucket = (u64, u64, u64, u64, Option<u64>, Option<u64>);
@@ -44,7 +44,7 @@ pub(super) struct PageData {
     buckets: Vec<Bucket>,
 }
 
-/// Pixels a lane of each track.
+/// Lane height of each track, in pixels.
 #[derive(Debug, Serialize)]
 struct LaneHeights {
     faults: u32,
@@ -56,7 +56,7 @@ struct LaneHeights {
 #[derive(Debug, Serialize)]
 struct Row(u64, usize, u64, Word, Word, Word, Word, Option<Word>, u8, Option<Word>, u64, Option<u64>, Option<Report>);
 
-/// Texts, each once.
+/// A string interner.
 #[derive(Default)]
 struct Words {
     places: BTreeMap<String, Word>,

@@ -1,12 +1,12 @@
 //! Which operations are drawn, and in which lane.
 //!
 //! ```text
-//!   c0   ▬▬  ▬▬▬   ▬▬                 one lane a session where they are few
-//!   c1 c7 c12   ▬▬▬▬▬▬ ▬▬▬▬▬▬ ▬▬      a session that was closed leaves its lane to the next one at the same node
-//!   clients at n1   ▬▬▬▬▬▬▬▬▬ ▬▬      where they are many: any lane that is free, so that overlaps show
+//!   c0   ▬▬  ▬▬▬   ▬▬                 few sessions: one lane each
+//!   c1 c7 c12   ▬▬▬▬▬▬ ▬▬▬▬▬▬ ▬▬      a closed session's lane is reused by the next session on the same node
+//!   clients at n1   ▬▬▬▬▬▬▬▬▬ ▬▬      many sessions: each operation takes any free lane, so concurrency is visible
 //! ```
 //!
-//! Of more operations than can be drawn, those that an anomaly names are drawn, and of the others every k-th.
+//! Above the limit, every k-th operation is drawn, plus those that an anomaly refers to.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,21 +14,21 @@ use crate::band::axis_micros;
 use crate::detail::{OperationFact, RunDetail};
 use crate::facts::RunFacts;
 
-/// A page of so many operations still opens and zooms at once.
+/// Limit on the operations drawn, so that the page opens and zooms quickly.
 const OPERATIONS_MOST: usize = 20_000;
 
-/// More lanes than this are not looked at one by one.
+/// Limit on the lanes drawn.
 const LANES_MOST: usize = 64;
 
-/// Names of sessions that share a lane.
+/// Limit on the session names in one lane's label.
 const NAMES_MOST: usize = 3;
 
 /// One lane.
 #[derive(Debug)]
 pub(super) struct Lane<'d> {
-    /// The node that was asked.
+    /// The coordinator.
     pub(super) node: &'d str,
-    /// Who is in it.
+    /// The lane's label.
     pub(super) name: String,
     /// In order of time, without overlaps.
     pub(super) operations: Vec<&'d OperationFact>,
@@ -45,7 +45,7 @@ pub(super) struct Lanes<'d> {
     pub(super) left_out: u64,
 }
 
-/// What may not be cut in two: a session's operations, or a single one.
+/// Operations that must share a lane: a whole session, or a single operation.
 struct Strand<'d> {
     node: &'d str,
     from_micros: u64,
@@ -86,14 +86,14 @@ fn strand(operations: Vec<&OperationFact>, axis_micros: u64) -> Strand<'_> {
     Strand { node: &first.coordinator, from_micros: first.invoked_micros, until_micros, operations }
 }
 
-/// No more lanes than can be shown, and as many of one node as of another where each has enough.
+/// Limits the number of lanes by keeping an equal number per node.
 fn the_first_of_each_node(lanes: Vec<Lane<'_>>) -> Vec<Lane<'_>> {
     if lanes.len() <= LANES_MOST {
         return lanes;
     }
     let nodes: BTreeSet<&str> = lanes.iter().map(|lane| lane.node).collect();
     let each = (LANES_MOST / nodes.len().max(1)).max(1);
-    // Lanes are ordered by node, so a node's first lanes stand together.
+    // Lanes are sorted by node, so each node's lanes are adjacent.
     let mut shown: Vec<Lane<'_>> = Vec::new();
     for lane in lanes {
         if shown.iter().rev().take_while(|one| one.node == lane.node).count() < each {

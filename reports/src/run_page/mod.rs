@@ -1,14 +1,14 @@
-//! report.html: one run as a page that opens from a file, without a network.
+//! report.html: one run as a self-contained HTML page.
 //!
 //! ```text
-//!   verdict      what was expected, what was seen
-//!   timeline     faults, nodes and messages, clients and their operations, anomalies, rates: one axis of time to zoom
-//!   anomalies    each with its sentence and its smallest sub-history, operation by operation, replica by replica
-//!   figures      phases, kinds, latencies, faults, counters
+//!   verdict      expected and observed values
+//!   timeline     faults, nodes and messages, clients and their operations, anomalies and rates on one zoomable time axis
+//!   anomalies    each with its description, its minimal sub-history and the replicas' responses
+//!   tables       phases, kinds, latencies, faults, counters
 //! ```
 //!
-//! The page is whole without scripts; with them, time can be zoomed and any operation asked for its consistency report.
-//! What is too much to draw is left out by rule, and the page says how much that was.
+//! The page works without JavaScript, which adds zooming and a consistency report for each operation. Large runs are sampled, and the
+//! page says how much it omits.
 
 mod anomalies;
 mod data;
@@ -32,7 +32,7 @@ use lanes::Lanes;
 
 const SCRIPT: &str = include_str!("timeline.js");
 
-/// The page of a run.
+/// Renders a run as an HTML page.
 pub fn run_page(facts: &RunFacts, detail: &RunDetail) -> Result<String, ReportError> {
     let lanes = Lanes::of(facts, detail);
     let body = html! {

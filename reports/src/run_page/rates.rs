@@ -1,4 +1,4 @@
-//! Rates over time: operations a second by outcome, the share that was answered, and how long that took.
+//! The rate tracks of the timeline: throughput by outcome, availability and latency.
 //!
 //! ```text
 //!   320/s  ▐▐▐▐▐▐▐▐▐▐   stacked: ok, unknown, fail        100%  ▔▔▔╲__╱▔▔▔   ok of all that ended
@@ -16,7 +16,7 @@ use crate::facts::{BucketFact, RunFacts};
 use crate::numbers::{count, duration};
 
 const HEIGHT: u32 = 96;
-/// Pixels kept free above and below, so that names of the scale fit.
+/// Top and bottom margin for the scale labels, in pixels.
 const MARGIN: u32 = 8;
 const INSIDE: u32 = HEIGHT - 2 * MARGIN;
 
@@ -34,7 +34,7 @@ pub(super) fn tracks(facts: &RunFacts, faults: &[FaultLane], axis: u64) -> Vec<T
     ]
 }
 
-/// The name of a chart and of places on its scale, each given by its height in pixels from the top.
+/// A track's title and scale labels, each label with its offset from the top in pixels.
 fn names(title: &str, places: &[(f64, String)]) -> Markup {
     html! {
         div.title { (title) }
@@ -42,7 +42,7 @@ fn names(title: &str, places: &[(f64, String)]) -> Markup {
     }
 }
 
-/// The pixel of a share of the scale, from the bottom.
+/// The y coordinate of a fraction of the scale, where 0 is the bottom.
 fn pixel(share: f64) -> f64 {
     f64::from(MARGIN) + (1.0 - share.clamp(0.0, 1.0)) * f64::from(INSIDE)
 }
@@ -94,7 +94,7 @@ fn availability(facts: &RunFacts) -> (Markup, Markup) {
 fn latency(facts: &RunFacts, axis: u64) -> (Markup, Markup) {
     let seen = facts.throughput.iter().flat_map(|bucket| [bucket.p50_micros, bucket.p99_micros]).flatten();
     let (low, high) = seen.fold((u64::MAX, 1), |(low, high), micros| (low.min(micros), high.max(micros)));
-    // Whole powers of ten around what was seen.
+    // The whole powers of ten that enclose the values.
     let mut powers = vec![1_u64];
     while powers[0].saturating_mul(10) <= low.min(high) {
         powers[0] *= 10;
@@ -133,7 +133,7 @@ fn latency(facts: &RunFacts, axis: u64) -> (Markup, Markup) {
     (names("latency", &places), picture)
 }
 
-/// The decimal logarithm of a number from 1 to 10, by halving: only + - x / and sqrt are the same on every machine.
+/// log10 of a number from 1 to 10, by bisection: only basic arithmetic and sqrt give identical results on every machine.
 fn log10(number: f64) -> f64 {
     let (mut low, mut high, mut at_low, mut at_high) = (1.0_f64, 10.0_f64, 0.0, 1.0);
     for _ in 0..20 {

@@ -1,4 +1,4 @@
-//! The timeline: tracks above each other over one axis of time, each a picture that stretches with the page.
+//! The interactive timeline: stacked SVG tracks that share a time axis and stretch with the page.
 //!
 //! ```text
 //!   .names (words)   │ .plot > svg viewBox="from 0 span height" preserveAspectRatio="none"
@@ -7,8 +7,8 @@
 //!   c0 at n1         │ ▬▬ ▬▬▬ ▬▬                 operations by outcome
 //! ```
 //!
-//! Strokes do not scale, so what is short stays visible and a dot stays round. Words lie beside the pictures or, where they
-//! belong to a time, above them as elements with `data-from` and `data-until`, which the script moves.
+//! Strokes do not scale, so short events stay visible and dots stay round. Labels are HTML elements beside the SVG. Those tied to a time
+//! overlay it and carry `data-from` and `data-until`, by which the script positions them.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -23,7 +23,7 @@ use crate::facts::RunFacts;
 use crate::numbers::count;
 use crate::tables::{plain, shortened};
 
-/// Pixels a lane, by what it holds.
+/// Lane heights in pixels.
 pub(super) const FAULT_LANE: u32 = 20;
 pub(super) const NODE_LANE: u32 = 40;
 pub(super) const OPERATION_LANE: u32 = 14;
@@ -31,10 +31,10 @@ pub(super) const OPERATION_LANE: u32 = 14;
 /// More lanes of faults than this are counted, not drawn.
 pub(super) const FAULT_LANES_MOST: usize = 24;
 
-/// Marks at the axis.
+/// Limit on the axis ticks.
 const TICKS_MOST: u64 = 12;
 
-/// A part of the timeline: its names, its picture, what is written over it, and what the script calls it.
+/// One track of the timeline: its key for the script, its labels, its SVG content and its overlay.
 pub(super) struct Track {
     pub(super) key: &'static str,
     pub(super) height: u32,
@@ -136,7 +136,7 @@ fn axis_track(axis_micros: u64) -> Markup {
     }
 }
 
-/// 1, 2 or 5 times a power of ten, such that there are not too many marks.
+/// The tick interval: the smallest of 1, 2 or 5 times a power of ten that respects `TICKS_MOST`.
 fn tick_step(axis_micros: u64) -> u64 {
     let mut step = 1;
     loop {
@@ -149,13 +149,13 @@ fn tick_step(axis_micros: u64) -> u64 {
     }
 }
 
-/// A moment in seconds, with as many decimals as it has.
+/// Formats a time in seconds, without trailing zeros.
 pub(super) fn seconds(micros: u64) -> String {
     let text = format!("{}.{:06}", micros / 1_000_000, micros % 1_000_000);
     text.trim_end_matches('0').trim_end_matches('.').to_string()
 }
 
-/// A moment as the share of the axis that lies before it, for a style.
+/// A time as a CSS percentage of the axis.
 fn percent(at: u64, axis: u64) -> String {
     let hundredths = u128::from(at.min(axis)) * 10_000 / u128::from(axis.max(1));
     format!("{}.{:02}%", hundredths / 100, hundredths % 100)
@@ -250,7 +250,7 @@ fn nodes(detail: &RunDetail, faults: &[FaultLane], axis: u64) -> Option<Track> {
     (height > 0).then(|| Track { key: "nodes", height, names, picture, above: html! {} })
 }
 
-/// The times in which any fault whose label names the node lasted.
+/// The intervals of the faults whose label names the node.
 fn struck<'l>(node: &'l str, faults: &'l [FaultLane]) -> impl Iterator<Item = (u64, u64)> + 'l {
     let naming = faults.iter().filter(move |lane| lane.label.split_whitespace().any(|word| word == node));
     naming.flat_map(|lane| lane.spans.iter().filter_map(|span| Some((span.0, span.1?))))
@@ -280,7 +280,7 @@ fn operations(lanes: &Lanes<'_>, faults: &[FaultLane], axis: u64) -> Option<Trac
     let names = html! {
         @for (place, lane) in lanes.lanes.iter().enumerate() {
             div style=(format!("line-height:{OPERATION_LANE}px;height:{OPERATION_LANE}px;font-size:12px")) title=(plain(&lane.name)) {
-                // A name that would stand under itself again is told once.
+                // Omit a label that repeats the previous lane's.
                 @if place == 0 || lanes.lanes[place - 1].name != lane.name { (shortened(&lane.name, 28)) }
             }
         }
@@ -288,7 +288,7 @@ fn operations(lanes: &Lanes<'_>, faults: &[FaultLane], axis: u64) -> Option<Trac
     (height > 0).then(|| Track { key: "operations", height, names, picture, above: html! {} })
 }
 
-/// The times in which any fault lasted, as shades of the whole height; faults that overlap make one shade.
+/// Full-height shading wherever a fault was active. Overlapping faults are merged.
 pub(super) fn shades(faults: &[FaultLane], height: u32) -> Markup {
     let spans = faults.iter().flat_map(|lane| &lane.spans);
     let mut spans: Vec<(u64, u64)> = spans.filter_map(|span| Some((span.0, span.1?))).collect();
@@ -317,7 +317,7 @@ pub(super) fn add_box(path: &mut String, (from, until): (u64, u64), top: u32, he
     let _ = write!(path, "M{from} {top}h{width}v{height}h-{width}z");
 }
 
-/// A stretch of time to the microsecond, for words beside a picture.
+/// Formats a time interval with microsecond precision.
 pub(super) fn when(from_micros: u64, until_micros: Option<u64>) -> String {
     match until_micros {
         Some(until) => format!("{} s to {} s", seconds(from_micros), seconds(until)),

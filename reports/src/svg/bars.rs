@@ -1,7 +1,7 @@
-//! Flat bars with their names and values: for a few things of which one is to be seen as the largest.
+//! A horizontal bar chart with labels and values.
 //!
 //! ```text
-//!   title                                    on a phone names stand above their bars
+//!   title                                    on a phone, labels go above their bars
 //!   name       ▬▬▬▬▬▬ 1.20                   name
 //!   long name  ▬▬▬▬▬▬▬▬▬▬▬▬▬▬ 3.14           ▬▬▬▬▬▬ 1.20
 //! ```
@@ -14,14 +14,14 @@ use crate::tables::shortened;
 
 /// Pixels from one bar to the next.
 const ROW: i32 = 30;
-/// Room for the name beside a bar.
+/// Width of the label column.
 const NAME: i32 = 220;
-/// Room for the value behind the longest bar.
+/// Width reserved for the value after the longest bar.
 const VALUE: i32 = 90;
 
 /// A bar.
 pub(crate) struct Bar {
-    /// Left of it, or above.
+    /// Its label.
     pub(crate) name: String,
     /// Its length; not negative.
     pub(crate) value: f64,
@@ -29,7 +29,7 @@ pub(crate) struct Bar {
     pub(crate) colour: RGBColor,
 }
 
-/// Draws bars below each other, as SVG.
+/// Renders a horizontal bar chart as SVG.
 pub(crate) fn bar_chart(
     picture: &'static str,
     named: &str,

@@ -1,4 +1,4 @@
-//! latency.svg: how long acknowledged operations took, over time and by kind, both on a logarithmic scale.
+//! latency.svg: the latency of acknowledged operations, over time and by kind, on logarithmic scales.
 //!
 //! ```text
 //!   p99    │   ╱╲                      the 99th percentile of each bucket; a gap where nothing was acknowledged
@@ -9,7 +9,7 @@
 //!          └─p50─p90─p99─p99.9─max
 //! ```
 //!
-//! The scale covers whole powers of ten. What a percentile hides (a pause of the whole cluster) shows in `max`.
+//! The scale spans whole powers of ten. `max` reveals what percentiles hide, such as a pause of the whole cluster.
 
 use std::ops::Range;
 
@@ -31,10 +31,10 @@ pub(super) const HEIGHT: u32 = OVER_TIME_TOP as u32 + 2 * CHART as u32 + BETWEEN
 
 const OVER_TIME_TOP: i32 = 62;
 const CHART: i32 = 330;
-/// Room between the charts for the second one's legend.
+/// Space between the charts for the second one's legend.
 const BETWEEN: i32 = 70;
 const SERIES_MOST: usize = 7;
-/// With more buckets than this the line has no points: they would touch.
+/// Above this many buckets, point markers would overlap and are omitted.
 const POINTS_MOST: usize = 200;
 
 const LINE: RGBColor = RGBColor(0x00, 0x72, 0xB2);
@@ -78,7 +78,7 @@ fn over_time(canvas: &Canvas<'_>, facts: &RunFacts, top: i32) -> Drawing {
         .x_label_formatter(&seconds_at_axis)
         .y_label_formatter(&latency_at_axis)
         .draw()?;
-    // The middle of a bucket stands for it. Where nothing was acknowledged, the line has a gap.
+    // Plot each bucket at its midpoint, with a gap where nothing was acknowledged.
     for stretch in facts.throughput.split(|bucket| bucket.p99_micros.is_none()) {
         let middle = |at_micros: u64| seconds(at_micros.saturating_add(facts.bucket_micros / 2));
         let points =
@@ -144,8 +144,7 @@ fn builder<'a, 'b>(area: &'a Canvas<'b>) -> ChartBuilder<'a, 'b, SVGBackend<'b>>
     builder
 }
 
-/// The smallest range of whole powers of ten that holds all values and more than one power; 1 ms to 100 ms when there
-/// are none.
+/// The smallest range of whole powers of ten, at least two decades wide, that contains all values; 1 ms to 100 ms if there are none.
 fn powers_of_ten(micros: impl Iterator<Item = u64>) -> Range<f64> {
     let (low, high) = micros.fold((u64::MAX, 0), |(low, high), micros| (low.min(micros), high.max(micros)));
     if low > high {

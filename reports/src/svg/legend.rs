@@ -1,25 +1,25 @@
-//! The legend of a picture: one row of marks with their meanings, left to right, outside every chart.
+//! Chart legends: a row of markers with their labels, outside the plot area.
 //!
 //! ```text
 //!   ■ ok   ■ unknown   ■ fail   ▬ fault   ◆ anomaly   ─●─ read
 //! ```
 //!
-//! The same marks are drawn in the charts, so that a series is known by its shape as well as by its colour.
+//! The charts use the same markers, so a series can be identified by shape as well as by colour.
 
 use plotters::prelude::*;
 
 use super::{Canvas, Drawing, LEFT_MIDDLE, TIME_LEFT, TIME_RIGHT, label};
 
-/// Pixels between two rows of a legend, and the width reckoned for a letter.
+/// Row height and estimated character width, in pixels.
 const ROW: i32 = 20;
 const LETTER: i32 = 7;
 
-/// How a thing is marked.
+/// A marker style.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mark {
     /// A filled square.
     Area,
-    /// A flat bar.
+    /// A horizontal bar.
     Bar,
     /// A diamond.
     Diamond,
@@ -27,12 +27,12 @@ pub(super) enum Mark {
     Line(usize),
 }
 
-/// Draws the entries from `TIME_LEFT` on, centred on the height `y`; those that do not fit go on below.
+/// Draws the entries from `TIME_LEFT`, centred vertically on `y` and wrapping if needed.
 pub(super) fn draw(canvas: &Canvas<'_>, entries: &[(Mark, RGBColor, String)], y: i32) -> Drawing {
     draw_between(canvas, entries, (TIME_LEFT, TIME_RIGHT), y)
 }
 
-/// The same between two other edges.
+/// Like `draw`, between the given edges.
 pub(super) fn draw_between(
     canvas: &Canvas<'_>,
     entries: &[(Mark, RGBColor, String)],

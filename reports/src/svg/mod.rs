@@ -1,16 +1,16 @@
-//! The pictures: SVG through plotters' own back end, so no font is loaded and the same facts give the same bytes.
+//! Charts, rendered by plotters' SVG back end. No font is loaded, so the same input gives the same bytes.
 //!
 //! ```text
-//!   title, seed                                   both pictures are 1,200 pixels wide, and time runs over the same
-//!   legend                                        950 of them, so that one may be held under the other
-//!   n3 power lost   ▬▬▬     ▬▬                    timeline.rs: one lane a fault, anomalies as diamonds
-//!   operations    ▂▃▃▅▅▃▂▂▃▃▅▅                    stacked ok, unknown, fail, with the faults as shades
+//!   title, seed                                   both run charts are 1,200 pixels wide with the same 950-pixel
+//!   legend                                        time axis, so they line up
+//!   n3 power lost   ▬▬▬     ▬▬                    timeline.rs: one lane per fault, anomalies as diamonds
+//!   operations    ▂▃▃▅▅▃▂▂▃▃▅▅                    stacked ok, unknown, fail, with the faults shaded
 //!   latency       ──╱╲──────                      latency.rs: p99 over time, then percentiles per kind, log scale
-//!   coverage      __---                           series.rs: one line, for campaigns;  bars.rs: flat bars;  scatter.rs: points
+//!   coverage      __---                           series.rs: line chart;  bars.rs: horizontal bars;  scatter.rs: scatter plot
 //! ```
 //!
-//! Colours are of Okabe and Ito's palette, or differ in brightness as well as hue; shape or place says the same again.
-//! Text is never measured (that would need a font): room is reckoned at a generous width per letter.
+//! Colours come from Okabe and Ito's palette or differ in brightness as well as hue, and shape or position repeats their meaning.
+//! Measuring text would need a font, so its width is estimated generously per character.
 
 mod bars;
 mod latency;
@@ -32,22 +32,22 @@ use crate::error::ReportError;
 use crate::facts::RunFacts;
 use crate::tables::{fold, shortened};
 
-/// Pixels of both pictures: the whole width, and where the axis of time begins and ends in it.
+/// Width of a chart and extent of its time axis, in pixels.
 const WIDTH: u32 = 1_200;
 const TIME_LEFT: i32 = 220;
 const TIME_RIGHT: i32 = 1_170;
-/// Room for the numbers and the name of an upright axis, left of `TIME_LEFT`.
+/// Width of the y axis labels, left of `TIME_LEFT`.
 const AXIS_ROOM: i32 = 75;
-/// Room for the numbers and the name of a flat axis.
+/// Height of the x axis labels.
 const AXIS_FOOT: i32 = 50;
 
 const INK: RGBColor = RGBColor(0x33, 0x33, 0x33);
 const FAINT: RGBColor = RGBColor(0xDD, 0xDD, 0xDD);
-/// Faults: the shade behind a chart is the same colour, thinned.
+/// The colour of faults, also used translucently to shade the plot area.
 const FAULT: RGBColor = RGBColor(0x55, 0x55, 0x55);
 const ANOMALY: RGBColor = RGBColor(0xCC, 0x00, 0x6E);
 
-/// What a picture is looked at on: text must stay readable when it is as wide as the screen.
+/// The screen size that a chart is rendered for, so that its text stays readable at full width.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Screen {
     /// 1,200 pixels wide.
@@ -68,12 +68,12 @@ impl Screen {
 type Canvas<'a> = DrawingArea<SVGBackend<'a>, Shift>;
 type Drawing = Result<(), DrawingAreaErrorKind<std::io::Error>>;
 
-/// The picture of operations over virtual time with the faults above them, as SVG.
+/// Renders the chart of operations and faults over virtual time as SVG.
 pub fn timeline_svg(facts: &RunFacts) -> Result<String, ReportError> {
     render("timeline.svg", timeline::height(facts), |canvas| timeline::draw(canvas, facts))
 }
 
-/// The picture of the 99th percentile over virtual time and of the percentiles of each kind, as SVG.
+/// Renders the latency chart as SVG: p99 over virtual time, and percentiles per kind of operation.
 pub fn latency_svg(facts: &RunFacts) -> Result<String, ReportError> {
     render("latency.svg", latency::HEIGHT, |canvas| latency::draw(canvas, facts))
 }
@@ -126,7 +126,7 @@ fn heading(canvas: &Canvas<'_>, facts: &RunFacts, what: &str) -> Drawing {
     canvas.draw(&Text::new(subtitle, (16, 35), ("sans-serif", 14).into_font().color(&INK)))
 }
 
-/// Small text whose given corner or edge lies at the point.
+/// Draws small text anchored at a point.
 fn label(canvas: &Canvas<'_>, text: &str, at: (i32, i32), anchor: Pos) -> Drawing {
     let style = ("sans-serif", 13).into_font().color(&INK).pos(anchor);
     canvas.draw(&Text::new(text.to_string(), at, style))
@@ -136,26 +136,26 @@ const LEFT_MIDDLE: Pos = Pos { h_pos: HPos::Left, v_pos: VPos::Center };
 const RIGHT_MIDDLE: Pos = Pos { h_pos: HPos::Right, v_pos: VPos::Center };
 const CENTRE: Pos = Pos { h_pos: HPos::Center, v_pos: VPos::Center };
 
-/// The pixel at which a moment lies on the axis of time.
+/// The x coordinate of a time.
 fn time_pixel(at_micros: u64, axis_micros: u64) -> i32 {
     let width = i128::from(TIME_RIGHT - TIME_LEFT);
     let offset = i128::from(at_micros.min(axis_micros)) * width / i128::from(axis_micros.max(1));
     TIME_LEFT + i32::try_from(offset).unwrap_or(0)
 }
 
-/// The pixels that a fault covers, at least three of them so that the shortest is seen.
+/// The x range of a fault, widened to three pixels so that short faults are visible.
 fn span_pixels(span: (u64, Option<u64>), axis_micros: u64) -> (i32, i32) {
     let from = time_pixel(span.0, axis_micros);
     let until = time_pixel(span.1.unwrap_or(span.0), axis_micros);
     if until - from >= 3 { (from, until) } else { ((from - 1).max(TIME_LEFT), (from + 2).min(TIME_RIGHT)) }
 }
 
-/// Shades the time in which any fault lasted, between two heights. The shade lets through what it covers.
+/// Draws translucent shading between two y coordinates wherever a fault was active.
 fn shade_faults(canvas: &Canvas<'_>, lanes: &[Lane], axis_micros: u64, heights: (i32, i32)) -> Drawing {
     let mut spans: Vec<(i32, i32)> =
         lanes.iter().flat_map(|lane| &lane.spans).map(|span| span_pixels(*span, axis_micros)).collect();
     spans.sort_unstable();
-    // Faults that overlap make one shade, not a darker one.
+    // Merge overlapping faults so that the shading stays uniform.
     let mut reached = TIME_LEFT;
     for (from, until) in spans {
         let from = from.max(reached);
@@ -167,7 +167,7 @@ fn shade_faults(canvas: &Canvas<'_>, lanes: &[Lane], axis_micros: u64, heights: 
     Ok(())
 }
 
-/// A number of seconds as it stands at the axis of time: no more decimals than it needs.
+/// Formats a tick label in seconds, without trailing zeros.
 fn seconds_at_axis(seconds: &f64) -> String {
     let text = format!("{seconds:.6}");
     text.trim_end_matches('0').trim_end_matches('.').to_string()

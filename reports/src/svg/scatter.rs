@@ -1,11 +1,11 @@
-//! Points over two axes, of which some are better than all others and one is where we are.
+//! A scatter plot that highlights the Pareto-optimal points and the current setting.
 //!
 //! ```text
-//!   upright │ ●            ● nothing else is better at both    · others    ◆ here
+//!    y axis │ ●            ● Pareto-optimal    · others    ◆ current
 //!           │  ╲  ·  ·
 //!           │   ●───●  ◆
 //!           └───────────────
-//!                 flat
+//!                x axis
 //! ```
 
 use plotters::prelude::*;
@@ -23,23 +23,23 @@ const HERE: RGBColor = RGBColor(0xD5, 0x5E, 0x00);
 /// A point.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Spot {
-    /// Where it lies.
+    /// Its coordinates.
     pub(crate) at: (f64, f64),
-    /// Whether no other is better.
+    /// Whether it is Pareto-optimal.
     pub(crate) is_best: bool,
 }
 
-/// What a picture of points says beside them.
+/// The labels, current point and target screen of a scatter plot.
 pub(crate) struct Scatter<'s> {
-    /// The file that errors name.
+    /// The file name, for error messages.
     pub(crate) picture: &'static str,
-    /// Above it.
+    /// The chart's title.
     pub(crate) title: &'s str,
-    /// The names of the flat and the upright axis.
+    /// Labels of the x and y axes.
     pub(crate) axes: (&'s str, &'s str),
-    /// Where we are.
+    /// The point of the current setting.
     pub(crate) here: (f64, f64),
-    /// What it is looked at on.
+    /// The target screen size.
     pub(crate) screen: Screen,
 }
 

@@ -1,11 +1,11 @@
-//! A line over a flat axis: the plain chart that a campaign's pictures are.
+//! A line chart with one series.
 //!
 //! ```text
 //!   title
-//!   upright │        ___---
+//!    y axis │        ___---
 //!           │  __---/
 //!           └───────────────
-//!                 flat
+//!                x axis
 //! ```
 
 use plotters::coord::types::RangedCoordf64;
@@ -18,21 +18,21 @@ use crate::numbers::count_short;
 const HEIGHT: u32 = 340;
 const LINE: RGBColor = RGBColor(0x00, 0x72, 0xB2);
 
-/// What a chart says beside its line.
+/// The labels and target screen of a line chart.
 pub(crate) struct Chart<'c> {
-    /// The file that errors name.
+    /// The file name, for error messages.
     pub(crate) picture: &'static str,
-    /// Above it.
+    /// The chart's title.
     pub(crate) title: &'c str,
-    /// The name and unit of the flat axis.
+    /// Label of the x axis, with its unit.
     pub(crate) flat: &'c str,
-    /// The name and unit of the upright axis.
+    /// Label of the y axis, with its unit.
     pub(crate) upright: &'c str,
-    /// What it is looked at on.
+    /// The target screen size.
     pub(crate) screen: Screen,
 }
 
-/// Draws the points, which are in order from left to right and not negative, as SVG. Both axes begin at 0.
+/// Renders a line chart as SVG. The points must be sorted by x and non-negative. Both axes start at 0.
 pub(crate) fn line_chart(chart: &Chart<'_>, points: &[(f64, f64)]) -> Result<String, ReportError> {
     render_for(chart.picture, (chart.screen, HEIGHT), |canvas| draw(canvas, chart, points))
 }
@@ -51,10 +51,10 @@ fn draw(canvas: &Canvas<'_>, named: &Chart<'_>, points: &[(f64, f64)]) -> Drawin
     Ok(())
 }
 
-/// Two axes from 0, without anything between them yet.
+/// An empty chart whose axes start at 0.
 pub(super) type Plane<'a, 'b> = ChartContext<'a, SVGBackend<'b>, Cartesian2d<RangedCoordf64, RangedCoordf64>>;
 
-/// Draws the axes, which end at `ends`; both pairs are of the flat axis and the upright one.
+/// Draws the axes. `ends` and `names` are (x, y) pairs.
 pub(super) fn plane<'a, 'b>(
     area: &'a Canvas<'b>,
     ends: (f64, f64),
@@ -84,7 +84,7 @@ pub(super) fn plane<'a, 'b>(
     Ok(chart)
 }
 
-/// A number at an axis: whole where it is, and with up to two decimals where it is small.
+/// Formats a tick label: an integer, or up to two decimals below 10.
 fn at_axis(value: f64) -> String {
     if value.abs() >= 10.0 || (value - value.round()).abs() < 1e-9 {
         return count_short(value.round().max(0.0) as u64);

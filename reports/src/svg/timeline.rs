@@ -1,4 +1,4 @@
-//! timeline.svg: what was done to the cluster, and how its operations ended meanwhile.
+//! timeline.svg: the injected faults and the outcomes of operations over virtual time.
 //!
 //! ```text
 //!   phase            │ faults           │ healed │
@@ -8,8 +8,7 @@
 //!                0         10        20   virtual time (s)
 //! ```
 //!
-//! More lanes than fit are counted, not squeezed: the Markdown report lists every fault. Buckets narrower than three
-//! pixels are added up.
+//! Lanes beyond the limit are only counted; the Markdown report lists the faults. Buckets narrower than three pixels are merged.
 
 use std::collections::BTreeSet;
 
@@ -38,7 +37,7 @@ const KINDS_SHOWN: usize = 6;
 const LABEL_LETTERS: usize = 30;
 const BARS_MOST: usize = 316;
 
-/// What stands in one lane.
+/// The content of one lane.
 enum Row<'a> {
     Phases,
     Fault(&'a Lane),
@@ -176,7 +175,7 @@ fn seconds(micros: u64) -> f64 {
     micros as f64 / 1_000_000.0
 }
 
-/// The buckets as they are drawn, with their width: neighbours are added up until a bar is at least three pixels wide.
+/// The bar width and the buckets, merged until each bar is at least three pixels wide.
 fn bars(facts: &RunFacts) -> (u64, Vec<BucketFact>) {
     let together = facts.throughput.len().div_ceil(BARS_MOST).max(1);
     let add = |bars: &[BucketFact]| BucketFact {

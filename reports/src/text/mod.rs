@@ -7,7 +7,7 @@
 //!   60.0 s in 0.41 s: 146 x real time         the speed comes last
 //! ```
 //!
-//! Words carry everything; colours, where asked for, only stress. A section without facts is left out.
+//! Colour is optional and only adds emphasis. Empty sections are omitted.
 
 mod timeline;
 
@@ -16,10 +16,10 @@ use crate::numbers::{count, moment, seconds_short, seconds_to_tenths};
 use crate::rows;
 use crate::tables::{COLUMNS, fold, labelled, plain, shortened};
 
-/// How many anomalies are told one by one.
+/// Limit on the anomalies listed.
 const ANOMALIES_SHOWN: usize = 10;
 
-/// Characters of one counter with its value; two stand beside each other.
+/// Width of one counter with its value; two fit on a line.
 const COUNTER: usize = 36;
 
 /// How a terminal report looks.
@@ -35,7 +35,7 @@ impl Style {
     }
 }
 
-/// Bold; the others are bold and one of the colours that differ for every eye.
+/// ANSI style codes. The colours remain distinct for colour-blind readers.
 const BOLD: &str = "1";
 const BOLD_BLUE: &str = "1;34";
 const BOLD_RED: &str = "1;31";
@@ -66,7 +66,7 @@ pub fn text(facts: &RunFacts, style: Style) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The last line: virtual time, wall time, and how many times faster the first went.
+/// The last line: virtual time, wall time and their ratio.
 pub(crate) fn speed(facts: &RunFacts) -> String {
     let digits = if facts.speed_ratio < 9.95 { 1 } else { 0 };
     let (inside, outside) = (seconds_to_tenths(facts.virtual_micros), seconds_short(facts.wall_micros));
@@ -111,7 +111,7 @@ fn expectations(facts: &RunFacts, style: Style) -> Vec<String> {
     lines
 }
 
-/// A sentence that begins at column 2 and goes on at column 4.
+/// Wraps a sentence with a hanging indent.
 fn hanging(sentence: &str) -> Vec<String> {
     let folded = fold(sentence, COLUMNS - 4);
     let indented = |(index, line): (usize, &String)| format!("{}{line}", if index == 0 { "  " } else { "    " });

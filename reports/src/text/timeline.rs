@@ -1,4 +1,4 @@
-//! The timeline in characters: one row a fault, over one band of virtual time, and below it what went wrong when.
+//! The terminal timeline: one row per fault over virtual time, then anomalies and failed operations.
 //!
 //! ```text
 //!   n3 power lost              ....####.......##....................    met 1,204
@@ -9,7 +9,7 @@
 //!   # fault, | fault without duration; ...
 //! ```
 //!
-//! A label too long for its column folds below itself. Of very many faults the first are shown and the rest counted.
+//! Long labels wrap. Faults beyond the row limit are only counted.
 
 use super::Style;
 use crate::band::{Cell, axis_micros, cell_of, cells, lanes};
@@ -21,7 +21,7 @@ use crate::tables::fold;
 const BAND_BEGINS: usize = 27;
 const CELLS: usize = 40;
 const LANES_SHOWN: usize = 20;
-/// A mark of the axis stands at every tenth cell.
+/// Cells between axis ticks.
 const CELLS_PER_MARK: usize = 10;
 
 /// The rows of the timeline; none when the run had neither faults nor anomalies.
@@ -64,7 +64,7 @@ fn row(label: &str, band: &str, right: &str, style: Style) -> Vec<String> {
             lines.push(format!("  {part}"));
             continue;
         }
-        // Runs of marks are painted, the quiet cells are not.
+        // Colour only the non-empty cells.
         let painted: String = band
             .chars()
             .map(|cell| if cell == '.' { cell.to_string() } else { style.paint("1;33", &cell.to_string()) })
@@ -85,8 +85,7 @@ fn anomaly_band(facts: &RunFacts, axis: u64) -> String {
     counts.into_iter().map(digit).collect()
 }
 
-/// Operations that ended `fail` or `unknown`, in tenths of all that ended in the cell, rounded up: 1 is a
-/// few, `X` is more than nine.
+/// Per cell, the fraction of operations that ended `fail` or `unknown`, in tenths, rounded up. `X` means more than nine tenths.
 fn not_ok_band(facts: &RunFacts, axis: u64) -> Option<String> {
     let mut sums = [(0_u64, 0_u64); CELLS];
     for bucket in &facts.throughput {
