@@ -20,7 +20,7 @@ const LOCK: &str = "LOCK";
 const MARKER: &str = "STORMGLASS-BACKUPS";
 const TEMPORARY: &str = ".tmp";
 
-/// The format of the folder that this program writes, and the newest that it reads.
+/// The format of the backup directory that this program writes, and the newest that it reads.
 const FORMAT_VERSION: u32 = 1;
 
 /// Upper bound on a marker's size.

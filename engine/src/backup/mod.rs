@@ -96,7 +96,7 @@ pub struct Removed {
 ///
 /// # Errors
 ///
-/// `NotOurs`, `InUse` for the folder; `Corrupt` when a table of the database is damaged; those of `Db::flush`.
+/// `NotOurs`, `InUse` for the directory; `Corrupt` when a table of the database is damaged; those of `Db::flush`.
 pub async fn backup<W: World>(db: &Db<W>, backups: &Path) -> Result<Made, Error> {
     backup_with(db, backups, None, |_, _| (), async |_| Ok(())).await
 }

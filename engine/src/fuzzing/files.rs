@@ -25,7 +25,7 @@ use crate::{backup as backups, inspect};
 /// The file number used for every log, manifest and backup.
 pub(super) const NUMBER: u32 = 1;
 
-/// The folder that everything is in.
+/// The directory that holds all files.
 const FOLDER: &str = "data";
 
 fn path(name: &str) -> PathBuf {

@@ -115,7 +115,7 @@ pub struct TreeReport {
 ///
 /// # Errors
 ///
-/// `NotThis` for a folder without a manifest; `Corrupt`, `Disk`, `NewerFormat`.
+/// `NotThis` for a directory without a manifest; `Corrupt`, `Disk`, `NewerFormat`.
 pub async fn tree<D: Disk>(
     disk: &D,
     directory: &Path,
