@@ -1,28 +1,28 @@
-//! One node, wired out of the rooms for any world: the engine under a replica, a coordinator, its part in the metadata group, and the
-//! loop that hands every frame to the right one of them.
+//! A cluster node, generic over the world: the storage engine and its replica, a coordinator, a metadata Raft member, and the loop that
+//! dispatches incoming frames to them.
 //!
 //! ```text
-//!   recv ──▶ client request ──▶ first copy? ──▶ a task: coordinator ──▶ ClientReply ──▶ read repair of late answers
-//!        ──▶ replica request ─▶ own epoch? ───▶ a task: replica ──────▶ ReplicaReply
-//!        ──▶ replica reply ───▶ the exchange that waits for it
-//!        ──▶ anything of the metadata group ──▶ its inbox
+//!   recv ──▶ client request ──▶ deduplicate ──▶ a task: coordinator ──▶ ClientReply ──▶ read repair of late responses
+//!        ──▶ replica request ─▶ check epoch ──▶ a task: replica ──────▶ ReplicaReply
+//!        ──▶ replica reply ───▶ the pending exchange
+//!        ──▶ metadata group message ──▶ the group's inbox
 //! ```
 //!
-//! | file | what the node does there |
+//! | file | responsibility |
 //! |---|---|
-//! | `inbox.rs`, `clients.rs` | hands on what arrives; does what clients ask |
-//! | `epochs.rs`, `placement_record.rs` | serves in the newest epoch, and in none that its disk does not know |
-//! | `founding.rs`, `starting.rs`, `filling.rs`, `ownership.rs` | whose cluster it is, whether its disk is a copy, a new disk, whose data |
-//! | `keyspaces.rs`, `health.rs`, `stopping.rs` | whose keys are meant; whether it can write; how it ends |
-//! | `release.rs` | deletes partitions that were handed over |
-//! | `backups.rs` | backups of all that it holds, while it serves |
-//! | `repairing.rs`, `repairs.rs` | finds what replicas lack, and gives it to them |
-//! | `attending.rs` | who is there |
-//! | `hinting.rs` | what others have missed while they were away, kept and given to them |
-//! | `registers.rs` | keys whose writes are agreed on |
-//! | `cells.rs` | cells of wide keyspaces, and what retention drops of them |
-//! | `maintenance.rs`, `healing.rs` | frees deleted ranges, scrubs tables, rebuilds corrupt blocks |
-//! | `service.rs` | requests of doors in this process |
+//! | `inbox.rs`, `clients.rs` | frame dispatch; client requests |
+//! | `epochs.rs`, `placement_record.rs` | switching to the newest epoch; persisting an epoch before serving in it |
+//! | `founding.rs`, `starting.rs`, `filling.rs`, `ownership.rs` | bootstrap; stale disk detection; replica rebuild; directory ownership |
+//! | `keyspaces.rs`, `health.rs`, `stopping.rs` | keyspace lookup; health checks; graceful shutdown |
+//! | `release.rs` | deleting partitions that were handed over |
+//! | `backups.rs` | online backups |
+//! | `repairing.rs`, `repairs.rs` | anti-entropy repair |
+//! | `attending.rs` | failure detection |
+//! | `hinting.rs` | hinted handoff |
+//! | `registers.rs` | linearizable registers |
+//! | `cells.rs` | wide-column cells and their retention |
+//! | `maintenance.rs`, `healing.rs` | reclaiming deleted ranges, scrubbing tables, rebuilding corrupt blocks |
+//! | `service.rs` | requests from in-process API front ends |
 
 mod attending;
 mod backups;
@@ -86,41 +86,41 @@ use crate::transfer::Progress;
 use crate::versioning::{ReadRow, Row};
 use crate::world::{ClusterWorld, Network, NodeId};
 
-/// Client requests in progress at once; more are refused before anything is begun.
+/// Maximum concurrent client requests. Further ones are rejected before any work starts.
 const CLIENT_REQUESTS_MAX: usize = 4_096;
 
-/// Requests of coordinators in progress at once; more are refused before anything is begun.
+/// Maximum concurrent coordinator requests. Further ones are rejected before any work starts.
 const REPLICA_REQUESTS_MAX: usize = 16_384;
 
-/// The same for both, where the world wants a node to have no room now and then.
+/// Replaces both limits when buggify injects overload.
 const FEW_REQUESTS: usize = 6;
 
-/// Reads that have been answered and still wait for slow replicas to repair; more leave them to the next read.
+/// Maximum completed reads still waiting to repair slow replicas. Beyond it, the repair is left to the next read.
 const LATE_REPAIRS_MAX: usize = 1_024;
 const LATE_REPAIRS_BYTES_MAX: usize = 16 << 20;
 
-/// What a node without a cluster answers.
+/// The error returned by a node that has not joined a cluster.
 const NO_CLUSTER: &str = "this node belongs to no cluster yet: found one with `stormglass cluster init`";
 
-/// A node that cannot start.
+/// Why a node failed to start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The storage engine does not open.
+    /// The storage engine failed to open.
     #[error(transparent)]
     Engine(#[from] engine::Error),
-    /// The node's part of the metadata group does not open.
+    /// The node's metadata Raft member failed to open.
     #[error(transparent)]
     Metadata(#[from] metadata::OpenError),
-    /// The configuration asks for a placement that cannot be.
+    /// The configured placement is invalid.
     #[error(transparent)]
     Placement(#[from] PlacementError),
-    /// What the disk knows of its cluster makes no sense.
+    /// The cluster state stored on disk cannot be decoded.
     #[error("the placement that this data was served by cannot be read ({reason}): was it written by a newer version?")]
     PlacementRecord {
         /// Why.
         reason: String,
     },
-    /// The data belongs to somebody else.
+    /// The data directory belongs to another node, cluster or embedded database.
     #[error(
         "{directory} holds the data of {found}, not of {expected}: use another directory, or the configuration that it was \
          written with"
@@ -128,14 +128,14 @@ pub enum StartError {
     OtherOwner {
         /// The data directory.
         directory: String,
-        /// Whose data it is.
+        /// The owner recorded in the directory.
         found: String,
-        /// Who was to start.
+        /// The owner that tried to open it.
         expected: String,
     },
 }
 
-/// Below which times the deletions on this disk may have gone.
+/// Loads the tombstone GC watermarks.
 async fn floors<W: ClusterWorld>(world: &W, db: &Db<W>) -> Result<Floors, StartError> {
     let floors = Floors::load(db, world.clock().now()).await;
     floors.map_err(|refusal| StartError::PlacementRecord { reason: refusal.reason })
@@ -150,27 +150,27 @@ pub struct Node<W: ClusterWorld> {
 struct Shared<W: ClusterWorld> {
     world: W,
     config: NodeConfig,
-    /// Serves in the present epoch.
+    /// The coordinator for the current epoch.
     coordinator: ArcSwap<Coordinator<W>>,
-    /// Those of keyspaces with names that were asked for in this epoch.
+    /// Coordinators of named keyspaces, created on demand in this epoch.
     of_keyspaces: Mutex<BTreeMap<u32, Arc<Coordinator<W>>>>,
-    /// Where epochs come from; none in a cluster whose members are fixed.
+    /// The source of epochs; `None` with static membership.
     group: Option<Group<W>>,
     duplicates: Mutex<Duplicates>,
     client_requests: Slots,
     replica_requests: Slots,
     late_repairs: Slots,
-    /// Room for what reads are answered, and for what scans are.
+    /// Memory budgets for read responses and scan pages.
     answers: Answers,
     pages: Answers,
-    /// Puts of coordinators whose first copy was seen.
+    /// Deduplicates puts from coordinators.
     recent_puts: Mutex<RecentRequests>,
-    /// What other nodes have asked the metadata group here.
+    /// Deduplicates metadata requests forwarded by other nodes.
     recent_asks: Mutex<RecentRequests>,
     metrics: Arc<Metrics>,
-    /// How far the filling of a new disk is.
+    /// Progress of the replica rebuild, if one is running.
     filling: Mutex<Option<Progress>>,
-    /// How fast it was last; 0 when it never was.
+    /// Throughput of the last rebuild; 0 if there was none.
     filled_bytes_per_second: AtomicU64,
     backups: Mutex<Backups>,
     repairs: Repairs,
@@ -195,8 +195,8 @@ impl<W: ClusterWorld> Clone for Node<W> {
 }
 
 impl<W: ClusterWorld> Node<W> {
-    /// Opens the data of a node whose members never change and never lose a disk, as in a laboratory, and gets it ready to serve.
-    /// Nothing is answered before [`Node::serve`].
+    /// Opens a node with static membership whose members never lose a disk, as in the simulator. The node handles no requests until
+    /// [`Node::serve`] is called.
     pub async fn start(world: W, config: NodeConfig) -> Result<Self, StartError> {
         let placement = Arc::new(config.placement()?);
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
@@ -206,21 +206,21 @@ impl<W: ClusterWorld> Node<W> {
         Ok(Self::assemble(world, config, opened, placement, (epochs, floors), None))
     }
 
-    /// The same for a node that takes everything about its cluster from the metadata group: from what is on its disk, from
-    /// `founding` when nothing is, or from the cluster that asks for it. Whoever has lost its disk founds nothing again.
+    /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
+    /// cluster that adds it. A node that has lost its disk must not bootstrap again.
     pub async fn start_in_group(world: W, config: NodeConfig, founding: Option<&Founding>) -> Result<Self, StartError> {
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         claim(&opened.0, &config.data, &ownership::of_group(config.node)).await?;
         Self::join(world, config, opened, founding).await
     }
 
-    /// The same for a node whose file names the members: together they found a cluster once, and from then on the cluster says who
-    /// belongs to it.
+    /// Opens a node whose configuration lists the members. They bootstrap the cluster together once; after that the metadata group controls
+    /// membership.
     pub async fn start_by_file(world: W, config: NodeConfig) -> Result<Self, StartError> {
         Self::start_in_zones(world, config, BTreeMap::new()).await
     }
 
-    /// The same for a cluster whose nodes are in these zones when it is founded: `eu/a` is the zone a of the data centre eu.
+    /// Like `start_by_file`, with the zone of each node at bootstrap. `eu/a` is zone a of data centre eu.
     pub async fn start_in_zones(
         world: W,
         config: NodeConfig,
@@ -258,7 +258,7 @@ impl<W: ClusterWorld> Node<W> {
         stored.into_iter().for_each(|stored| group.hear_placement(stored));
         let placement = group.placement();
         let epochs = Epochs::new(placement.epoch(), stored_epoch);
-        // A disk cannot be an old copy at its first start.
+        // A disk cannot be a stale copy on its first start.
         if group.starts() > 1 {
             epochs.wait_for_group(world.clock().now() + starting::UNKNOWN);
         }
@@ -320,18 +320,17 @@ impl<W: ClusterWorld> Node<W> {
         Self { shared: Arc::new(shared), recovery }
     }
 
-    /// Keeps deletions for at least this long, an hour unless it is told: requests take a quarter of it at most. The same for all nodes
-    /// of a cluster.
+    /// Sets the tombstone GC grace period (default: one hour). Requests may take at most a quarter of it. It must be the same on all nodes.
     pub fn keep_deletions_for(&self, time: Duration) {
         self.shared.coordinator().replica().floors().keep_for(time);
     }
 
-    /// Remembers at most so many bytes of what another node has missed, 128 MiB unless it is told; of the rest only the partitions.
+    /// Sets the hint quota per target node (default: 128 MiB). Beyond it, only the affected partitions are recorded.
     pub fn keep_hints_within(&self, bytes: u64) {
         self.shared.hints.keep_within(bytes);
     }
 
-    /// What the engine found when it opened.
+    /// The result of the engine's recovery at startup.
     pub fn recovery(&self) -> &Recovery {
         &self.recovery
     }
@@ -341,12 +340,12 @@ impl<W: ClusterWorld> Node<W> {
         &self.shared.metrics
     }
 
-    /// What its engine has done since it was opened.
+    /// Engine statistics since it was opened.
     pub fn engine_statistics(&self) -> engine::Statistics {
         self.shared.coordinator().replica().db().statistics()
     }
 
-    /// What this node has in memory: memtables, cached blocks, and the rows of requests in progress.
+    /// Memory in use: memtables, cached blocks, and the rows of requests in progress.
     pub fn memory_bytes(&self) -> u64 {
         let (shared, coordinator) = (&self.shared, self.shared.coordinator());
         let engines = [Some(coordinator.replica().db()), shared.group.as_ref().map(Group::db)];
@@ -358,19 +357,19 @@ impl<W: ClusterWorld> Node<W> {
         in_engines.sum::<u64>() + (rows + shared.answers.bytes() + shared.pages.bytes()) as u64
     }
 
-    /// This node's own row of a key, as its disk has it; for tests and tools that look at replicas one by one. `keyspace` is
-    /// empty for the one without a name. The error says why it cannot be read.
+    /// Reads a key's row from the local replica only, for tests and tools that inspect individual replicas. `keyspace` is empty for the
+    /// default keyspace. The error says why the row cannot be read.
     pub async fn local_row(&self, keyspace: &str, key: &[u8]) -> Result<Option<Row>, String> {
         Ok(self.local(keyspace, key).await?.map(|read| read.row))
     }
 
-    /// The same row as it is stored: with all values of a key that keeps siblings.
+    /// Like `local_row`, but returns the encoded row, including all siblings.
     pub async fn local_bytes(&self, keyspace: &str, key: &[u8]) -> Result<Option<Bytes>, String> {
         Ok(self.local(keyspace, key).await?.map(|read| read.stored))
     }
 
-    /// What is wrong with the indexes of a keyspace on this node's disk, and how many entries were looked at; `None` while one is being
-    /// built. For tests and tools: all entries are held in memory.
+    /// Checks the local indexes of a keyspace. Returns the number of entries checked and the faults found, or `None` while an index is
+    /// being built. For tests and tools only: it holds all entries in memory.
     pub async fn check_indexes(&self, keyspace: &str) -> Result<Option<(usize, Vec<String>)>, String> {
         let coordinator = self.shared.coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
         coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
@@ -384,28 +383,28 @@ impl<W: ClusterWorld> Node<W> {
         coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
     }
 
-    /// Why this node's engine accepts no write until the node is started again; `None` while it does.
+    /// The error that makes the engine reject writes until the node restarts; `None` if it is healthy.
     pub fn poisoned(&self) -> Option<String> {
         let stopped = self.group().and_then(|group| group.view().status.stopped.clone());
         self.engine_statistics().poisoned.or(stopped)
     }
 
-    /// Rows that could not be read since the last call, each failure once for as long as the node runs: for its log.
+    /// Takes the row read failures since the last call, for logging. Each failure is reported once per process.
     pub fn take_read_failures(&self) -> Vec<String> {
         self.shared.coordinator().replica().take_failures()
     }
 
-    /// What this node waits for, while its file names nodes and they have founded no cluster with it.
+    /// What this node is waiting for, while the nodes listed in its configuration have not yet bootstrapped the cluster.
     pub fn waits_for(&self) -> Option<Arc<String>> {
         self.group().and_then(Group::waits_for)
     }
 
-    /// How far the filling of this node's disk is; `None` while it needs none.
+    /// Progress of this node's replica rebuild; `None` if none is needed.
     pub fn filling(&self) -> Option<Progress> {
         self.shared.filling()
     }
 
-    /// This node's part in the metadata group, if its cluster has one.
+    /// This node's member of the metadata group, if the cluster has one.
     pub fn group(&self) -> Option<&Group<W>> {
         self.shared.group.as_ref()
     }
@@ -438,9 +437,9 @@ impl<W: ClusterWorld> Node<W> {
         }
     }
 
-    /// Makes everything durable and closes the data, so that the next start has nothing to recover.
+    /// Makes all writes durable and closes the engines, so that the next start needs no recovery.
     pub async fn close(&self) -> Result<(), engine::Error> {
-        // Both, whatever becomes of the first.
+        // Close both, even if the first fails.
         let closed = match self.group() {
             Some(group) => group.close().await,
             None => Ok(()),

@@ -1,8 +1,8 @@
-//! Runs the protocol by which nodes know who is there (`presence`), and tells requests.
+//! Runs the failure detector (`presence`) and publishes the set of down nodes for request routing.
 //!
 //! ```text
-//!   frames of other nodes ─▶ inbox ─┐
-//!   timers, and once a second ──────┴▶ the machine ─▶ frames to others, and who is gone
+//!   frames from other nodes ─▶ inbox ─┐
+//!   timers, and once a second ────────┴▶ SWIM state machine ─▶ outgoing frames, and the down nodes
 //! ```
 
 use std::sync::Arc;
@@ -18,13 +18,13 @@ use crate::presence::Swim;
 use crate::wire::{self, Body, Presence};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// Messages that may wait; of more the last ones are lost, as on a link.
+/// The inbox capacity. Further messages are dropped, like packet loss.
 const WAITING_MAX: usize = 256;
 
-/// Between two greetings to those who are not there.
+/// The interval between announcements to members not known to be up.
 const GREETS_EVERY: Duration = Duration::from_secs(1);
 
-/// What other nodes have said, on its way to the machine.
+/// The inbox of SWIM messages.
 #[derive(Debug)]
 pub(super) struct Said {
     sender: Sender<Bytes>,
@@ -44,7 +44,7 @@ impl Said {
     }
 }
 
-/// Attends for as long as the node runs.
+/// The failure detector's background task.
 pub(super) async fn attend<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     let clock = shared.world.clock();
     let mut said = shared.said.receiver.lock().await;

@@ -1,4 +1,4 @@
-//! This node's part in a backup, while it serves. The client gives the number, so that all nodes use the same.
+//! This node's part in an online backup. The client chooses the backup number, so that all nodes use the same one.
 //!
 //! ```text
 //!   BackupRequest       checkpoint ─▶ wait for Copy ─▶ copy ─▶ wait for Commit ─▶ commit the manifest
@@ -24,16 +24,16 @@ use crate::coordinator::Failure;
 use crate::wire::{BackupState, Body, ClientReply, Message};
 use crate::world::{ClientId, ClusterWorld};
 
-/// How often a job looks whether it may enter its next stage.
+/// How often a job checks whether it may enter its next stage.
 const POLL: Duration = Duration::from_millis(20);
 
 /// The folder beside the data directories of a machine, with one folder of backups for each node.
 const FOLDER: &str = "backups";
 
-/// How long a backup waits for what the metadata group has agreed on before it.
+/// How long a backup waits to catch up with metadata changes committed before it.
 const AGREED: Duration = Duration::from_secs(2);
 
-/// Where a node's backups are, and how the last one goes.
+/// A node's backup directory and the state of its latest backup.
 #[derive(Debug)]
 pub(super) struct Backups {
     folder: PathBuf,
@@ -48,13 +48,13 @@ impl Backups {
     }
 }
 
-/// Where the backups of a node are, unless it was told otherwise: beside its data.
+/// The default backup directory, next to the data directory.
 pub fn usual_folder(data: &Path) -> PathBuf {
     Backups::of(data).folder
 }
 
 impl<W: ClusterWorld> Node<W> {
-    /// Keeps this node's backups in a folder of its name in `folder`, which is made when it is missing.
+    /// Stores this node's backups in a subdirectory of `folder` named after the node. `folder` is created if missing.
     pub fn keep_backups_in(&self, folder: &Path) {
         self.shared.backups().folder = folder.to_path_buf();
     }
@@ -65,7 +65,7 @@ impl<W: ClusterWorld> Shared<W> {
         self.backups.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a backup if the message asks for one, and says how the last one goes.
+    /// Starts a backup if the message requests one, and replies with the backup status.
     pub(super) fn back_up(self: &Arc<Self>, client: ClientId, message: Message) {
         let number = if let Body::ClientBackup(ask) = message.body { ask.number } else { 0 };
         let (shared, request) = (Arc::clone(self), message.request);
@@ -88,7 +88,7 @@ impl<W: ClusterWorld> Shared<W> {
         drop(self.world.tasks().spawn("a backup", part));
     }
 
-    /// Starts or advances a cluster backup, and reports how far it is.
+    /// Starts or advances a cluster backup, and reports its progress.
     pub(super) fn serve_backup(self: &Arc<Self>, request: BackupRequest) -> ClientReply {
         let (now, mut guard) = (self.world.clock().now(), self.backups());
         let backups = &mut *guard;
@@ -171,7 +171,7 @@ impl<W: ClusterWorld> Shared<W> {
         self.backups().folder.join(self.config.node.to_string())
     }
 
-    /// Refuses while another one is made, and to take the place of one that there is.
+    /// Fails if another backup is running or `number` is not above the last backup's.
     async fn begin_backup(&self, number: u32) -> Result<BackupState, String> {
         let before = {
             let state = &mut self.backups().state;
@@ -193,7 +193,7 @@ impl<W: ClusterWorld> Shared<W> {
 
     pub(super) async fn backup_state(&self) -> Result<BackupState, Error> {
         let state = self.backups().state.clone();
-        // Its folder may be half made.
+        // The directory of a running backup may be incomplete.
         if state.making != 0 {
             return Ok(state);
         }
@@ -262,7 +262,7 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// Makes a folder that a power failure does not take away again, or sees to that for one that there is.
+/// Creates a directory if it is missing, and syncs its parent so that it survives a power failure.
 async fn make_for_good<D: Disk>(disk: &D, folder: &Path) -> Result<(), DiskError> {
     match disk.create_dir(folder).await {
         Err(error) if error.kind != DiskErrorKind::AlreadyExists => return Err(error),
@@ -270,7 +270,7 @@ async fn make_for_good<D: Disk>(disk: &D, folder: &Path) -> Result<(), DiskError
     }
     let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     match disk.sync_dir(parent).await {
-        // Then somebody else has made the folder.
+        // Without access to the parent, this process cannot have created the directory.
         Err(error) if error.kind == DiskErrorKind::PermissionDenied => Ok(()),
         synced => synced,
     }

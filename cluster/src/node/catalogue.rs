@@ -1,10 +1,10 @@
-//! The system tables: what a node knows of its engine, its requests and the cluster, as rows of JSON.
+//! System tables: a node's engine, request and cluster state as JSON rows.
 //!
 //! ```text
 //!   ClientStatus { table: "levels" } ─▶ rows_of ─▶ [{"level": 0, "runs": 3, ...}, ...]
 //! ```
 //!
-//! A table costs something only when it is read. Each figure comes from the place that every other command takes it from.
+//! Tables are computed on demand, from the same sources that other commands use.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -24,10 +24,10 @@ use crate::system::{Ended, LatencyHistogram, Sample, TABLES, Totals, add_key};
 use crate::wire::{ClientStatus, HotState, RepairState};
 use crate::world::{ClusterWorld, NodeId};
 
-/// How long the other nodes may take to say whether they take writes.
+/// The timeout for probing whether other nodes accept writes.
 const PROBE: Duration = Duration::from_millis(500);
 
-/// Changes of the metadata in the table `history`, and the longest text of one, in characters: `stormglass metadata history` has all.
+/// Limits on the rows in the `history` table and on the characters in each. `stormglass metadata history` shows everything.
 const CHANGES_MAX: usize = 300;
 const CHANGE_LENGTH_MAX: usize = 300;
 
@@ -128,7 +128,7 @@ impl<W: ClusterWorld> Shared<W> {
         })
     }
 
-    /// The backup that is being made, if one is.
+    /// The progress of the running backup, if any.
     async fn tell_backup(&self) -> Option<String> {
         let state = self.backup_state().await.ok()?;
         (state.making > 0).then(|| format!("{} of {} bytes", state.bytes_done, state.bytes_total))
@@ -139,13 +139,13 @@ impl<W: ClusterWorld> Shared<W> {
         nodes.into_iter().map(|(node, bytes)| json!({ "node": node.to_string(), "bytes": bytes })).collect()
     }
 
-    /// The latest changes of the metadata that this node has applied, the newest first. A cluster whose members are fixed has none.
+    /// The latest metadata changes applied on this node, newest first. Empty with static membership.
     async fn history_rows(&self) -> Result<Vec<Value>, Failure> {
         let Some(group) = &self.group else { return Ok(Vec::new()) };
         let applied = group.view().status.applied;
         let mut entries = CHANGES_MAX as u64;
         loop {
-            // Not every entry is a change, and there is no reading backwards.
+            // Not every log entry is a change and reads only go forwards, so widen the window until it has enough.
             let first = applied.saturating_sub(entries);
             let rows = changes_after(group, first).await?;
             if rows.len() >= CHANGES_MAX || first == 0 {
@@ -169,7 +169,7 @@ impl<W: ClusterWorld> Shared<W> {
 }
 
 impl<W: ClusterWorld> Node<W> {
-    /// Adds a sample to the figures of the last hour. Meant to be called every five seconds.
+    /// Adds a sample to the last hour's metrics. Call it every five seconds.
     pub fn take_sample(&self) {
         let shared = &self.shared;
         let coordinator = shared.coordinator();
@@ -199,7 +199,7 @@ impl<W: ClusterWorld> Node<W> {
         shared.samples.take(totals, present);
     }
 
-    /// How near the engine is to slowing writers down, by cause.
+    /// How close the engine is to throttling writes, by cause.
     pub fn pressure(&self) -> [BacklogPart; 3] {
         self.shared.coordinator().replica().db().pressure()
     }
@@ -209,12 +209,12 @@ impl<W: ClusterWorld> Node<W> {
         self.shared.requests.histograms()
     }
 
-    /// Bytes of writes kept for each node that was away.
+    /// Bytes of hints held for each node.
     pub fn hints(&self) -> Vec<(NodeId, u64)> {
         self.shared.hints.nodes()
     }
 
-    /// Partitions that missed more writes than could be kept for them, and are not compared yet.
+    /// Partitions for which hints to this node were dropped, and that have not been repaired yet.
     pub fn partitions_behind(&self) -> usize {
         self.shared.repairs.hasty()
     }
@@ -225,7 +225,7 @@ impl<W: ClusterWorld> Node<W> {
     }
 }
 
-/// The changes behind an entry of the metadata's log, the oldest first, without those that have changed nothing for anybody.
+/// The metadata changes after Raft log index `entry`, oldest first, excluding consistency checks.
 async fn changes_after<W: ClusterWorld>(group: &Group<W>, entry: u64) -> Result<Vec<Value>, Failure> {
     let (mut rows, mut after) = (Vec::new(), format!("change/{entry:016}"));
     loop {
@@ -250,7 +250,7 @@ fn rows(rows: &[impl Serialize]) -> Vec<Value> {
     rows.iter().map(|row| serde_json::to_value(row).expect("rows are plain values")).collect()
 }
 
-/// Statistics without their lists, which are tables of their own, and with the fields of their parts named after them.
+/// Flattens the statistics into one row: nested fields are prefixed with their parent's name, and lists (separate tables) are omitted.
 fn flat(engine: &Statistics) -> Value {
     let Ok(Value::Object(all)) = serde_json::to_value(engine) else { return Value::Null };
     let mut row = Map::new();

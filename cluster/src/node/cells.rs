@@ -1,9 +1,9 @@
-//! Wide keyspaces: what clients ask of their cells, which replicas may answer, and how what retention has dropped leaves the disk.
+//! Wide keyspaces on a node: client cell reads, requests for keyspaces not yet known, and reclaiming expired cells.
 //!
 //! ```text
-//!   ClientCells ─▶ whose cells? (keyspaces.rs) ─▶ in the present epoch (epochs.rs) ─▶ ClientReply
-//!   a request for a wide keyspace that this node has not heard of ─▶ waits: its number says that its keys are placed otherwise
-//!   every minute  each partition held here ─▶ a page ─▶ rest 10 times as long as it took ─▶ the next page
+//!   ClientCells ─▶ resolve the keyspace (keyspaces.rs) ─▶ run in the current epoch (epochs.rs) ─▶ ClientReply
+//!   a request for an unknown wide keyspace ─▶ waits: its number shows that key placement depends on its layout
+//!   every minute  each local partition ─▶ a page ─▶ sleep 10 times as long as it took ─▶ the next page
 //! ```
 
 use std::sync::Arc;
@@ -23,17 +23,17 @@ use crate::versioning::Row;
 use crate::wire::{CellsPage, ClientCells, ClientReply, KeyValue, Message, ReplicaCells, ReplicaRow};
 use crate::world::{ClientId, ClusterWorld, NodeId};
 
-/// How long a request waits until this node has heard of its keyspace.
+/// How long a request waits for this node to learn of its keyspace.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// Between two passes over the cells of this node.
+/// The pause between reclaim passes.
 const REST: Duration = Duration::from_secs(60);
 
-/// How many times as long as a page took nothing is done after it; and when a client wants all replicas to be made equal.
+/// The pause after each page as a multiple of its duration: normally, and while a client waits for a repair.
 const RESTS: [u32; 2] = [10, 1];
 
 impl<W: ClusterWorld> Shared<W> {
-    /// How the cells of a keyspace are laid out; `None` for one that has none.
+    /// The cell layout of a keyspace; `None` if it is not wide.
     pub(super) fn layout_of(&self, keyspace: u32) -> Result<Option<Arc<Layout>>, Failure> {
         if !is_wide(keyspace) {
             return Ok(None);
@@ -46,13 +46,13 @@ impl<W: ClusterWorld> Shared<W> {
         keyspaces.layout(keyspace).cloned().map(Some).ok_or_else(unheard)
     }
 
-    /// Whether a coordinator asks about a keyspace that this node cannot place the keys of yet.
+    /// Whether a request is for a keyspace whose keys this node cannot place yet.
     pub(super) fn is_unheard(&self, message: &Message) -> bool {
         let group = self.group.as_ref();
         message.keyspace.zip(group).is_some_and(|((keyspace, _), group)| !group.can_place(keyspace))
     }
 
-    /// Answers such a request when it can, or refuses it.
+    /// Waits to learn the request's keyspace, then serves or rejects the request.
     pub(super) fn serve_when_heard(self: Arc<Self>, node: NodeId, message: Message) {
         let Some(slot) = self.replica_requests.take() else {
             Metrics::add(&self.metrics.replica_overloaded, 1);
@@ -70,7 +70,7 @@ impl<W: ClusterWorld> Shared<W> {
         drop(self.world.tasks().spawn("a keyspace not heard of yet", part));
     }
 
-    /// What is counted of a request for a key: of cells their row.
+    /// The key used in hot key statistics. Cells count toward their row.
     pub(super) fn counted_key(addressed: &Addressed<W>, key: &Bytes) -> Bytes {
         match addressed.coordinator.placement().layout() {
             Some(_) => Deleted::Row(row_of(key)).key(),
@@ -118,7 +118,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
     }
 
-    /// Whether this node knows all that the epoch has changed in which it serves.
+    /// Whether this node has applied the metadata of the epoch in which it serves.
     pub(super) fn knows_epoch(&self) -> bool {
         let epoch = self.coordinator().placement().epoch();
         self.group.as_ref().is_none_or(|group| group.view().status.epoch >= epoch)
@@ -131,7 +131,7 @@ impl<W: ClusterWorld> Shared<W> {
         for keyspace in wide {
             let Some(coordinator) = self.coordinator_for(keyspace) else { continue };
             for partition in coordinator.placement().held_by(self.config.node) {
-                // By a wrong clock cells would go that are not old.
+                // With a wrong clock, cells could be removed before they expire.
                 if !coordinator.knows_time().await {
                     return;
                 }
@@ -139,13 +139,13 @@ impl<W: ClusterWorld> Shared<W> {
                 let Some(mut reclaimer) = replica.reclaimer(partition) else { continue };
                 let mut from = Some(Bytes::new());
                 while let Some(next) = from.take() {
-                    // The rules may have changed while it rested.
+                    // The retention rules may have changed during the pause.
                     let is_present = |now: &Arc<_>| Arc::ptr_eq(now, &coordinator);
                     if !self.coordinator_for(keyspace).as_ref().is_some_and(is_present) || !self.knows_epoch() {
                         break;
                     }
                     let (clock, began) = (self.world.clock(), self.world.clock().now());
-                    // What this node has no room to delete, or cannot read, another pass will find again.
+                    // If the disk is full or unreadable, a later pass retries.
                     let Ok(page) = replica.reclaim_page(partition, &mut reclaimer, &next).await else { break };
                     from = page;
                     let rests = RESTS[usize::from(self.repairs.is_awaited())];
@@ -160,8 +160,8 @@ impl<W: ClusterWorld> Shared<W> {
 }
 
 impl<W: ClusterWorld> Node<W> {
-    /// What this node's own replicas have of a selection, for tests and tools that look at them one by one: keys, and rows as they are
-    /// stored. The error says why they cannot be read.
+    /// Reads a selection from the local replica only, as keys and stored rows, for tests and tools that inspect individual replicas. The
+    /// error says why it cannot be read.
     pub async fn local_cells(&self, keyspace: &str, selection: &Selection) -> Result<Vec<(Bytes, Row)>, String> {
         let coordinator = self.shared.coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
         let layout = coordinator.placement().layout().cloned().ok_or("the keyspace has no cells")?;
@@ -187,7 +187,7 @@ impl<W: ClusterWorld> Node<W> {
     }
 }
 
-/// Has what retention and deletions have dropped leave the disk, for as long as the node runs.
+/// The background task that removes expired and deleted cells from the disk.
 pub(super) async fn reclaim<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     let clock = shared.world.clock();
     loop {

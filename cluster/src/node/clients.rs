@@ -1,8 +1,8 @@
-//! What clients ask for, done and answered.
+//! Executes client requests and sends their replies.
 //!
 //! ```text
-//!   get, put, delete, scan ──▶ whose keys? (keyspaces.rs) ──▶ in the present epoch (epochs.rs) ──▶ ClientReply
-//!   metadata ────────────────▶ the group
+//!   get, put, delete, scan ──▶ resolve the keyspace (keyspaces.rs) ──▶ run in the current epoch (epochs.rs) ──▶ ClientReply
+//!   metadata ────────────────▶ the metadata group
 //! ```
 
 use std::time::Duration;
@@ -27,7 +27,7 @@ use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 const NO_TOKEN: &str = "the token is not a version that any node has given out";
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Does what a client asks and replies; some replicas may have missed it, and are left to be seen to afterwards.
+    /// Executes a client request and replies. Returns any follow-up work for replicas that missed it.
     pub(super) async fn coordinate(&self, client: ClientId, message: Message) -> Option<LeftOver<W>> {
         let request = message.request;
         match message.body {
@@ -77,7 +77,7 @@ impl<W: ClusterWorld> Shared<W> {
                 let asked = Asked { client, request, keyspace: delete.keyspace, level, timeout, is_write: true };
                 return self.write(asked, delete.key, None, (delete.token, delete.context)).await;
             }
-            // On the heap: every other request would carry its size along.
+            // Boxed to keep the future of every other request small.
             Body::ClientChange(change) => return Box::pin(self.change((client, request), *change)).await,
             Body::ClientCells(ask) => Box::pin(self.read_cells((client, request), *ask)).await,
             Body::ClientScan(scan) => {
@@ -95,7 +95,7 @@ impl<W: ClusterWorld> Shared<W> {
                 let members = addressed.coordinator.placement().members().len();
                 let (addressed, _room) = self.room_or_reply((client, request), addressed, &self.pages, members).await?;
                 let shape = self.shape(&addressed);
-                // On the heap: every other request would carry its size along.
+                // Boxed to keep the future of every other request small.
                 let mut page = Box::pin(self.scan(addressed, &sought.listing)).await;
                 if let Ok(page) = &mut page.result {
                     page.rows.iter_mut().for_each(|(_, value)| *value = shape.of(std::mem::take(value)));
@@ -119,7 +119,7 @@ impl<W: ClusterWorld> Shared<W> {
         None
     }
 
-    /// Does what a client asks of the metadata group.
+    /// Executes a client's metadata request.
     async fn ask_group(&self, ask: wire::ClientMetadata, number: (u64, u64)) -> ClientReply {
         let Some(group) = &self.group else {
             return failed(&Failure::bad_request("the members of this cluster are fixed: it has no metadata group"));
@@ -145,7 +145,7 @@ impl<W: ClusterWorld> Shared<W> {
         (coordinator.placement().cluster(), coordinator.placement().epoch())
     }
 
-    /// Refuses a coordinator's request before anything was begun.
+    /// Rejects a coordinator's request before any work starts.
     pub(super) fn refuse(&self, node: NodeId, request: u64, kind: FailureKind, reason: String) {
         let refused = Some(Failure::not_applied(kind, reason).to_wire());
         let reply = wire::ReplicaReply { refused, wall_micros: self.world.clock().wall().micros, ..Default::default() };
@@ -192,14 +192,14 @@ impl<W: ClusterWorld> Shared<W> {
         late
     }
 
-    /// Who does what a client asks; `None` when nobody does, and the client was told why.
+    /// Resolves a request's keyspace and coordinator. On failure, replies to the client and returns `None`.
     pub(super) async fn address_or_reply(&self, asked: Asked) -> Option<Addressed<W>> {
         let (client, request) = (asked.client, asked.request);
         let addressed = self.address(asked).await;
         addressed.inspect_err(|failure| self.reply(client, request, failed(failure))).ok()
     }
 
-    /// Room for what so many nodes answer, waited for in the request's own time; `None` when there was none, and the client was told.
+    /// Reserves memory for `count` responses within the request's timeout. On failure, replies to the client and returns `None`.
     async fn room_or_reply<'a>(
         &self,
         (client, request): (ClientId, u64),
@@ -221,7 +221,7 @@ impl<W: ClusterWorld> Shared<W> {
             0 => self.config.request_timeout,
             micros => Duration::from_micros(micros.min(MAX_TIMEOUT_MICROS)),
         };
-        // No request may outlive the deletions that it could have missed.
+        // A request must not outlive the tombstones that it could have missed.
         asked.min(self.coordinator.load().replica().floors().kept() / 4)
     }
 

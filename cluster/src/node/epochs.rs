@@ -1,12 +1,12 @@
-//! Serving in the newest epoch, whoever hears of it first.
+//! Handles epoch changes during requests, whether the coordinator or a replica learns of the new epoch first.
 //!
 //! ```text
-//!   a replica that is ahead     refuses, and names its epoch ──▶ the coordinator gets that placement, and begins again in it:
-//!                                                                a write with the same row and stamp, a read from nothing
-//!   a replica that is behind    gets the placement from whoever asks, and answers then
+//!   a replica that is ahead     rejects with its epoch ──▶ the coordinator fetches that placement and retries:
+//!                                                          a write with the same row and stamp, a read from scratch
+//!   a replica that is behind    fetches the placement from the coordinator, then serves the request
 //! ```
 //!
-//! A quorum so counts answers of one epoch only, and a change of epoch costs a request one more way there and back.
+//! A quorum therefore counts responses from a single epoch, and an epoch change costs a request one extra round trip.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,14 +26,14 @@ use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{self, Body, Message};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// How long a replica waits for the placement of an epoch that it has not heard of.
+/// How long a replica waits for the placement of an unknown epoch.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// What is left to do when a client has its answer, and who does it.
+/// The background work that remains after replying to a client, and its coordinator.
 pub(super) type LeftOver<W> = (Arc<Coordinator<W>>, Late);
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Whoever serves in the present epoch. Never an older one than before, whichever thread asks.
+    /// The coordinator for the current epoch. The epoch never decreases, even across threads.
     pub(super) fn coordinator(&self) -> Arc<Coordinator<W>> {
         let coordinator = self.coordinator.load_full();
         let Some(group) = &self.group else { return coordinator };
@@ -47,12 +47,12 @@ impl<W: ClusterWorld> Shared<W> {
         self.coordinator.load_full()
     }
 
-    /// Another node is in this epoch of a cluster: if it is a newer one of this node's own, its placement is asked for.
-    /// Returns whether the cluster is this node's.
+    /// Observes a peer's epoch, and fetches its placement if it is a newer epoch of this cluster. Returns whether the peer is in this
+    /// cluster.
     pub(super) fn hear_epoch(&self, node: NodeId, cluster: u64, epoch: u64) -> bool {
         let Some(group) = &self.group else { return cluster == 0 };
         let known = group.placement();
-        // Whoever has no cluster learns of none this way: its disk may be a new one, and must be taken in first.
+        // A node without a cluster does not join this way: its disk may be new and must be admitted first.
         let is_ours = cluster != 0 && cluster == known.cluster();
         if is_ours
             && epoch > known.epoch()
@@ -63,7 +63,7 @@ impl<W: ClusterWorld> Shared<W> {
         is_ours
     }
 
-    /// Reads a key for a client; what is left to repair afterwards belongs to whoever coordinated it.
+    /// Reads a key for a client. Also returns any remaining read repair, with its coordinator.
     pub(super) async fn read(
         &self,
         addressed: Addressed<W>,
@@ -71,7 +71,7 @@ impl<W: ClusterWorld> Shared<W> {
         token: Option<Stamp>,
     ) -> (Completed<Option<ReadRow>>, Option<LeftOver<W>>) {
         if addressed.is_linearizable {
-            // On the heap: every other read would carry its size along.
+            // Boxed to keep the future of every other read small.
             return Box::pin(self.read_agreed(addressed, key)).await;
         }
         let Addressed { mut coordinator, level, timeout, waited, .. } = addressed;
@@ -121,7 +121,7 @@ impl<W: ClusterWorld> Shared<W> {
         let Addressed { mut coordinator, level, keeps_siblings, timeout, waited, .. } = addressed;
         let deadline = self.world.clock().now() + timeout;
         let begun = if keeps_siblings {
-            // On the heap: every other write would carry its size along.
+            // Boxed to keep the future of every other write small.
             Box::pin(self.begin_update(&mut coordinator, (key, value, context), level, deadline)).await
         } else {
             coordinator.begin_write(key, value, level, timeout, token).await
@@ -130,7 +130,7 @@ impl<W: ClusterWorld> Shared<W> {
             Ok(write) => write,
             Err(failure) => return (Completed { result: Err(failure), report: None }, None),
         };
-        // Of a key that keeps siblings one replica has the value already.
+        // With siblings, one replica has already stored the value.
         let mut tries_before = u32::from(keeps_siblings);
         loop {
             let (tried, late) = coordinator.store(&write).await;
@@ -171,8 +171,8 @@ impl<W: ClusterWorld> Shared<W> {
         }
     }
 
-    /// Whoever coordinates the same keys in the epoch that a replica spoke of, as soon as this node knows it. `None` when nobody
-    /// spoke of one, or the time is up.
+    /// Waits until this node knows `newer_epoch`, and returns the keyspace's coordinator in it. `None` if there is no newer epoch, or on
+    /// timeout.
     pub(super) async fn follow(
         &self,
         coordinator: &Coordinator<W>,
@@ -193,7 +193,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
     }
 
-    /// Does what a coordinator asks of this replica, if it is one of this cluster.
+    /// Serves a replica request if its sender is in this cluster.
     pub(super) fn serve_member(self: Arc<Self>, node: NodeId, message: Message) {
         if self.hear_epoch(node, message.cluster, message.epoch) {
             if let Body::ReplicaHints(hints) = &message.body
@@ -211,7 +211,7 @@ impl<W: ClusterWorld> Shared<W> {
         self.refuse(node, message.request, FailureKind::Refused, reason);
     }
 
-    /// Does what a coordinator of this cluster asks of this replica, in the epoch that both are in.
+    /// Serves a replica request once this node and the coordinator are in the same epoch.
     pub(super) fn serve_replica_request(self: Arc<Self>, node: NodeId, message: Message, may_wait: bool) {
         let coordinator = self.coordinator();
         let (own_cluster, own_epoch) = (coordinator.placement().cluster(), coordinator.placement().epoch());
@@ -232,7 +232,7 @@ impl<W: ClusterWorld> Shared<W> {
         if message.epoch > own_epoch {
             let shared = self.clone();
             let part = async move {
-                // Whoever spoke of it was asked for it already.
+                // `hear_epoch` has already requested the placement from the sender.
                 if let Some(group) = &shared.group {
                     tokio::select! {
                         biased;
@@ -254,7 +254,7 @@ impl<W: ClusterWorld> Shared<W> {
         let part = async move {
             let reply = serve_replica(coordinator.replica(), message.body).await;
             linger(&shared.world, "a replica answers late").await;
-            // Where the placement is to be had that the request must begin again in.
+            // Advertise the newer epoch, so that the coordinator fetches its placement and retries.
             let epoch = own_epoch.max(reply.newer_epoch);
             let frame = wire::encode_in(own_cluster, message.request, epoch, Body::ReplicaReply(reply));
             shared.world.network().send(Peer::Node(node), frame);
@@ -264,7 +264,7 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// What the last of several tries may say of a write: some replica may have stored it in an earlier one.
+/// Marks a failure as unknown if an earlier attempt may have stored the write.
 fn after_tries(failure: Failure, before: u32) -> Failure {
     Failure { unknown: failure.unknown || before > 0, ..failure }
 }

@@ -1,10 +1,10 @@
 //! Streams the rows that this node lacks: for a new disk, for partitions that move to it, and from pending sources.
 //!
 //! ```text
-//!   each epoch ─▶ transfer::Plan ─▶ one stream for each source, side by side (stream.rs) ─▶ sync ─▶ report to the metadata group
+//!   each epoch ─▶ transfer::Plan ─▶ one concurrent stream per source (stream.rs) ─▶ sync ─▶ report to the metadata group
 //! ```
 //!
-//! The cursors are stored (`system/0/filled/progress`) behind the rows that they cover, so a restart resumes.
+//! Cursors are stored (`system/0/filled/progress`) after the rows that they cover, so a transfer resumes after a restart.
 
 mod stream;
 
@@ -29,17 +29,17 @@ use crate::world::ClusterWorld;
 /// How long the metadata group may take to answer a report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Between two attempts.
+/// The retry delay.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Between two evaluations of the plan, for each of its sets, so that they take a bounded share of the time.
+/// The pause between plan evaluations, per replica set, which bounds their share of the time.
 const EVALUATION_PAUSE: Duration = Duration::from_micros(50);
 
-/// The cursors are stored this often, and that much less often for each set.
+/// The interval between cursor saves: a base value plus an increment per replica set.
 const SAVE_INTERVAL: Duration = Duration::from_millis(250);
 const SAVE_INTERVAL_PER_SET: Duration = Duration::from_millis(2);
 
-/// Less than this says nothing about how fast data moves.
+/// The minimum transfer size for a meaningful throughput estimate.
 const ENOUGH_BYTES: u64 = 64 << 10;
 
 const PROGRESS: &[u8] = b"filled/progress";
@@ -55,7 +55,7 @@ pub(super) async fn keep_filled<W: ClusterWorld>(shared: Arc<Shared<W>>, group: 
     loop {
         let coordinator = shared.coordinator();
         let epoch = coordinator.placement().epoch();
-        // The keyspaces must be those of this epoch, or later ones. In an epoch that is over, the plan only carries the cursors on.
+        // The keyspace list must be from this epoch or later. If the epoch has ended, the plan only carries the cursors forward.
         while group.view().status.epoch < epoch && group.placement().epoch() == epoch {
             tokio::select! {
                 biased;
@@ -70,7 +70,7 @@ pub(super) async fn keep_filled<W: ClusterWorld>(shared: Arc<Shared<W>>, group: 
         shared.set_filling(plan.progress());
         if plan.is_empty() {
             if had_work {
-                // A record that stays is ignored in later epochs.
+                // If the delete fails, later epochs ignore the record.
                 let _ = db.write(Batch::new().delete(system_key(PROGRESS))).await;
             }
             group.knows_epoch(epoch + 1).await;
@@ -88,7 +88,7 @@ pub(super) async fn keep_filled<W: ClusterWorld>(shared: Arc<Shared<W>>, group: 
     }
 }
 
-/// A drop begins no epoch, and may remove the sets that block a plan.
+/// Waits for a keyspace drop, which starts no new epoch but may remove the sets that block a plan.
 async fn keyspace_dropped<W: ClusterWorld>(group: &Group<W>, mut keyspaces: Arc<Keyspaces>) {
     let dropped = keyspaces.removed().count();
     while keyspaces.removed().count() == dropped {
@@ -97,7 +97,7 @@ async fn keyspace_dropped<W: ClusterWorld>(group: &Group<W>, mut keyspaces: Arc<
     }
 }
 
-/// Forgets all progress, also the records of older builds.
+/// Deletes all progress records, including those of older builds.
 pub(super) fn forget(batch: Batch) -> Batch {
     batch.delete_range(system_key(b"filled/"), Some(&system_key(b"filled0")))
 }
@@ -106,7 +106,7 @@ pub(super) fn forget(batch: Batch) -> Batch {
 struct Round<'n, W: ClusterWorld> {
     shared: &'n Shared<W>,
     group: &'n Group<W>,
-    /// That of the default keyspace.
+    /// The coordinator of the default keyspace.
     coordinator: Arc<Coordinator<W>>,
     plan: Mutex<Plan>,
     changed: Notify,
@@ -124,7 +124,7 @@ impl<W: ClusterWorld> Round<'_, W> {
 
     /// `client` identifies this round's requests to the metadata group.
     async fn run(&self, timeouts: &Timeouts, client: u64) {
-        // What this node held in an older epoch, and holds no more, is gone only when the disk knows the present one.
+        // Rows that this node held only in an older epoch are not deleted until the current epoch is persisted.
         let replica = self.coordinator.replica();
         while replica.enter().await.is_err() || !replica.epochs().is_confirmed() {
             self.shared.sleep(PAUSE).await;
@@ -156,7 +156,7 @@ impl<W: ClusterWorld> Round<'_, W> {
             number += 1;
             match self.report(command, (client, number)).await {
                 Ok(()) if is_fill => has_reported_fill = true,
-                // The report has begun the next epoch.
+                // The report has started the next epoch.
                 Ok(()) => return,
                 Err(reason) => {
                     let obstacle = Some(reason);
@@ -168,7 +168,7 @@ impl<W: ClusterWorld> Round<'_, W> {
     }
 
     async fn report(&self, command: Command, number: (u64, u64)) -> Result<(), String> {
-        // Sources delete their rows after this, whatever the durability of writes.
+        // Sync regardless of the durability setting: sources delete their rows after this report.
         self.coordinator.replica().db().sync().await.map_err(|error| error.to_string())?;
         let answer = self.group.request(Request::Change(command), number, REPORT_TIMEOUT).await;
         answer.map(drop).map_err(|failure| failure.reason)
@@ -182,7 +182,7 @@ impl<W: ClusterWorld> Round<'_, W> {
             let saved = self.plan().save();
             if saved != stored {
                 let record = serde_json::to_vec(&saved).expect("cursors are plain values");
-                // Without it a restart resumes from the previous record.
+                // If the write fails, a restart resumes from the previous record.
                 let _ = self.coordinator.replica().db().put(system_key(PROGRESS), record).await;
                 stored = saved;
             }
@@ -191,7 +191,7 @@ impl<W: ClusterWorld> Round<'_, W> {
 }
 
 impl<W: ClusterWorld> Shared<W> {
-    /// How far the filling of this node's disk is; `None` when it serves, or has nothing to do with a cluster.
+    /// Progress of this node's replica rebuild; `None` if it is serving or in no cluster.
     pub(super) fn filling(&self) -> Option<Progress> {
         self.filling.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

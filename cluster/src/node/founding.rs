@@ -1,12 +1,12 @@
-//! The cluster that a file of nodes means, for those who found it, and the clients who wait for it.
+//! Bootstraps a cluster from the member list in the configuration, and holds requests until it exists.
 //!
 //! ```text
-//!   data of fixed members   every node computes the same founding from its file, so that a majority of them is enough
-//!   new nodes               the first of the file founds when all are there (`metadata/participant/founding.rs`)
+//!   existing static data   every node derives the same bootstrap state from its file, so a majority is enough
+//!   new nodes              the first listed node bootstraps once all are up (`metadata/participant/founding.rs`)
 //! ```
 //!
-//! Files that mean the same cluster may still name other addresses, as a machine does that calls itself `localhost`. So the first kind
-//! begins without addresses, and each node tells the group where it finds the others.
+//! Files for the same cluster may list different addresses, as when a machine calls itself `localhost`. So a cluster of the first kind
+//! starts without addresses, and each node reports the addresses that it has for the others.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -24,19 +24,19 @@ use crate::ring::Token;
 use crate::wire::Message;
 use crate::world::{ClusterWorld, NodeId};
 
-/// The documents of members are named like this.
+/// The name prefix of member documents.
 const MEMBER: &str = "member/";
 
-/// How long a request of another node waits for this one's cluster.
+/// How long another node's request waits for this node to join the cluster.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// The version of the messages that fixed members spoke, whatever their builds speak now.
+/// The protocol version assumed for static members, regardless of their current builds.
 const SPOKEN_BEFORE: u32 = 1;
 
-/// How long the group may take to answer before it is told again where a node is, and the time between two such attempts.
+/// The timeout and the retry delay for reporting an address to the metadata group.
 const TELLING: Duration = Duration::from_secs(1);
 
-/// The founding of a cluster whose members have data, which is the same on each of them.
+/// The bootstrap state of a cluster with existing static data. It is identical on every member.
 pub(super) fn of_fixed_members(config: &NodeConfig) -> Founding {
     let cluster = Token::of(config.fingerprint().as_bytes()).0.max(1);
     let member = |node: &NodeId| {
@@ -52,7 +52,7 @@ pub(super) fn nodes_of(config: &NodeConfig, zones: BTreeMap<NodeId, String>) -> 
     NodesOfFile { addresses: nodes.clone(), zones, replication: *replication, partitions: *partitions }
 }
 
-/// Tells the group where this node's file finds the members that the group has no address of.
+/// Reports this node's configured addresses for members that have none in the metadata.
 pub(super) async fn tell_addresses<W: ClusterWorld>(world: W, config: NodeConfig, group: Group<W>) {
     group.knows_epoch(1).await;
     let client = world.rng("addresses").next_u64();
@@ -68,7 +68,7 @@ pub(super) async fn tell_addresses<W: ClusterWorld>(world: W, config: NodeConfig
             number += 1;
             let command =
                 Command::MoveNode { node: *node, address: config.nodes[node].clone(), instead_of: String::new() };
-            // Another node may have told it first; else it is told again.
+            // Another node may have reported it first. Other failures are retried.
             let _ = group.request(Request::Change(command), (client, number), TELLING).await;
         }
         if !documents.is_empty() && lost.is_empty() {
@@ -78,8 +78,8 @@ pub(super) async fn tell_addresses<W: ClusterWorld>(world: W, config: NodeConfig
     }
 }
 
-/// Members that have no address yet, and that this node's file names. Where it finds itself may be good for nobody else, and neither
-/// may where it finds nodes on its own machine.
+/// Members without an address for which this node's configuration has a usable one. The node's own address, and loopback addresses in
+/// a multi-machine cluster, may not work for other nodes.
 fn lost_members(documents: &BTreeMap<String, serde_json::Value>, config: &NodeConfig) -> Vec<NodeId> {
     let lost = documents.iter().filter(|(_, member)| member["address"] == "");
     let nodes = lost.filter_map(|(name, _)| name.strip_prefix(MEMBER)?.parse().ok());
@@ -95,12 +95,12 @@ fn is_loopback(address: &str) -> bool {
 }
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Whether this node belongs to no cluster, and has a file that names those that are to found one.
+    /// Whether this node has a configured member list but has not joined the cluster yet.
     pub(super) fn awaits_cluster(&self) -> bool {
         self.group.as_ref().is_some_and(|group| group.has_file() && group.placement().epoch() == 0)
     }
 
-    /// Whoever founded the cluster may ask before this node has heard of it.
+    /// Defers a request from a node that learned of the bootstrap before this one did.
     pub(super) fn serve_when_founded(self: Arc<Self>, node: NodeId, message: Message) {
         let Some(slot) = self.replica_requests.take() else {
             Metrics::add(&self.metrics.replica_overloaded, 1);
@@ -109,7 +109,7 @@ impl<W: ClusterWorld> Shared<W> {
         };
         let shared = self.clone();
         let part = async move {
-            // Whether there is a cluster then or not, the request is answered.
+            // Reply whether or not the cluster exists by then.
             let _ = shared.wait_for_cluster(PATIENCE).await;
             drop(slot);
             shared.serve_member(node, message);
@@ -117,7 +117,7 @@ impl<W: ClusterWorld> Shared<W> {
         drop(self.world.tasks().spawn("a replica without a cluster yet", part));
     }
 
-    /// Waits until this node belongs to a cluster, where its file says of which nodes that is to be; returns how long that took.
+    /// Waits until this node has joined the cluster of its configured members. Returns the time waited.
     pub(super) async fn wait_for_cluster(&self, timeout: Duration) -> Result<Duration, Failure> {
         let Some(group) = self.group.as_ref().filter(|group| group.placement().epoch() == 0) else {
             return Ok(Duration::ZERO);

@@ -4,8 +4,8 @@
 //!   quarantined in epoch 7 ─▶ fence: epoch 8 ─▶ rows from all other serving replicas, the rest derived ─▶ `replica/rebuild.rs`
 //! ```
 //!
-//! The fence is the one that a new disk has. A write that this replica acknowledged in epoch 7 is either on a source when that is read
-//! in epoch 8, or never reaches its quorum; and CASPaxos promises of epoch 7 bind nobody.
+//! The fence is the same as for a new disk. A write that this replica acknowledged in epoch 7 is either on a source when that is read
+//! in epoch 8, or never reaches its quorum. CASPaxos promises from epoch 7 no longer apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -56,7 +56,7 @@ struct Pass<'a, W: ClusterWorld> {
     group: &'a Group<W>,
     keyspaces: Arc<Keyspaces>,
     accepts_loss: bool,
-    /// Not waited for again in this pass.
+    /// Nodes that are not contacted again in this pass.
     unreachable: BTreeSet<NodeId>,
 }
 
@@ -236,7 +236,7 @@ impl<W: ClusterWorld> Pass<'_, W> {
                 Some(reply) if reply.refused.is_none() || reply.newer_epoch > 0 => return Ok(reply),
                 reply => refusal = reply.and_then(|reply| reply.refused),
             }
-            // Unless the source would be given up, the next pass is soon enough.
+            // Retry now only if the source would otherwise be skipped; else the next pass is soon enough.
             if refusal.is_some() && !self.accepts_loss {
                 break;
             }

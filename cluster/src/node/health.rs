@@ -1,7 +1,7 @@
-//! What a node says of itself: its facts, what it is asked for most, and, when it is asked for it, whether it can write.
+//! Status reporting: a node's status entries, its hot keys and, on request, whether it can write.
 //!
 //! ```text
-//!   ClientStatus { patience 0 }   facts, at once, however much there is to do
+//!   ClientStatus { patience 0 }   facts, immediately, even under overload
 //!   ClientStatus { patience 1s }  facts, then can_write: yes | no, and why not: engine, disk, clock, replicas, cluster
 //! ```
 
@@ -24,11 +24,11 @@ use crate::status;
 use crate::wire::{Body, ClientReply, DocumentReply, Fact, HotCount, HotState, Message};
 use crate::world::{ClientId, ClusterWorld};
 
-/// What a node says to a request that came too late.
+/// The error for a request that arrives during shutdown.
 pub(super) const STOPPING: &str = "this node is stopping: ask another one";
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Answers a question for the node's status.
+    /// Handles a status request.
     pub(super) fn tell_status(self: &Arc<Self>, client: ClientId, message: Message) {
         let request = message.request;
         let patience_micros = match message.body {
@@ -73,7 +73,7 @@ impl<W: ClusterWorld> Shared<W> {
         drop(self.world.tasks().spawn("health", part));
     }
 
-    /// Counts a client's request, if it is one of those that are.
+    /// Counts a client request in the hot key statistics, if it is sampled.
     pub(super) fn note_hot(&self, addressed: &Addressed<W>, key: &Bytes, is_write: bool) {
         if self.hot.is_counted() {
             let placement = addressed.coordinator.placement();
@@ -83,7 +83,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
     }
 
-    /// What clients ask of this node most.
+    /// This node's hot keys and partitions.
     pub(super) fn tell_hot(&self) -> HotState {
         let Hottest { keys, partitions, counted, period } = self.hot.hottest(self.world.clock().now());
         let (keyspaces, coordinator) =
@@ -125,12 +125,12 @@ impl<W: ClusterWorld> Shared<W> {
         facts
     }
 
-    /// Why this node cannot write, each reason with what to do; empty when it can.
+    /// The reasons why this node cannot write, each with a remedy; empty if it can.
     pub(super) async fn obstacles(&self, patience: Duration) -> Vec<String> {
         if self.is_stopping.load(Ordering::Acquire) {
             return vec![STOPPING.to_string()];
         }
-        // Held meanwhile, as by a write: where there is none left, writes are refused.
+        // Take a request slot as a write would: without one, writes are rejected.
         let Some(_slot) = self.client_requests.take() else {
             return vec![format!(
                 "{} requests are in progress, and more are refused: wait",
@@ -149,7 +149,7 @@ impl<W: ClusterWorld> Shared<W> {
         obstacles
     }
 
-    /// Whether the disk has no room for a value of the largest size; a disk that does not say has room until a write fails.
+    /// Reports a disk without space for a maximum-size value. A disk that cannot report its free space is assumed to have enough.
     async fn full_disk(&self) -> Option<String> {
         let available = self.world.disk().space(&self.config.data).await.ok()?.available_bytes;
         is_full(available).then(|| {

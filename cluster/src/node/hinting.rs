@@ -1,12 +1,12 @@
-//! Remembers what other nodes miss while they are away, and gives it to them when they are there again.
+//! Hinted handoff: records the writes that other nodes miss while they are down, and replays them when the nodes return.
 //!
 //! ```text
-//!   a client has its answer ─▶ a second for the other replicas ─▶ who is still silent, or refused: a hint
-//!   every half second ─▶ is one there again? ─▶ its hints, a page at a time, with rests as long as the work
+//!   reply to the client ─▶ wait a second for the other replicas ─▶ no response, or refused: store a hint
+//!   every half second ─▶ is a target back up? ─▶ replay its hints page by page, sleeping as long as each page took
 //! ```
 //!
-//! What fewer than a majority have is scarce: when the partition moves, whoever takes it over may be filled by those who lack it. Such a
-//! row is kept for all who hold the partition when it is given.
+//! A row stored on fewer than a majority is under-replicated: if its partition moves, the new replica may stream from nodes that lack it.
+//! Such a row is hinted to every node that holds the partition at replay time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,41 +23,41 @@ use crate::metrics::Metrics;
 use crate::wire::{Body, ReplicaHints, ReplicaRow, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
-/// Hints of so long a time are written down together.
+/// The window in which hints are batched into one write.
 const GATHERED: Duration = Duration::from_millis(20);
 
-/// Between two looks whether somebody is there again.
+/// The interval between checks for targets that are back up.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// How long a node may take to say that it is there, and how long to store a page.
+/// The timeouts for a liveness probe and for storing a page.
 const PATIENCE: Duration = Duration::from_secs(1);
 const STORED: Duration = Duration::from_secs(4);
 
-/// How often a scarce row is passed on: while one who holds the partition gets it, another may take that over.
+/// How often an under-replicated row is forwarded. The partition may move again during a replay.
 const PASSES: u32 = 2;
 
-/// Rows of one message, and the hints that are read for them.
+/// The size limit of a replay message, and of a page of hints.
 const PAGE_BYTES: usize = 256 << 10;
 
-/// Writes hints down for as long as the node runs.
+/// The background task that persists hints.
 pub(super) async fn keep<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     let db = shared.coordinator().replica().db().clone();
     if shared.world.buggify().fires_one_in(2, "a node remembers little of what others miss") {
         shared.hints.keep_within(1 << 10);
     }
     if shared.hints.load(&db).await.is_err() {
-        // Nothing can be added to what cannot be read: from now on only partitions are remembered.
+        // The stored hints are unreadable, so record only the affected partitions from now on.
         return shared.hints.keep_within(0);
     }
     loop {
         shared.hints.rung().await;
         shared.world.clock().sleep_until(shared.world.clock().now() + GATHERED).await;
-        // Of what cannot be written down the partitions are remembered.
+        // If the write fails, `store` records the affected partitions.
         let _ = shared.hints.store(&db).await;
     }
 }
 
-/// Gives them for as long as the node runs.
+/// The background task that replays hints.
 pub(super) async fn give<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     loop {
         shared.sleep(LOOK).await;
@@ -67,11 +67,11 @@ pub(super) async fn give<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     }
 }
 
-/// The node is away again, or what it has missed cannot be read now: there will be another time.
+/// The target is down again or its hints cannot be read. The replay is retried later.
 struct Later;
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Does what is left of an operation whose client has its answer.
+    /// Runs the read repair or hinting that remains after replying to a client.
     pub(super) async fn see_to_the_rest(&self, (coordinator, late): LeftOver<W>) {
         let slot = self.late_repairs.take_with(late.bytes());
         match late {
@@ -81,7 +81,7 @@ impl<W: ClusterWorld> Shared<W> {
                 }
             }
             Late::Write(mut late) => {
-                // Without room to wait the hints are kept at once: nobody suffers when the node has the row.
+                // Without a slot, store the hints immediately. A redundant hint is harmless.
                 if slot.is_some() {
                     coordinator.await_late(&mut late).await;
                 }
@@ -100,7 +100,7 @@ impl<W: ClusterWorld> Shared<W> {
         let has_row = replicas.contains(&own) && !missed.contains(&own);
         let holders = replicas.iter().filter(|node| !missed.contains(node)).count();
         let passes = if is_acknowledged && holders < majority(replicas.len()) { PASSES } else { 0 };
-        // Another epoch may have begun, with others who hold it.
+        // The partition may have other replicas in a newer epoch.
         let present = (passes > 0).then(|| self.coordinator_for(placement.keyspace())).flatten();
         let holders_now = present.map(|coordinator| coordinator.placement().concerned(partition).into_owned());
         let nodes: BTreeSet<NodeId> = missed.into_iter().chain(holders_now.into_iter().flatten()).collect();
@@ -152,7 +152,7 @@ impl<W: ClusterWorld> Shared<W> {
             }
         }
         for (keyspace, (keys, mut rows)) in of_keyspaces {
-            // Its keys may all be gone.
+            // The keyspace may have been removed.
             let Some(coordinator) = self.coordinator_for(keyspace) else { continue };
             let is_concerned = |key: &[u8]| {
                 let placement = coordinator.placement();
@@ -161,7 +161,7 @@ impl<W: ClusterWorld> Shared<W> {
             rows.retain(|row| is_concerned(&row.key));
             let mut bytes: usize = rows.iter().map(|row| row.row.len()).sum();
             for key in keys.into_iter().filter(|key| is_concerned(key)) {
-                // Whoever has the partition now, if this node has not, got the row from the majority that had it.
+                // If this node no longer holds the partition, its new replicas got the row from the majority that had it.
                 let Ok(Some(read)) = coordinator.replica().get(key).await else { continue };
                 bytes += read.stored.len();
                 rows.push(ReplicaRow { key: key.clone(), row: read.stored });
@@ -177,7 +177,7 @@ impl<W: ClusterWorld> Shared<W> {
         Ok(())
     }
 
-    /// Keeps scarce rows for everybody else who holds their partitions now: whoever has taken one over was filled by those who lacked them.
+    /// Hints under-replicated rows to all other current replicas, which may have streamed from nodes that lacked them.
     fn pass_on(&self, node: NodeId, page: &Page) {
         for hint in page.hints.iter().filter(|hint| hint.passes > 0) {
             let Some(coordinator) = self.coordinator_for(hint.keyspace) else { continue };
@@ -189,7 +189,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
     }
 
-    /// Has a node compare these partitions with others first: it has missed more of them than was kept.
+    /// Asks a node to repair first the partitions for which its hints were dropped.
     async fn tell_beyond(&self, node: NodeId, beyond: &BTreeSet<Of>) -> Result<(), Later> {
         let mut of_keyspaces: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
         for (keyspace, partition) in beyond {

@@ -1,8 +1,8 @@
-//! Every frame to whoever it is for. Nothing here waits: what takes time is a task of its own.
+//! Dispatches incoming frames. Nothing here blocks; slow work runs in its own task.
 //!
 //! ```text
-//!   client request ──▶ first copy? a slot? ──▶ clients.rs          replica request ──▶ first copy? ──▶ epochs.rs
-//!   replica reply ───▶ the exchange that waits for it              anything of the metadata group ──▶ its inbox
+//!   client request ──▶ deduplicate, take a slot ──▶ clients.rs     replica request ──▶ deduplicate ──▶ epochs.rs
+//!   replica reply ───▶ the pending exchange                        metadata group message ──▶ the group's inbox
 //! ```
 
 use std::sync::PoisonError;
@@ -40,7 +40,7 @@ impl<W: ClusterWorld> Node<W> {
             }
             (Peer::Node(node), Body::ReplicaReply(reply)) => {
                 let is_ours = self.shared.hear_epoch(node, message.cluster, message.epoch);
-                // Of a node of another cluster only the refusal means something.
+                // From a node of another cluster, accept only refusals.
                 if !is_ours && reply.refused.is_none() {
                     return Metrics::add(&self.shared.metrics.frames_malformed, 1);
                 }
@@ -73,7 +73,7 @@ impl<W: ClusterWorld> Node<W> {
         }
     }
 
-    /// Hands a message of the metadata group to this node's part in it.
+    /// Passes a message to this node's member of the metadata group.
     fn serve_group(&self, node: NodeId, message: Message) {
         let Some(group) = self.group() else { return };
         match message.body {
@@ -136,11 +136,11 @@ impl<W: ClusterWorld> Node<W> {
         self.begin(client, message);
     }
 
-    /// Begins what a client asks, unless it cannot be now.
+    /// Starts a client request, or rejects it if the node is stopping or overloaded.
     pub(super) fn begin(&self, client: ClientId, message: Message) {
         let shared = self.shared.clone();
         if matches!(message.body, Body::ClientStatus(_)) {
-            // Whoever asks why a node is overloaded must get an answer.
+            // Status requests bypass admission control, so that an overload can be diagnosed.
             return shared.tell_status(client, message);
         }
         if shared.is_stopping.load(Ordering::Acquire) {

@@ -1,4 +1,4 @@
-//! The start that a disk announces to the metadata group (`system/0/start`).
+//! The incarnation that a disk announces to the metadata group at startup (`system/0/start`).
 //!
 //! Its number rises only after the group has recorded it. If it rose at every start, an old copy of the disk could be restarted until its
 //! number had passed that of the original.
@@ -11,18 +11,18 @@ use crate::replica::system_key;
 
 const NAME: &[u8] = b"start";
 
-/// See the module.
+/// One startup of a disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Incarnation {
     pub(super) disk: u64,
     pub(super) number: u64,
-    /// Random: it tells a repeated announcement from that of a copy.
+    /// A random value that distinguishes a repeated announcement from that of a copied disk.
     pub(super) token: u64,
     pub(super) is_recorded: bool,
 }
 
 impl Incarnation {
-    /// The start that follows `stored`. `self` counts every opening of the disk, as 161a69c does; that count is needed while such a
+    /// The incarnation that follows `stored`. `self` counts every opening of the disk, as older builds do; that count is needed if such a
     /// build may have run in between.
     pub(super) fn after(self, stored: Option<Self>, may_have_run_older_build: bool) -> Self {
         match stored.filter(|stored| stored.disk == self.disk) {
@@ -32,7 +32,7 @@ impl Incarnation {
         }
     }
 
-    /// `None` too if it is unreadable: the count of openings is never too low.
+    /// Also returns `None` if the record is unreadable. The fallback, the count of openings, is never too low.
     pub(super) async fn load<W: World>(db: &Db<W>) -> Option<Self> {
         serde_json::from_slice(&db.get(&system_key(NAME)).await.ok()??.value).ok()
     }

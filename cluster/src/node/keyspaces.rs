@@ -1,8 +1,8 @@
-//! The keyspace of a request: who coordinates it, at which level, and what becomes of the keys of those that were removed.
+//! Resolves a request's keyspace to a coordinator and consistency level, and deletes the data of removed keyspaces.
 //!
 //! ```text
-//!   client   "users" ──▶ number 2, 3 replicas ──▶ the coordinator of its keys      known here, or asked of the group
-//!   replica  (2, 3) ───────────────────────────▶ the replica of its keys          refused when 2 was removed
+//!   client   "users" ──▶ number 2, 3 replicas ──▶ the keyspace's coordinator       known locally, or read from the metadata group
+//!   replica  (2, 3) ───────────────────────────▶ the keyspace's replica           rejected if keyspace 2 was removed
 //! ```
 
 use std::collections::BTreeSet;
@@ -20,38 +20,35 @@ use crate::replica::{Floors, catalogue_key, engine_key, forget_entries_of_keyspa
 use crate::ring::{DATA_KEYSPACE, PartitionId};
 use crate::world::{ClientId, ClusterWorld};
 
-/// Between two looks at what this node knows.
+/// The polling interval while waiting for metadata.
 const MOMENT: Duration = Duration::from_millis(5);
 
-/// Before a failed deletion is tried again.
+/// The retry delay after a failed deletion.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// What a client says of the keys that it asks for.
+/// The routing parameters of a client request.
 pub(super) struct Asked {
     pub(super) client: ClientId,
     pub(super) request: u64,
-    /// Empty for the keyspace without a name.
+    /// Empty for the default keyspace.
     pub(super) keyspace: String,
     pub(super) level: u32,
     pub(super) timeout: Duration,
     pub(super) is_write: bool,
 }
 
-/// Who does it, and how.
+/// A request resolved to its keyspace's coordinator and settings.
 pub(super) struct Addressed<W: ClusterWorld> {
     pub(super) coordinator: Arc<Coordinator<W>>,
     pub(super) level: Level,
-    /// Whether its keys may have several values.
     pub(super) keeps_siblings: bool,
-    /// Whether writes of its keys are agreed on.
     pub(super) is_linearizable: bool,
-    /// Its name; empty for the one without.
+    /// The keyspace name; empty for the default keyspace.
     pub(super) name: String,
-    /// What its values are.
     pub(super) kind: Kind,
-    /// What is left of the time.
+    /// The remaining timeout.
     pub(super) timeout: Duration,
-    /// How long the group was asked about the keyspace.
+    /// The time already spent waiting, such as for the keyspace lookup.
     pub(super) waited: Duration,
 }
 
@@ -61,7 +58,7 @@ impl<W: ClusterWorld> Shared<W> {
             Level::OF_KEYSPACE => None,
             level => Some(Level::from_wire(level).map_err(Failure::bad_request)?),
         };
-        // Both on the heap: every other request would carry their size along.
+        // Both futures are boxed to keep the future of every other request small.
         let waited = match self.coordinator().placement().epoch() {
             0 => Box::pin(self.wait_for_cluster(asked.timeout)).await?,
             _ => Duration::ZERO,
@@ -104,7 +101,7 @@ impl<W: ClusterWorld> Shared<W> {
         Ok(Addressed { coordinator, level, keeps_siblings, is_linearizable, name, kind, timeout, waited })
     }
 
-    /// Waits until this node knows in which shape documents are served in the epoch that it serves in.
+    /// Waits until this node knows the document schema versions of the epoch in which it serves.
     async fn knows_shapes(&self, deadline: Instant) -> Result<(), Failure> {
         while !self.knows_epoch() {
             let now = self.world.clock().now();
@@ -117,7 +114,7 @@ impl<W: ClusterWorld> Shared<W> {
         Ok(())
     }
 
-    /// The same for a keyspace that this node has heard of.
+    /// The coordinator of a locally known keyspace, by name.
     pub(super) fn coordinator_of_name(&self, name: &str) -> Result<Arc<Coordinator<W>>, Failure> {
         let keyspaces = self.group.as_ref().map(|group| group.keyspaces()).unwrap_or_default();
         let unknown = || Failure::bad_request(format!("this node has heard of no keyspace `{name}`"));
@@ -125,7 +122,7 @@ impl<W: ClusterWorld> Shared<W> {
         self.coordinator_of(keyspace.id, keyspace.replication)
     }
 
-    /// Whoever serves the keys of a keyspace in the present epoch, unless it is no more.
+    /// The coordinator of a keyspace in the current epoch. Fails if the keyspace was removed.
     pub(super) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Failure> {
         let is_removed = |group: &Group<W>| group.keyspaces().is_removed(keyspace);
         if keyspace <= DATA_KEYSPACE || self.group.as_ref().is_none_or(is_removed) {
@@ -146,7 +143,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
         let found = present.of_keyspace((keyspace, replication), layout).map_err(Failure::bad_request)?;
         let keyspaces = self.group.as_ref().map(|group| group.keyspaces()).unwrap_or_default();
-        // One that this node has not heard of yet may have indexes.
+        // A keyspace that this node does not know yet may have indexes.
         let is_plain = keyspaces.name_of(keyspace).is_some_and(|name| keyspaces.kind(name) != Kind::Document);
         let found = Arc::new(if is_plain { found } else { found.with_indexes() });
         known.retain(|_, other| other.placement().epoch() == epoch);
@@ -155,14 +152,14 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// Deletes the keys of keyspaces that were removed, now and whenever another one is. What comes too late for it goes
-/// when the node is started again.
+/// Deletes the data of removed keyspaces, at startup and after each removal. Rows that arrive after the deletion are removed at the next
+/// restart.
 pub(super) async fn forget_removed<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
     let mut forgotten = BTreeSet::new();
     loop {
         let keyspaces = group.keyspaces();
         for keyspace in keyspaces.removed().filter(|keyspace| forgotten.insert(*keyspace)) {
-            // A full disk gets space, and a corrupt block is healed.
+            // Retry: a full disk may regain space, and a corrupt block may be rebuilt.
             while forget(shared.coordinator().replica().db(), keyspace).await.is_err() {
                 shared.sleep(RETRY).await;
             }

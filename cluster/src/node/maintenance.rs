@@ -1,4 +1,4 @@
-//! Background care of the node's tables, and the maintenance tasks of operators.
+//! Background table maintenance, and maintenance tasks started by operators.
 //!
 //! ```text
 //!   every 5 s      free the space of dropped keyspaces and moved partitions
@@ -37,7 +37,7 @@ const HEAL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Operator tasks that are running, or whose results are kept for polling.
 const TASKS_MAX: usize = 16;
 
-/// See the module.
+/// The maintenance state of a node.
 #[derive(Debug, Default)]
 pub(super) struct Maintenance {
     /// Held while a table is scrubbed, too.

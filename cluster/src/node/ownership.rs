@@ -1,13 +1,13 @@
-//! Whose data a directory holds: neither node nor ring may change under it.
+//! Data directory ownership: prevents opening data with a different node id or ring.
 //!
 //! ```text
-//!   engine key   system/0/owner   n1 on a ring of 64 partitions               by versions whose `nodes:` were fixed for ever
-//!                                 n1 in a cluster with a metadata group       since the cluster says who holds what
+//!   engine key   system/0/owner   n1 on a ring of 64 partitions               static membership (`nodes:`)
+//!                                 n1 in a cluster with a metadata group       placement managed by the metadata group
 //! ```
 //!
-//! Data of fixed members founds its cluster from the file, and so with the placement that the file has always meant. The file must
-//! be the one that it was written with: where others were named since, a key is looked for on other nodes, and one that was
-//! acknowledged would read as missing. That is known by rows in partitions that the file gives to others.
+//! A directory with static membership bootstraps its cluster from the configuration file, keeping the placement that the file implies.
+//! The member list must be unchanged: otherwise keys would map to other nodes, and acknowledged writes would read as missing. A change is
+//! detected by local rows in partitions that the file assigns to other nodes.
 
 use std::path::Path;
 
@@ -23,13 +23,13 @@ use crate::world::NodeId;
 /// What a directory held before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Before {
-    /// Nothing, or the data of a node of some cluster, or of none yet.
+    /// Nothing, or the data of a node that uses a metadata group, whether or not it has joined a cluster.
     OfGroup,
-    /// The data of a node whose file had fixed the members.
+    /// The data of a node with static membership.
     OfFixedMembers,
 }
 
-/// Writes whose data this is into new data, and refuses data of anybody else: another node, or a ring cut differently.
+/// Records the owner in a new directory. Rejects a directory of another owner: another node or a different partition count.
 pub(crate) async fn claim<W: World>(db: &Db<W>, directory: &Path, owner: &str) -> Result<(), StartError> {
     let key = system_key(b"owner");
     match db.get(&key).await? {
@@ -46,7 +46,7 @@ pub(crate) async fn claim<W: World>(db: &Db<W>, directory: &Path, owner: &str) -
     }
 }
 
-/// The same for a node that was started with a file that names its members.
+/// Like `claim`, for a node whose configuration lists the members.
 pub(super) async fn claim_by_file<W: World>(
     db: &Db<W>,
     config: &NodeConfig,
@@ -66,7 +66,7 @@ pub(super) async fn claim_by_file<W: World>(
     }
 }
 
-/// The data has a cluster now that says who holds what.
+/// Records that a metadata group now manages this directory's placement.
 pub(super) async fn join_group<W: World>(db: &Db<W>, node: NodeId) -> Result<(), StartError> {
     db.put(system_key(b"owner"), of_group(node)).await?;
     Ok(db.sync().await?)
@@ -80,7 +80,7 @@ pub(super) fn of_group(node: NodeId) -> String {
     format!("{node} {OF_GROUP}")
 }
 
-/// A partition that has rows here, and is others' by the configuration.
+/// Finds a partition that has local rows but that the configuration assigns to other nodes.
 async fn misplaced<W: World>(
     db: &Db<W>,
     config: &NodeConfig,

@@ -1,8 +1,8 @@
-//! The newest placement that a node has served in, on its disk: after a restart it answers in no older epoch, also when its part of
-//! the metadata is behind.
+//! Persists the newest placement in which a node has served. After a restart the node serves no older epoch, even if its copy of the
+//! metadata lags.
 //!
 //! ```text
-//!   engine key   system/0/placement   {"cluster":7,"plan":{"epoch":5,...},"new_disks":{...}}      written before anything is answered
+//!   engine key   system/0/placement   {"cluster":7,"plan":{"epoch":5,...},"new_disks":{...}}      written before serving in it
 //! ```
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ use crate::world::{ClusterWorld, NodeId};
 
 const NAME: &[u8] = b"placement";
 
-/// Before an epoch that the disk did not take is written again.
+/// The retry delay after a failure to persist an epoch.
 const PAUSE: Duration = Duration::from_millis(200);
 
 #[derive(Serialize, Deserialize)]
@@ -41,7 +41,7 @@ struct Record {
     handover: Option<Handover>,
 }
 
-/// What the disk knows; `None` when it has never served.
+/// Loads the stored placement; `None` if the disk has never served.
 pub(super) async fn load<W: World>(db: &Db<W>) -> Result<Option<Placement>, StartError> {
     let Some(found) = db.get(&system_key(NAME)).await? else { return Ok(None) };
     let unreadable = |reason: String| StartError::PlacementRecord { reason };
@@ -50,8 +50,7 @@ pub(super) async fn load<W: World>(db: &Db<W>) -> Result<Option<Placement>, Star
     Ok(Some(placement(&plan, Arrangement { owners, moving, new_disks, zones, handover })?.of_cluster(cluster)))
 }
 
-/// Forgets it in data that was restored from a backup, and with it which partitions a new disk had filled: their epochs may be given
-/// again.
+/// Deletes the stored placement and rebuild progress from restored data, because their epoch numbers may be reused.
 pub(super) async fn forget<W: World>(db: &Db<W>) -> Result<(), engine::Error> {
     db.write(filling::forget(Batch::new()).delete(system_key(NAME))).await?;
     db.sync().await
@@ -63,11 +62,11 @@ async fn keep<W: World>(db: &Db<W>, placement: &Placement) -> Result<(), engine:
     let Arrangement { owners, moving, new_disks, zones, handover } = placement.arrangement();
     let record = Record { cluster: placement.cluster(), plan, owners, moving, new_disks, zones, handover };
     db.put(system_key(NAME), serde_json::to_vec(&record).expect("a record is plain values")).await?;
-    // Whatever the durability of writes: what a new disk is filled from must not answer in an older epoch again.
+    // Sync regardless of the durability setting: a streaming source must never serve an older epoch again.
     db.sync().await
 }
 
-/// Writes down each epoch that the node hears of. The replica answers in it from then on.
+/// Persists each new epoch, after which the replica may serve in it.
 pub(super) async fn keep_all<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
     let (mut release, mut epoch) = (Release::default(), 0);
     loop {
@@ -75,17 +74,17 @@ pub(super) async fn keep_all<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Gro
         let epochs = coordinator.replica().epochs();
         group.knows_epoch(epoch + 1).await;
         let (keyspaces, placement) = (group.keyspaces(), group.placement());
-        // After a restart the epoch may be stored, and its deletions still due.
+        // After a restart, the epoch may be stored while its partition deletions are still pending.
         let is_stored = placement.epoch() <= epochs.stored();
         let kept = if is_stored { Ok(()) } else { keep(coordinator.replica().db(), &placement).await };
         epochs.store(kept.is_ok().then_some(placement.epoch()));
         if kept.is_ok() {
-            // In this task: no newer epoch is answered in before it is done, so that nothing goes which belongs here again.
+            // Delete in this task: no newer epoch is served until it is done, so no partition is deleted after moving back here.
             epoch = placement.epoch();
             release.plan(&placement, &keyspaces, shared.config.node);
             release.run(&shared, &group, epoch).await;
         } else {
-            // A full disk has room again some time; one that has failed is tried in vain until the node is restarted.
+            // A full disk may regain space. On a failed disk, the retries fail until the node restarts.
             let clock = shared.world.clock();
             clock.sleep_until(clock.now() + PAUSE).await;
         }

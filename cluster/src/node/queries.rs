@@ -1,8 +1,8 @@
-//! Queries of documents by an index, and the task that keeps the indexes of this node's replicas.
+//! Secondary index queries, and the task that maintains this node's indexes.
 //!
 //! ```text
 //!   query    "address.city" ─▶ index by-city, number 41 ─▶ a scan in the order of its entries (coordinator/scan.rs)
-//!   task     the keyspaces have changed ─▶ replica/indexes/build.rs, a page at a time ─▶ until there is nothing left to do
+//!   task     the keyspaces have changed ─▶ replica/indexes/build.rs, a page at a time ─▶ until done
 //! ```
 
 use std::sync::Arc;
@@ -18,20 +18,20 @@ use crate::replica::IndexWork;
 use crate::wire::{ClientScan, IndexState, QueryCost};
 use crate::world::ClusterWorld;
 
-/// Before an index is tried again whose entries could not be written.
+/// The retry delay after an index build or drop fails.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Between two pages of a build, at least.
+/// The minimum pause between two pages of a build.
 const MOMENT: Duration = Duration::from_millis(1);
 
-/// What a client's scan reads, and by which index.
+/// A client's scan, and the index that it uses, if any.
 pub(super) struct Sought {
     pub(super) listing: Listing,
     by: Option<(String, Index)>,
 }
 
 impl Sought {
-    /// What the page took, where an index was asked.
+    /// The cost of a page, for an index query.
     pub(super) fn cost(&self, listed: &Listed) -> Option<QueryCost> {
         let (name, index) = self.by.as_ref()?;
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
@@ -71,14 +71,14 @@ impl<W: ClusterWorld> Shared<W> {
         Ok(Sought { listing: Listing { by: Some((index.id, wanted)), ..listing }, by: Some((name, index)) })
     }
 
-    /// How the indexes of a keyspace are on this node.
+    /// The status of a keyspace's indexes on this node.
     pub(super) fn tell_indexes(&self, keyspace: &str) -> Vec<IndexState> {
         let keyspaces = self.group.as_ref().map(|group| group.keyspaces()).unwrap_or_default();
         let coordinator = self.coordinator();
         let usage = coordinator.replica().index_usage();
         let state = |(name, index): &(String, Index)| {
             let usage = usage.of(index.id);
-            // What has not been looked at yet has all to do.
+            // A build that has not started counts as entirely pending.
             let (built, partitions) = usage.built.unwrap_or((0, 1));
             let (built, partitions) = if built == partitions { (0, 0) } else { (built, partitions) };
             IndexState {
@@ -99,7 +99,7 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// Builds and drops the indexes of this node's replicas, as the cluster wants them. Clients have the disks for as long as it has.
+/// Builds and drops local indexes to match the cluster metadata. It sleeps as long as it works, leaving half of the disk time to clients.
 pub(super) async fn keep_indexes<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
     let clock = shared.world.clock();
     loop {

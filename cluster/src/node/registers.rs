@@ -1,7 +1,7 @@
-//! Requests for keys whose writes are agreed on, from one epoch into the next.
+//! Client requests for linearizable keys, retried across epoch changes.
 //!
 //! ```text
-//!   get, put, delete, change ─▶ proposes in this epoch ─▶ a replica is in a newer one? from the start there, knowing what was sent before
+//!   get, put, delete, change ─▶ propose in this epoch ─▶ a replica is in a newer one? retry there, remembering earlier proposals
 //! ```
 
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::world::{ClientId, ClusterWorld, NodeId};
 const NEVER: Stamp = Stamp { time: 0, node: NodeId(0) };
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Has the replicas agree on what a client wants of a key.
+    /// Runs CASPaxos for one request, following epoch changes.
     pub(super) async fn agree(
         &self,
         addressed: Addressed<W>,
@@ -46,7 +46,7 @@ impl<W: ClusterWorld> Shared<W> {
         }
     }
 
-    /// Reads such a key.
+    /// Reads a linearizable key.
     pub(super) async fn read_agreed(
         &self,
         addressed: Addressed<W>,
@@ -60,7 +60,7 @@ impl<W: ClusterWorld> Shared<W> {
         (Completed { result: result.map(held), report }, late)
     }
 
-    /// Writes or deletes such a key, whatever it holds.
+    /// Writes or deletes a linearizable key unconditionally.
     pub(super) async fn store_agreed(
         &self,
         addressed: Addressed<W>,
@@ -75,7 +75,7 @@ impl<W: ClusterWorld> Shared<W> {
         (Completed { result: result.and_then(made), report }, late)
     }
 
-    /// Changes such a key for a client if a condition holds, and replies.
+    /// Executes a conditional write and replies to the client.
     pub(super) async fn change(&self, (client, request): (ClientId, u64), change: ClientChange) -> Option<LeftOver<W>> {
         let ClientChange { key, value, level, timeout_micros, keyspace, condition, shape: served } = change;
         let refuse = |failure: Failure| {
@@ -100,7 +100,7 @@ impl<W: ClusterWorld> Shared<W> {
             Err(failure) => return refuse(failure),
         };
         self.note_hot(&addressed, &key, true);
-        // Nothing has this version: the client is told what there is.
+        // If the schema version has changed, use a condition that always fails, so that the client gets the current document.
         let is_outdated = served.is_some_and(|served| served != shape.number());
         let condition = if is_outdated { Some(Condition::Version(NEVER)) } else { condition };
         let compared = match &condition {
@@ -109,7 +109,7 @@ impl<W: ClusterWorld> Shared<W> {
         };
         let wanted = Wanted::Change(value.clone(), condition);
         let (mut completed, mut late) = self.agree(addressed, key.clone(), wanted).await;
-        // What is stored may have the other shape, and be the document that was compared with. It may be rewritten at any moment.
+        // The stored document may be the expected one in the other schema version, and the backfill may rewrite it at any time.
         let mut tried = compared.clone();
         while let (Some(compared), Ok(Ended::Differs(Some(row)))) = (&compared, &completed.result)
             && let Some(stored) = &row.row.value

@@ -5,7 +5,7 @@
 //!   any other rows ─▶ offer them to every current replica ─▶ all have stored them ─▶ delete
 //! ```
 //!
-//! Other rows are those of a pending source or of a move that was given up, those found at a start or in a restored backup, and all
+//! The other rows are those of a pending source or an abandoned move, those found at startup or in a restored backup, and all rows
 //! below cluster version 3.
 
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ use crate::world::{ClusterWorld, NodeId};
 /// How long a replica may take to store an offered page.
 const OFFER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Before ranges that are left are tried again.
+/// The retry delay for the remaining ranges.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// One partition of one keyspace.
@@ -35,15 +35,15 @@ type Range = (u32, PartitionId);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Role {
     None,
-    /// It keeps the rows, and stops only after a recorded hand-over.
+    /// The node holds the partition until a hand-over is recorded.
     Recorded,
-    /// It keeps the rows, and may stop without one.
+    /// The node holds the partition and may lose it without a recorded hand-over.
     Unrecorded,
 }
 
 impl Role {
     fn of(placement: &Placement, partition: PartitionId, node: NodeId) -> Self {
-        // A receiver's move may be given up, and so may a pending source.
+        // A receiver's move may be abandoned, and so may a pending source.
         let is_recorded = placement.handover().is_some_and(|handover| !handover.abandoned.contains(&node));
         match () {
             () if is_recorded && placement.replicas(partition).contains(&node) => Self::Recorded,
@@ -59,16 +59,16 @@ pub(super) struct Release {
     epoch: u64,
     /// By keyspace, the role in each partition in that epoch.
     roles: BTreeMap<u32, Vec<Role>>,
-    /// Each with the key from which it must still be offered. A page that all replicas have stored is theirs to hand on, so the cursor
-    /// stays valid in later epochs.
+    /// The ranges to delete, each with the key from which it must still be offered. Once all replicas store a page, they are responsible
+    /// for it, so the cursor stays valid in later epochs.
     due: BTreeMap<Range, Option<Bytes>>,
 }
 
 impl Release {
-    /// Takes in a placement. `keyspaces` must not be newer than it.
+    /// Updates the ranges to delete for a new placement. `keyspaces` must not be newer than it.
     pub(super) fn plan(&mut self, placement: &Placement, keyspaces: &Keyspaces, node: NodeId) {
         let (mut before, due) = (std::mem::take(&mut self.roles), std::mem::take(&mut self.due));
-        // In an epoch that it has missed, this node may have been given up.
+        // This node may have been abandoned as a source in an epoch that it missed.
         let has_gap = std::mem::replace(&mut self.epoch, placement.epoch()) + 1 != placement.epoch();
         for KeyspaceGroup { placement, keyspaces } in placement.groups(keyspaces.numbers()).into_values() {
             let roles: Vec<Role> = placement.all().map(|partition| Role::of(&placement, partition, node)).collect();
@@ -141,7 +141,7 @@ async fn delete<W: World>(replica: &Replica<W>, range @ (keyspace, partition): R
     let (Bound::Included(from), Bound::Excluded(until)) = keys.clone() else {
         unreachable!("a partition is a half-open range")
     };
-    // Rows that cannot be read go too.
+    // Unreadable rows are deleted too.
     let first = db.scan(keys, ScanLimits { entries: 1, bytes: 1 }, &db.snapshot()).await;
     if first.is_ok_and(|first| first.entries.is_empty()) && floors.of(range).promised == 0 {
         return Ok(());

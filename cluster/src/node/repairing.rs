@@ -1,12 +1,12 @@
-//! Replicas are compared and made equal all the time, by whoever leads a partition, so quietly that clients do not notice.
+//! Continuous anti-entropy repair. Each partition's leader runs it in the background, throttled to minimize the effect on clients.
 //!
 //! ```text
-//!   partitions, the one that has waited longest first ─▶ page by page (coordinator/repair.rs) ─▶ rest 200 times as long as a page took
-//!   `stormglass repair` ─▶ all of them now, with rests as long as the work
+//!   partitions, least recently repaired first ─▶ page by page (coordinator/repair.rs) ─▶ sleep 200 times as long as a page took
+//!   `stormglass repair` ─▶ all partitions now, sleeping only as long as each page took
 //! ```
 //!
-//! The most preferred replica leads; another one does while those before it do not answer, and whoever was told that it has missed
-//! something compares that at once.
+//! The first responding replica in the preference list leads. A replica that is notified of dropped hints repairs those partitions
+//! immediately, even if it does not lead them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,37 +23,37 @@ use crate::versioning::Stamp;
 use crate::wire::{Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
-/// Rows of the last moments may still be on their way to some replicas.
+/// Rows younger than this are excluded, since they may still be in flight to some replicas.
 const ON_THEIR_WAY: Duration = Duration::from_secs(2);
 
-/// A node that starts has other things to do at first.
+/// The delay before the first pass after startup.
 const FIRST: Duration = Duration::from_secs(3);
 
-/// Between the end of a pass over all partitions and the next one.
+/// The pause between full passes.
 const REST: Duration = Duration::from_secs(60);
 
-/// How many times as long as a page took nothing is done after it: when nothing was missing, when something was or is known to be, and
-/// when a client waits for the end. Each replica answers for all its partitions, which others lead.
+/// The pause after each page as a multiple of its duration: normally, when rows are known to be missing, and while a client waits.
+/// The first is high because each replica also serves the repairs that other nodes lead.
 const RESTS: [u32; 3] = [200, 10, 1];
 const REST_MAX: Duration = Duration::from_secs(60);
 
-/// How long a node may take to say that it is there: one that has just started waits for its cluster first.
+/// The timeout for a liveness probe. A node that has just started first waits for its cluster.
 const PATIENCE: Duration = Duration::from_secs(4);
 
-/// Before something is tried again.
+/// The retry delay.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How often a partition is begun again because another epoch began.
+/// Maximum attempts at a partition whose repair is interrupted by epoch changes.
 const EPOCHS_MAX: u32 = 10;
 
-/// Who was there in this pass, and who was not.
+/// The nodes found up or down in this pass.
 #[derive(Default)]
 struct Heard {
     there: BTreeSet<NodeId>,
     away: BTreeSet<NodeId>,
 }
 
-/// Compares for as long as the node runs.
+/// The background repair task.
 pub(super) async fn keep_equal<W: ClusterWorld>(shared: Arc<Shared<W>>) {
     shared.repairs.load(shared.coordinator().replica().db()).await;
     let mut begun = 0;
@@ -64,13 +64,13 @@ pub(super) async fn keep_equal<W: ClusterWorld>(shared: Arc<Shared<W>>) {
         shared.repairs.end(begun);
         shared.repairs.keep(&shared.world, shared.coordinator().replica().db()).await;
         let is_restless = shared.world.buggify().fires_one_in(2, "replicas are compared again at once");
-        // Deletions leave the disk in the second pass after their time.
+        // Tombstones are purged in the second pass after their grace period.
         let rest = REST.min(shared.coordinator().replica().floors().kept() / 2);
         shared.rest(if is_restless { PAUSE } else { rest }, begun).await;
     }
 }
 
-/// Ends early when another pass is wanted.
+/// Repairs all local partitions. Returns early if a new pass is requested.
 async fn pass_over_all<W: ClusterWorld>(shared: &Shared<W>, begun: u64) {
     let mut heard = Heard::default();
     let partitions = shared.repairs.begin(&shared.held());
@@ -127,7 +127,7 @@ impl<W: ClusterWorld> Shared<W> {
         self.coordinator_of(keyspace, replication).ok()
     }
 
-    /// Whether no replica is there that is preferred to this one. Partitions on their way to others are compared when they are there.
+    /// Whether this node leads a partition's repair: no more preferred replica responds. Moving partitions are skipped until they arrive.
     async fn leads(&self, coordinator: &Coordinator<W>, partition: PartitionId, heard: &mut Heard) -> bool {
         let (node, placement) = (self.config.node, coordinator.placement());
         let replicas = placement.replicas(partition);
@@ -148,7 +148,7 @@ impl<W: ClusterWorld> Shared<W> {
         true
     }
 
-    /// One comparison of a partition, from its first row to its last; `None` when it has to begin again.
+    /// Repairs a whole partition; `None` if the repair must be restarted.
     async fn make_equal(
         &self,
         coordinator: &Coordinator<W>,
@@ -191,7 +191,7 @@ impl<W: ClusterWorld> Shared<W> {
                 return None;
             }
         }
-        // Everybody says again that it has all of it, before anybody lets go of anything.
+        // Every replica reconfirms its promise before any of them closes the watermark.
         if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, floor, 0).await {
             coordinator.settle(&mut comparison, floor, floor).await;
         }
@@ -204,7 +204,7 @@ impl<W: ClusterWorld> Shared<W> {
         Some(pass)
     }
 
-    /// The hybrid time below which deletions of a partition are to go; 0 when there are none, or its replicas change.
+    /// The next tombstone GC watermark of a partition; 0 if there are no old tombstones or its replicas are changing.
     fn next_floor(&self, coordinator: &Coordinator<W>, partition: PartitionId) -> u64 {
         let placement = coordinator.placement();
         let changes = |node: &NodeId| placement.is_filling(*node, placement.disk(*node).number);
@@ -219,7 +219,7 @@ impl<W: ClusterWorld> Shared<W> {
         let floors = coordinator.replica().floors();
         let kept_micros = floors.kept().as_micros() as u64;
         let floor_micros = coordinator.replica().gc_micros().saturating_sub(kept_micros / 2);
-        // Where keys are deleted all the time, many go at once: each step is synced by all replicas.
+        // Advance in large steps under continuous deletes, because each step syncs on all replicas.
         let is_soon = Stamp::time_of_wall(floor_micros.saturating_sub(kept_micros / 8))
             < floors.of((placement.keyspace(), partition)).closed;
         if is_soon { 0 } else { Stamp::time_of_wall(floor_micros) }
@@ -238,7 +238,7 @@ impl<W: ClusterWorld> Shared<W> {
         self.rest((took * rests).min(REST_MAX), begun).await;
     }
 
-    /// Waits, unless another pass was wanted since the one with this number.
+    /// Sleeps, waking early if a pass after number `begun` is requested.
     async fn rest(&self, time: Duration, begun: u64) {
         let clock = self.world.clock();
         tokio::select! {

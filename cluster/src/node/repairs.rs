@@ -1,4 +1,4 @@
-//! What the comparisons of this node have come to, for clients that ask, and across restarts.
+//! The repair status of this node, reported to clients and persisted across restarts.
 //!
 //! ```text
 //!   ClientRepair { begin }  ▶ begun 3, ended 2, 17 of 64 partitions ... begun 3, ended 3, and each partition's last pass
@@ -22,17 +22,17 @@ use crate::ring::PartitionId;
 use crate::wire::{RepairPass, RepairState};
 use crate::world::ClusterWorld;
 
-/// What the names of the records begin with, and what lies behind them.
+/// The key prefix of the records, and the end of that prefix's range.
 const NAME: &[u8] = b"repaired/";
 const BEHIND: &[u8] = b"repaired0";
 
-/// Passes in one record: some 200 KiB.
+/// Passes per record, about 200 KiB.
 const IN_RECORD: usize = 1_000;
 
-/// So long nothing is written down: a node with nothing to do leaves its disk in peace.
+/// The minimum interval between saves, so that an idle node rarely writes.
 const KEPT_EVERY: Duration = Duration::from_secs(600);
 
-/// See the module.
+/// Repair scheduling state and results.
 #[derive(Debug, Default)]
 pub(super) struct Repairs {
     state: Mutex<State>,
@@ -42,11 +42,11 @@ pub(super) struct Repairs {
 #[derive(Debug, Default)]
 struct State {
     passes: Passes,
-    /// How many passes were asked for, up to which one a client waits, and how many have ended.
+    /// The numbers of the last pass requested, the last that a client waits for, and the last completed.
     begun: u64,
     awaited: u64,
     ended: u64,
-    /// Of these this node has missed something.
+    /// Partitions in which this node is known to have missed writes.
     hasty: BTreeSet<(u32, PartitionId)>,
     partitions: u32,
     done: u32,
@@ -58,18 +58,18 @@ impl Repairs {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The number of the last pass that was asked for.
+    /// The number of the last pass requested.
     pub(super) fn begun(&self) -> u64 {
         self.state().begun
     }
 
-    /// Whether a client waits for the end.
+    /// Whether a client is waiting for a pass to complete.
     pub(super) fn is_awaited(&self) -> bool {
         let state = self.state();
         state.awaited > state.ended
     }
 
-    /// Waits until a later pass than this one was asked for.
+    /// Waits until a pass after number `begun` is requested.
     pub(super) async fn is_begun_after(&self, begun: u64) {
         loop {
             let mut rung = std::pin::pin!(self.bell.notified());
@@ -81,7 +81,7 @@ impl Repairs {
         }
     }
 
-    /// Has these compared before all others.
+    /// Marks partitions as urgent and requests a pass that repairs them first.
     pub(super) fn hasten(&self, partitions: impl Iterator<Item = (u32, PartitionId)>) {
         let mut state = self.state();
         state.hasty.extend(partitions);
@@ -90,17 +90,17 @@ impl Repairs {
         self.bell.notify_waiters();
     }
 
-    /// How many are left of those.
+    /// The number of urgent partitions left.
     pub(super) fn hasty(&self) -> usize {
         self.state().hasty.len()
     }
 
-    /// Whether it is one of those.
+    /// Whether a partition is urgent.
     pub(super) fn is_hasty(&self, partition: (u32, PartitionId)) -> bool {
         self.state().hasty.contains(&partition)
     }
 
-    /// Begins a pass over these partitions; returns them in the order of their last one. What is held no more is forgotten.
+    /// Starts a pass. Returns the partitions, urgent first and then least recently repaired, and drops the state of those no longer held.
     pub(super) fn begin(&self, held: &[(u32, PartitionId)]) -> Vec<(u32, PartitionId)> {
         let mut state = self.state();
         let mut partitions = held.to_vec();
@@ -120,7 +120,7 @@ impl Repairs {
         self.state().done += 1;
     }
 
-    /// One that was interrupted has not ended: whoever waits for it waits for the next one.
+    /// Completes a pass unless it was interrupted, in which case clients wait for the next one.
     pub(super) fn end(&self, begun: u64) {
         let mut state = self.state();
         if state.done >= state.partitions {
@@ -138,18 +138,18 @@ impl Repairs {
         self.state().passes.remove(&(keyspace, partition));
     }
 
-    /// Up to when the replicas of a partition were proven equal before.
+    /// The time up to which a partition's replicas were last verified to be in sync.
     pub(super) fn equal_micros<W: ClusterWorld>(&self, coordinator: &Coordinator<W>, partition: PartitionId) -> u64 {
         let keyspace = coordinator.placement().keyspace();
         self.state().passes.get(&(keyspace, partition)).map_or(0, |pass| pass.equal_micros)
     }
 
-    /// How many deletions of a partition were found that may go.
+    /// The number of purgeable tombstones that a partition's last pass found.
     pub(super) fn old_deletions(&self, of: (u32, PartitionId)) -> u64 {
         self.state().passes.get(&of).map_or(0, |pass| pass.old_deletions)
     }
 
-    /// Reads what was written down; nothing depends on it.
+    /// Loads the saved results, best effort.
     pub(super) async fn load<W: World>(&self, db: &Db<W>) {
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
@@ -159,7 +159,7 @@ impl Repairs {
         self.state().passes = passes.flatten().collect();
     }
 
-    /// Writes it down, if that is long ago.
+    /// Saves the results if `KEPT_EVERY` has elapsed.
     pub(super) async fn keep<W: World>(&self, world: &W, db: &Db<W>) {
         let now = world.clock().now();
         let records: Vec<Vec<u8>> = {
@@ -183,7 +183,7 @@ impl Repairs {
 }
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Says how the comparisons go, after beginning one if that is wanted.
+    /// Returns the repair status. With `begin`, first requests a new pass.
     pub(super) fn tell_repairs(&self, begin: bool) -> RepairState {
         let keyspaces = self.group.as_ref().map(|group| group.keyspaces()).unwrap_or_default();
         let mut state = self.repairs.state();

@@ -1,13 +1,13 @@
-//! Documents get another shape: at once for readers, one after the other on the disks.
+//! Online document migrations. Readers see the new schema version immediately, while a backfill rewrites the stored documents.
 //!
 //! ```text
-//!   read    {"town": "Oslo"} ─▶ step 3 is open ─▶ {"address": {"city": "Oslo"}}                whichever shape is stored
-//!   write   either shape ─▶ the new one is stored
-//!   pass    the leader of the metadata group reads all documents, and rewrites old ones if they are still what it has read
+//!   read    {"town": "Oslo"} ─▶ migration 3 is active ─▶ {"address": {"city": "Oslo"}}         whichever version is stored
+//!   write   either version ─▶ the new one is stored
+//!   pass    the metadata leader scans all documents and rewrites old ones with compare-and-set
 //! ```
 //!
-//! A write that began before the step may be carried on by others, and store a document of the old shape behind a pass. So the step is done only after a
-//! pass that began a while later, and found nothing to do.
+//! Another proposer may complete a write that began before the migration, storing an old document where the scan has already passed.
+//! So the migration ends only after a pass that started late enough and rewrote nothing.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -27,37 +27,37 @@ use crate::rpc::together;
 use crate::wire::MigrationState;
 use crate::world::{ClientId, ClusterWorld};
 
-/// Documents that are read together.
+/// Documents per scan page.
 const PAGE: usize = 200;
 
-/// Documents that are rewritten side by side: most of the time each waits for disks.
+/// Documents rewritten concurrently. Each rewrite mostly waits for disk I/O.
 const AT_ONCE: usize = 32;
 
-/// How long a page, or a document that is rewritten, may take.
+/// The timeout for reading a page or rewriting a document.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How long requests that began before a step may still store documents: none takes longer.
+/// How long requests from before a migration may still store documents: the maximum request timeout.
 const SETTLED: Duration = Duration::from_micros(MAX_TIMEOUT_MICROS);
 
-/// Between two pages, at least: where all is in memory they take no time.
+/// The minimum pause between pages, which take almost no time when the data is in memory.
 const MOMENT: Duration = Duration::from_millis(2);
 
-/// Between two looks whether there is something to do, and after a failure.
+/// The polling interval, and the retry delay after a failure.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// How far the open steps are, by keyspace.
+/// The progress of active migrations, by keyspace.
 #[derive(Debug, Default)]
 pub(super) struct Reshaping(Mutex<BTreeMap<String, Progress>>);
 
 #[derive(Debug, Clone)]
 struct Progress {
-    /// The entry that has changed the step last: with another one everything begins anew.
+    /// The Raft log index of the migration's last change. Progress resets when it changes.
     id: u64,
     known_since: Instant,
     pass_began: Instant,
-    /// Where the pass goes on.
+    /// The scan cursor.
     from: Bytes,
-    /// Documents of this pass, and those of all passes that were rewritten.
+    /// Documents scanned in this pass, and documents rewritten in all passes.
     seen: u64,
     rewritten: u64,
     rewritten_before: u64,
@@ -72,7 +72,7 @@ impl Progress {
         Self { id, known_since: now, pass_began: now, from, seen, rewritten, rewritten_before, passes, is_done: false }
     }
 
-    /// A page was looked at; without a `next` one the pass is over.
+    /// Advances past a page. The pass ends if there is no `next` page.
     fn advance(&mut self, next: Option<Bytes>, now: Instant) {
         if let Some(next) = next {
             self.from = next;
@@ -86,12 +86,12 @@ impl Progress {
     }
 }
 
-/// The shape that documents of a keyspace have for clients at some moment, whatever is stored.
+/// The schema version in which clients currently see a keyspace's documents, regardless of what is stored.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Shape(Option<(u64, Arc<Vec<Reshape>>)>);
 
 impl Shape {
-    /// The number that tells it from others; 0 for that in which documents are stored.
+    /// The version number; 0 if documents are served as stored.
     pub(super) fn number(&self) -> u64 {
         self.0.as_ref().map_or(0, |(number, _)| *number)
     }
@@ -103,7 +103,7 @@ impl Shape {
 }
 
 impl<W: ClusterWorld> Shared<W> {
-    /// The shape of what a client reads and writes.
+    /// The schema version for a client request.
     pub(super) fn shape(&self, addressed: &Addressed<W>) -> Shape {
         if addressed.kind != Kind::Document {
             return Shape::default();
@@ -113,7 +113,7 @@ impl<W: ClusterWorld> Shared<W> {
         Shape(open.map(|open| (open.id, Arc::new(open.wanted()))))
     }
 
-    /// How far a step is, as far as this node has to do with it.
+    /// This node's progress on a keyspace's active migration.
     pub(super) fn tell_migration(&self, name: &str) -> Option<MigrationState> {
         let keyspaces = self.group.as_ref()?.keyspaces();
         let migration = keyspaces.migration(name)?;
@@ -131,7 +131,7 @@ impl<W: ClusterWorld> Shared<W> {
         })
     }
 
-    /// Looks at a page of documents, and rewrites those of the old shape; returns whether there is more to do.
+    /// Scans a page and rewrites its old documents. Returns whether there is more to do.
     async fn reshape_page(&self, name: &str, keyspaces: &Keyspaces) -> Result<bool, Failure> {
         let Some(migration) = keyspaces.migration(name).filter(|migration| !migration.is_paused) else {
             return Ok(false);
@@ -171,7 +171,7 @@ impl<W: ClusterWorld> Shared<W> {
         while old.peek().is_some() {
             let rewriting = old.by_ref().take(AT_ONCE).map(|(key, new, document)| {
                 Box::pin(async {
-                    // Whoever has written it meanwhile has stored the new shape.
+                    // If the condition fails, a concurrent write has already stored the new version.
                     let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
                     let (written, late) = self.agree(address().await?, key, wanted).await;
                     drop(late);
@@ -190,7 +190,7 @@ impl<W: ClusterWorld> Shared<W> {
     }
 }
 
-/// Rewrites documents while this node leads the metadata group. Clients have the disks for as long as it has.
+/// Runs backfills while this node is the metadata leader. It sleeps as long as it works, leaving half of the disk time to clients.
 pub(super) async fn keep_shapes<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
     let clock = shared.world.clock();
     loop {

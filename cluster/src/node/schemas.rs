@@ -1,9 +1,9 @@
-//! What clients write, held against what its keyspace takes.
+//! Validates written values against the kind and schema of their keyspace.
 //!
 //! ```text
 //!   kv         any bytes
 //!   document   JSON ─▶ does it match the schema? ─┬─ refuses: not applied      /age: "x" is not of type "integer"
-//!                                                 ╰─ warns: written, and the same sentence stands in the reply
+//!                                                 ╰─ warns: written, with the same message in the reply
 //! ```
 
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use crate::documents::{Reshape, Schema, check};
 use crate::metadata::{Command, KeyspaceSchema, Keyspaces, Kind, MigrationStep, Request};
 use crate::world::ClusterWorld;
 
-/// Schemas as they were compiled, by the entries that set them: the latest of each keyspace. `None` for one that this build cannot read.
+/// The latest compiled schema of each keyspace, by the Raft log index that set it. `None` if this build cannot read it.
 #[derive(Debug, Default)]
 pub(super) struct Schemas(Mutex<BTreeMap<u64, Option<Arc<Schema>>>>);
 
@@ -49,7 +49,7 @@ pub(super) fn check_command(request: &Request) -> Result<(), Failure> {
 }
 
 impl<W: ClusterWorld> Shared<W> {
-    /// Refuses a value that its keyspace does not take; returns what its writer is warned of.
+    /// Rejects a value that is invalid for its keyspace. Returns any warnings for the client.
     pub(super) fn check_value(&self, addressed: &Addressed<W>, value: Option<&Bytes>) -> Result<Vec<String>, Failure> {
         let (Kind::Document, Some(value)) = (&addressed.kind, value) else { return Ok(Vec::new()) };
         check(value).map_err(|error| Failure::bad_request(error.to_string()))?;

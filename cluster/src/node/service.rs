@@ -1,11 +1,11 @@
-//! Requests of doors in this process, as that for HTTP: the path of every other client's, without a wire.
+//! Requests from in-process API front ends, such as HTTP. They take the same path as other client requests, without the network.
 //!
 //! ```text
-//!   Client::within(node) ── execute ──▶ inbox.rs ─▶ ... ─▶ reply ─┬─ somebody in this process waits for it ──▶ here
-//!                                                                 ╰─ else ──────────────────────────────────▶ the network
+//!   Client::within(node) ── execute ──▶ inbox.rs ─▶ ... ─▶ reply ─┬─ a pending in-process request ──▶ this module
+//!                                                                 ╰─ otherwise ─────────────────────▶ the network
 //! ```
 //!
-//! A door translates and decides nothing: what a request may be, what it costs and what becomes of it is the same for all.
+//! A front end only translates. Validation, admission control and outcomes are the same for all clients.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,14 +19,14 @@ use crate::outcome::{Failure, FailureKind};
 use crate::wire::{Body, ClientReply, Message};
 use crate::world::{ClientId, ClusterWorld, NodeId};
 
-/// Whose request, and its number.
+/// A client id and a request id.
 type Asked = (ClientId, u64);
 
-/// Those in this process that wait for a reply.
+/// Pending in-process requests, by client and request id.
 #[derive(Default)]
 pub(super) struct Inside {
     waiting: Mutex<BTreeMap<Asked, oneshot::Sender<ClientReply>>>,
-    /// How many they are: the replies of all others pass without a lock.
+    /// The number of pending requests. While it is 0, replies skip the lock.
     count: AtomicUsize,
     clients: AtomicUsize,
 }
@@ -52,17 +52,17 @@ impl Inside {
         found
     }
 
-    /// Hands a reply to whoever waits for it here, or gives it back.
+    /// Delivers a reply to its in-process caller, or returns it if there is none.
     pub(super) fn deliver(&self, asked: Asked, reply: ClientReply) -> Option<ClientReply> {
         let waits = self.count.load(Ordering::Acquire) > 0;
         let Some(sender) = waits.then(|| self.take(asked)).flatten() else { return Some(reply) };
-        // Whoever has given up meanwhile hears nothing.
+        // The receiver is gone if the caller timed out.
         let _ = sender.send(reply);
         None
     }
 }
 
-/// Forgets a request when nobody waits for its reply any more.
+/// Unregisters a pending request on drop.
 struct Waits<'a> {
     inside: &'a Inside,
     asked: Asked,
@@ -83,13 +83,13 @@ impl<W: ClusterWorld> Node<W> {
         &self.shared.world
     }
 
-    /// An identity for a client in this process.
+    /// Allocates an id for an in-process client.
     pub(crate) fn new_client(&self) -> ClientId {
         let number = self.shared.inside.clients.fetch_add(1, Ordering::Relaxed) as u64;
         ClientId(self.world().rng("clients within").next_u64().wrapping_add(number))
     }
 
-    /// Does what a client in this process asks: the one entry for every door. It goes on when nobody waits for it any more.
+    /// The entry point for all API front ends: executes an in-process request. The request continues if the caller drops the future.
     pub(crate) async fn execute(&self, client: ClientId, request: u64, body: Body) -> ClientReply {
         let (_waits, reply) = self.shared.inside.wait((client, request));
         self.begin(client, Message { request, epoch: 0, cluster: 0, keyspace: None, body });

@@ -1,12 +1,12 @@
-//! Whether this node's disk is the one that the cluster knows, or a copy of what it was once.
+//! Detects at startup whether this node's disk is the one that the cluster knows or a stale copy of it.
 //!
 //! ```text
-//!   n1, disk 7, started for the 5th time ─▶ the group: 4 so far ─▶ it is the one
-//!                                                      5 already ─▶ a copy of the time before the 5th start: another disk from now on,
-//!                                                                   which is filled, and finds most of its rows in place
+//!   n1, disk 7, incarnation 5 ─▶ the group has seen 4 ─▶ the disk is current
+//!                                          already 5 ─▶ a copy from before incarnation 5: it gets a new disk id and is rebuilt,
+//!                                                       with most of its rows already in place
 //! ```
 //!
-//! Requests wait a moment for the answer, and are then refused until it comes: an old copy must not count in any quorum.
+//! Requests wait briefly for the confirmation and are then rejected until it arrives, because a stale copy must not count in any quorum.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,23 +20,23 @@ use crate::outcome::FailureKind;
 use crate::wire::SPEAK_VERSION;
 use crate::world::ClusterWorld;
 
-/// How long requests wait for the group to know a disk that was just started: an election takes up to two seconds.
+/// How long requests wait for the metadata group to confirm the disk after startup. An election takes up to two seconds.
 pub(super) const UNKNOWN: Duration = Duration::from_secs(3);
 
-/// How long the group may take to answer before it is asked again.
+/// The timeout of each request to the metadata group.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Between two questions, longer after each refusal: a node that was taken out asks for as long as it runs.
+/// The retry delay, which grows after each refusal: a removed node keeps retrying for as long as it runs.
 const PAUSE: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// The number of a disk that has none yet.
+/// The placeholder id of a disk that has none yet.
 const NO_DISK: u64 = u64::MAX;
 
-/// A move is another client's request than the start that it comes before.
+/// Gives address changes a different client id from the startup announcement that follows them.
 const MOVE: u64 = 1;
 
-/// Decides which start to announce, and stores it first.
+/// Chooses the incarnation to announce, and persists it first.
 async fn begin<W: ClusterWorld>(shared: &Shared<W>, group: &Group<W>, token: u64) -> Incarnation {
     group.knows_epoch(1).await;
     let db = shared.coordinator().replica().db().clone();
@@ -48,7 +48,7 @@ async fn begin<W: ClusterWorld>(shared: &Shared<W>, group: &Group<W>, token: u64
     start
 }
 
-/// Tells the group of this start until it has heard of it.
+/// Announces this incarnation to the metadata group, retrying until it is recorded.
 pub(super) async fn tell_start<W: ClusterWorld>(shared: Arc<Shared<W>>, group: Group<W>) {
     let (node, mut number, mut moves) = (shared.config.node, 1, 0);
     let (client, mut pause) = (shared.world.rng("started").next_u64(), PAUSE);
@@ -58,7 +58,7 @@ pub(super) async fn tell_start<W: ClusterWorld>(shared: Arc<Shared<W>>, group: G
             start = begin(&shared, &group, client).await;
         }
         let Incarnation { disk, number: starts, token: by, .. } = start;
-        // Each move is a question of its own: it may be refused while another node is still known at that address.
+        // Each address change is a new request: it may be refused while another node is still registered at that address.
         moves += 1;
         let is_known_here = match group.moved().as_deref().cloned() {
             Some((address, instead_of)) => {
@@ -67,17 +67,17 @@ pub(super) async fn tell_start<W: ClusterWorld>(shared: Arc<Shared<W>>, group: G
             }
             None => true,
         };
-        // With one number as long as it is one question: an answer that was lost must not make it another start.
+        // Reuse the request number on retry, so that a lost reply does not count as another start.
         let told = Request::Change(Command::DiskStarted { node, disk, starts, by, speaks: SPEAK_VERSION });
         let answer = group.request(told, (client, number), PATIENCE).await;
         let is_answered = !answer.as_ref().is_err_and(|failure| failure.kind == FailureKind::Timeout);
-        // The group remembers a refusal, which may have come before it knew this disk.
+        // The group caches refusals, which may predate its knowledge of this disk, so use a new number after any reply.
         number += u64::from(is_answered);
         if answer.is_ok() {
             shared.coordinator().replica().epochs().is_known();
-            // Without the record, the next start announces this one again.
+            // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(shared.coordinator().replica().db()).await;
-            // This node may have read only now where it listens.
+            // The node may have learned its listen address only just now.
             if is_known_here && group.moved().is_none() {
                 return;
             }
@@ -88,7 +88,7 @@ pub(super) async fn tell_start<W: ClusterWorld>(shared: Arc<Shared<W>>, group: G
             && let Some(known) = documents.remove(&name).and_then(|known| serde_json::from_value::<Started>(known).ok())
             && known.is_later(disk, starts, by)
         {
-            // Nothing is answered for the old disk any more, whatever its number will be.
+            // Stop serving as the old disk before the new id is known.
             shared.coordinator().replica().becomes(NO_DISK);
             if let Some(disk) = group.begin_anew().await {
                 shared.coordinator().replica().becomes(disk);

@@ -1,7 +1,7 @@
-//! The end of a node that is told to stop: nothing new is begun, what has begun may end.
+//! Graceful shutdown: the node rejects new requests and drains those in progress.
 //!
 //! ```text
-//!   stop ─▶ new requests: refused, not applied ─▶ begun ones: answered, or the time is up ─▶ close
+//!   stop ─▶ new requests: rejected, not applied ─▶ requests in progress: finish or time out ─▶ close
 //! ```
 
 use std::sync::atomic::Ordering;
@@ -12,13 +12,12 @@ use engine::world::Clock;
 use super::Node;
 use crate::world::ClusterWorld;
 
-/// Between two looks at what is still in progress.
+/// The polling interval while draining.
 const LOOK: Duration = Duration::from_millis(2);
 
 impl<W: ClusterWorld> Node<W> {
-    /// Refuses new requests from now on, and waits until those that have begun are answered, for at most the configured
-    /// `request_timeout`. Returns how many were not. [`Node::serve`] must go on meanwhile: the answers of other replicas come
-    /// through it.
+    /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
+    /// [`Node::serve`] must keep running meanwhile, because it receives the other replicas' replies.
     pub async fn finish_requests(&self) -> usize {
         let shared = &self.shared;
         shared.is_stopping.store(true, Ordering::Release);

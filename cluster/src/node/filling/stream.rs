@@ -34,7 +34,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(128);
 /// The longest pause between two passes.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// A smaller page is no burden to clients, and is not followed by a pause.
+/// Smaller pages do not affect clients and are not followed by a pause.
 const PACED_BYTES: usize = 4 << 10;
 
 /// The page timeout of each source. It doubles whenever it expires, so that a transfer ends over any link that makes progress.
@@ -51,10 +51,10 @@ impl Timeouts {
     }
 }
 
-/// The ranges in which a source has something; `None` if it cannot tell.
+/// The ranges in which a source has data; `None` if it cannot list them.
 type Inventory = Option<BTreeSet<(u32, PartitionId)>>;
 
-/// See the module.
+/// The transfer from one source.
 pub(super) struct Stream<'r, W: ClusterWorld> {
     pub(super) round: &'r Round<'r, W>,
     pub(super) source: NodeId,
@@ -85,7 +85,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
 
     async fn inventory(&self) -> Result<Inventory, Setback> {
         if self.round.shared.gone.has(self.source) {
-            // It is asked all the same, but the plan need not wait for the timeout.
+            // Still contact the source, but do not make the plan wait for the timeout.
             self.round.update(|plan| {
                 plan.left_of(self.source).into_iter().for_each(|(id, _)| plan.fail(id, self.source, Setback::Silent));
             });
@@ -110,7 +110,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
         let mut width = 1;
         while let Some((id, cursor)) = next() {
             if let Err(setback) = self.copy_set(id, cursor, inventory, &mut width).await {
-                // The next inventory request tells a dead source from a lost or slow page.
+                // The next inventory request distinguishes a dead source from a lost or slow page.
                 let is_silent = setback == Setback::Silent;
                 let setback = if is_silent { Setback::Refused("a page timed out".to_string()) } else { setback };
                 self.round.update(|plan| plan.fail(id, self.source, setback));
@@ -157,7 +157,7 @@ impl<W: ClusterWorld> Stream<'_, W> {
         Ok(())
     }
 
-    /// Returns the cursor behind the page, and its size in bytes.
+    /// Returns the cursor after the page, and the page size in bytes.
     async fn copy_page(&self, id: SetId, cursor: Cursor) -> Result<(Cursor, usize), Setback> {
         let epoch = self.round.coordinator.placement().epoch();
         let coordinator =
