@@ -1,12 +1,11 @@
-//! A client of the cluster: one identity, one request in flight, and an honest outcome for each.
+//! The cluster client: one identity, one request in flight, and an explicit outcome for each request.
 //!
 //! ```text
-//!   request 41 ──▶ node        reply 41 ──▶ Ok | NotApplied | Unknown        nothing in time ──▶ Unknown
+//!   request 41 ──▶ node        reply 41 ──▶ Ok | NotApplied | Unknown        timeout ──▶ Unknown
 //! ```
 //!
-//! Nothing is retried: a client that repeats a write whose outcome is unknown may apply it twice, and only its user knows
-//! whether that is all right. A reply to an earlier request that was given up is dropped. Whoever names no level gets the
-//! one of the keyspace.
+//! The client never retries: repeating a write with an unknown outcome may apply it twice, and only the caller knows whether that is
+//! safe. Late replies to timed-out requests are dropped. A request without a consistency level uses the keyspace's default.
 
 mod backups;
 mod cells;
@@ -43,18 +42,18 @@ pub use queries::{Found, Wanted};
 pub struct Versioned {
     /// The value; `None` when the key has none.
     pub value: Option<Bytes>,
-    /// The version read: a deletion has one too, a key that was never written has none.
+    /// The version read. A tombstone has a version; a key that was never written has none.
     pub version: Option<Stamp>,
 }
 
-/// All that a key holds.
+/// All values of a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Values {
-    /// Its values, the newest first: at most one, unless its keyspace keeps siblings.
+    /// The values, newest first. At most one unless the keyspace keeps siblings.
     pub values: Vec<Bytes>,
     /// The version read.
     pub version: Option<Stamp>,
-    /// What a client knows that has read them, for [`Client::put_knowing`]; empty where the last write wins.
+    /// The causal context to pass to [`Client::put_knowing`]. Empty in last-write-wins keyspaces.
     pub context: Bytes,
 }
 
@@ -62,18 +61,18 @@ pub struct Values {
 pub struct Client<W: ClusterWorld> {
     world: W,
     node: NodeId,
-    /// The node that it asks without a wire, and as whom.
+    /// The in-process node and the client id to use with it, if the network is bypassed.
     within: Option<(Node<W>, ClientId)>,
     last_request: u64,
-    /// Empty for the one without a name.
+    /// Empty for the default keyspace.
     keyspace: String,
-    /// What it has seen; `None` when it takes whatever a replica has.
+    /// `None` if session guarantees are disabled.
     session: Option<Session>,
-    /// How much longer than the coordinator this client waits, for the way there and back.
+    /// Added to the coordinator's timeout to allow for the round trip.
     patience: Duration,
-    /// What was said of documents that were written.
+    /// Schema warnings from the last reply.
     warnings: Vec<String>,
-    /// In which shape the last document was served.
+    /// The schema version in which the last document was served.
     shape: u64,
 }
 
@@ -85,7 +84,7 @@ impl<W: ClusterWorld> Client<W> {
         Self { world, node, within: None, last_request: 0, keyspace, session, patience, warnings: Vec::new(), shape: 0 }
     }
 
-    /// A client in the process of `node`, for doors that speak another protocol. [`Client::ask_node`] has no say there.
+    /// Creates an in-process client of `node`, for API front ends. [`Client::ask_node`] has no effect on it.
     pub fn within(node: &Node<W>) -> Self {
         let within = Some((node.clone(), node.new_client()));
         Self { within, ..Self::new(node.world().clone(), node.id()) }
@@ -97,14 +96,14 @@ impl<W: ClusterWorld> Client<W> {
         self
     }
 
-    /// Remembers nothing: a read at a level below a majority may return something older than what this client has read or written
-    /// before. Otherwise it remembers the versions of the last 10,000 keys.
+    /// Disables session guarantees: a read below quorum may return an older version than this client has already read or written.
+    /// By default the client tracks the versions of the last 10,000 keys.
     pub fn without_session(mut self) -> Self {
         self.session = None;
         self
     }
 
-    /// Reads and writes the keys of this keyspace instead of those of everybody who names none.
+    /// Uses the named keyspace instead of the default keyspace.
     pub fn in_keyspace(mut self, name: impl Into<String>) -> Self {
         self.keyspace = name.into();
         self
@@ -127,7 +126,7 @@ impl<W: ClusterWorld> Client<W> {
         Completed { result: read.result.map(versioned), report: read.report }
     }
 
-    /// Reads all values of a key, in a keyspace that keeps those that were written without knowing of each other.
+    /// Reads all siblings (concurrent values) of a key, with their causal context.
     pub async fn get_all(
         &mut self,
         key: Bytes,
@@ -151,7 +150,7 @@ impl<W: ClusterWorld> Client<W> {
         read
     }
 
-    /// Writes a value; returns its version. In a keyspace that keeps siblings it stands beside those that are there.
+    /// Writes a value and returns its version. In a keyspace that keeps siblings, it adds a sibling to the existing values.
     pub async fn put(
         &mut self,
         key: Bytes,
@@ -162,7 +161,7 @@ impl<W: ClusterWorld> Client<W> {
         self.put_knowing(key, value, Bytes::new(), level, timeout).await
     }
 
-    /// Writes a value in the place of those that were read with this context; others, which came meanwhile, stay beside it.
+    /// Writes a value that replaces the siblings covered by `context`. Concurrent values remain as siblings.
     pub async fn put_knowing(
         &mut self,
         key: Bytes,
@@ -182,12 +181,12 @@ impl<W: ClusterWorld> Client<W> {
         written
     }
 
-    /// Deletes a key; returns the deletion's version. In a keyspace that keeps siblings nothing is deleted that is not known.
+    /// Deletes a key and returns the tombstone's version. It sends no causal context, so it removes no siblings.
     pub async fn delete(&mut self, key: Bytes, level: impl Into<Option<Level>>, timeout: Duration) -> Completed<Stamp> {
         self.delete_knowing(key, Bytes::new(), level, timeout).await
     }
 
-    /// Deletes the values that were read with this context.
+    /// Deletes the siblings covered by `context`.
     pub async fn delete_knowing(
         &mut self,
         key: Bytes,
@@ -226,13 +225,13 @@ impl<W: ClusterWorld> Client<W> {
         .await
     }
 
-    /// Asks the node for facts about itself: names and values in the node's own order.
+    /// Returns the node's status as name-value pairs, in the order the node reports them.
     pub async fn status(&mut self, timeout: Duration) -> Result<Vec<(String, String)>, Failure> {
         self.facts(wire::ClientStatus::default(), timeout).await
     }
 
-    /// The same facts, and whether the node can write at the default level: `can_write` is `yes` or `no`, and then
-    /// `cannot_write_reason` says why. The other replicas have `timeout` to answer the node.
+    /// Like `status`, and also checks whether the node can write at the default consistency level. `can_write` is `yes` or `no`; if `no`,
+    /// `cannot_write_reason` says why. The node waits up to `timeout` for the other replicas.
     pub async fn health(&mut self, timeout: Duration) -> Result<Vec<(String, String)>, Failure> {
         self.facts(wire::ClientStatus { patience_micros: micros(timeout), ..Default::default() }, timeout).await
     }
@@ -242,7 +241,7 @@ impl<W: ClusterWorld> Client<W> {
         self.ask(Body::ClientStatus(ask), timeout, facts).await.result
     }
 
-    /// Asks the metadata group for something, or to change something.
+    /// Sends a read or change request to the metadata Raft group.
     pub async fn metadata(&mut self, request: &Request, timeout: Duration) -> Result<Answer, Failure> {
         let request = serde_json::to_vec(request).expect("a request is plain values").into();
         let timeout_micros = micros(timeout);
@@ -251,25 +250,25 @@ impl<W: ClusterWorld> Client<W> {
         self.ask(body, timeout, answer).await.result
     }
 
-    /// Has the node begin a backup of all that it holds under this number, or with 0 only say how its backups are.
+    /// Starts a backup of the node with this number and returns the backup status. Number 0 only returns the status.
     pub async fn backup(&mut self, number: u32, timeout: Duration) -> Result<BackupState, Failure> {
         let body = Body::ClientBackup(wire::ClientBackup { number });
         self.ask(body, timeout, |reply| reply.backup.ok_or_else(malformed)).await.result
     }
 
-    /// Has the node compare the replicas of all partitions that it leads, without resting, or with `false` only say how they are.
+    /// Returns the node's repair status. With `begin`, first starts an unthrottled repair of all partitions that the node leads.
     pub async fn repair(&mut self, begin: bool, timeout: Duration) -> Result<RepairState, Failure> {
         let body = Body::ClientRepair(wire::ClientRepair { begin });
         self.ask(body, timeout, |reply| Ok(*reply.repair.ok_or_else(malformed)?)).await.result
     }
 
-    /// Asks the node what its clients ask for most.
+    /// Returns the node's hot keys and partitions.
     pub async fn hot(&mut self, timeout: Duration) -> Result<HotState, Failure> {
         let body = Body::ClientHot(wire::ClientHot {});
         self.ask(body, timeout, |reply| Ok(*reply.hot.ok_or_else(malformed)?)).await.result
     }
 
-    /// What is wrong with the document that was written last, by the schema of its keyspace.
+    /// Takes the schema validation warnings for the last document written.
     pub fn take_warnings(&mut self) -> Vec<String> {
         std::mem::take(&mut self.warnings)
     }
@@ -284,7 +283,7 @@ impl<W: ClusterWorld> Client<W> {
         }
     }
 
-    /// What every request about keys says: level, microseconds, keyspace.
+    /// The fields common to all key requests: consistency level, timeout in microseconds, keyspace.
     fn common(&self, level: impl Into<Option<Level>>, timeout: Duration) -> (u32, u64, String) {
         (level.into().map_or(Level::OF_KEYSPACE, Level::to_wire), micros(timeout), self.keyspace.clone())
     }
@@ -309,7 +308,7 @@ impl<W: ClusterWorld> Client<W> {
                 return Completed { result: Err(failure), report: None };
             }
         };
-        // Of the last answer only: whoever does not ask has no use for older ones.
+        // Keep only the warnings of the latest reply.
         let said = reply.documents.as_deref().cloned().unwrap_or_default();
         (self.warnings, self.shape) = (said.warnings, said.shape);
         let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);

@@ -20,7 +20,7 @@ use crate::metadata::{Answer, GroupStatus, Metadata, Request};
 use crate::wire::{BackupState, Body, ClientMetadata, ClientReply};
 use crate::world::{ClusterWorld, NodeId};
 
-/// Between two polls of the nodes.
+/// The interval between polls of the nodes.
 const POLL: Duration = Duration::from_millis(50);
 
 /// How often checkpoints are attempted while the placement keeps changing. The pause grows by `BACKOFF` each time.
@@ -164,7 +164,7 @@ struct Part<'a, W: ClusterWorld> {
 }
 
 impl<'a, W: ClusterWorld> Part<'a, W> {
-    /// An address is no identity: another node may be listening there.
+    /// Verifies the node's identity, since another node may be listening at its address.
     async fn identify(
         cluster: u64,
         node: NodeId,

@@ -1,7 +1,7 @@
 //! Cells of a wide keyspace: written one by one, read by row, family, column and time.
 //!
 //! ```text
-//!   put_cell  station-7 readings:temperature@13:05 "21.4"        a key of the store like any other, written like one
+//!   put_cell  station-7 readings:temperature@13:05 "21.4"        each cell is an ordinary key with an ordinary write
 //!   cells     rows station-7, columns readings, latest 1   ─▶ a page of cells, and where the next one begins
 //! ```
 
@@ -20,30 +20,30 @@ use crate::world::ClusterWorld;
 /// A cell with its value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cell {
-    /// Where it is.
+    /// The cell's row, column and timestamp.
     pub address: Address,
-    /// What it holds.
+    /// The cell's value.
     pub value: Bytes,
 }
 
 /// A page of cells.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CellPage {
-    /// In order: rows, families, qualifiers, the newest first. Backwards the last row comes first.
+    /// Ordered by row, family and qualifier, then newest first. A reverse read returns the last row first.
     pub cells: Vec<Cell>,
     /// Where the next page begins, for [`Selection::after`]; `None` when this was the last. A page may be empty and have a next one.
     pub next: Option<Resume>,
-    /// What each replica that answered has read.
+    /// The read cost on each replica that responded.
     pub costs: Vec<CellsCost>,
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// The timestamp of now, by this client's clock.
+    /// The current time on this client's clock, as a cell timestamp.
     pub fn timestamp(&self) -> u64 {
         self.world.clock().wall().micros
     }
 
-    /// Writes a cell, in the place of one with the same address; returns its version.
+    /// Writes a cell, replacing any with the same address, and returns its version.
     pub async fn put_cell(
         &mut self,
         address: &Address,

@@ -1,9 +1,9 @@
-//! Changes that are made only if a condition holds: for keyspaces whose writes are agreed on (`--conflict linearizable`).
+//! Conditional writes (compare-and-set) in linearizable keyspaces (`--conflict linearizable`).
 //!
 //! ```text
 //!   put_if k "b", Version(7@n1) ─▶ Made(9@n2)                    nothing was written since 7@n1
-//!                               ─▶ Differs("c", 8@n3)            nothing was changed: this is there
-//!                               ─▶ unknown                       it may have been made: read the key
+//!                               ─▶ Differs("c", 8@n3)            not applied: the current value and version
+//!                               ─▶ unknown                       may have been applied: read the key
 //! ```
 
 use std::time::Duration;
@@ -18,17 +18,17 @@ use crate::versioning::Stamp;
 use crate::wire::{Body, ClientChange};
 use crate::world::ClusterWorld;
 
-/// What became of a change with a condition.
+/// The result of a conditional write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Changed {
-    /// It was made, with this version.
+    /// The write was applied with this version.
     Made(Stamp),
-    /// The condition does not hold, and nothing was changed: the key has this.
+    /// The condition failed and nothing was written. Holds the key's current value and version.
     Differs(Versioned),
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// Writes a value if the condition holds; without one, whatever the key has. The level is that of a majority at least.
+    /// Writes a value if the condition holds, or unconditionally if there is none. The consistency level is at least quorum.
     pub async fn put_if(
         &mut self,
         key: Bytes,
@@ -51,7 +51,7 @@ impl<W: ClusterWorld> Client<W> {
         self.put_or_delete_if(key, None, condition, level, timeout).await
     }
 
-    /// Either of the two: without a value the key is deleted.
+    /// Conditionally writes `value`, or deletes the key if it is `None`.
     pub async fn put_or_delete_if(
         &mut self,
         key: Bytes,
@@ -63,7 +63,7 @@ impl<W: ClusterWorld> Client<W> {
         self.change((key, value), condition.into(), None, level.into(), timeout).await
     }
 
-    /// The same for a document that was served in some `shape`, and of which only a part was changed.
+    /// Sends a conditional write. For a patched document, `shape` is the schema version in which it was read.
     pub(super) async fn change(
         &mut self,
         (key, value): (Bytes, Option<Bytes>),

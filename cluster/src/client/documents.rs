@@ -1,14 +1,13 @@
-//! Documents that are changed in part, in keyspaces whose writes are agreed on (`--conflict linearizable`).
+//! Partial document updates in linearizable keyspaces (`--conflict linearizable`), implemented as a compare-and-set loop.
 //!
 //! ```text
 //!   read ─▶ version 7, {"n": 1} ─▶ patched: {"n": 2} ─▶ written if it is still 7 ─┬─▶ done
-//!             ▲───────────── another client was first: with what is there now ◀──┘
+//!             ▲───────────── conflict: retry with the current document ◀──────────┘
 //! ```
 //!
-//! While a migration gives documents another shape, a part that was changed in one of them means something else in the other: then the document is
-//! read again, too.
+//! The client also retries if a migration changes the schema version in between, because the patch may then mean something else.
 //!
-//! An attempt whose outcome is unknown is not repeated: its change may be there already.
+//! An attempt with an unknown outcome is not retried, since it may already have been applied.
 
 use std::time::Duration;
 
@@ -21,7 +20,7 @@ use crate::documents::{DocumentError, Patch};
 use crate::versioning::Stamp;
 use crate::world::ClusterWorld;
 
-/// What became of a patch.
+/// The result of a patch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Patched {
     /// It was applied.
@@ -30,17 +29,17 @@ pub enum Patched {
         version: Stamp,
         /// The document as it is now.
         document: Bytes,
-        /// How often another client was first.
+        /// The number of retries caused by concurrent writes.
         begun_again: u32,
     },
-    /// The document has another version than was wanted: nothing was changed, and this is there.
+    /// The document does not have the expected version, so nothing was written. Holds its current value and version.
     Differs(Versioned),
-    /// It does not fit the document: nothing was changed.
+    /// The patch cannot be applied to the document. Nothing was written.
     Refused(DocumentError),
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// Changes a part of a document; all of the patch is applied, or nothing. With a version only to that one, else to whichever there is.
+    /// Applies a patch atomically. If `version` is given, the document must have that version.
     pub async fn patch(
         &mut self,
         key: Bytes,
@@ -56,7 +55,7 @@ impl<W: ClusterWorld> Client<W> {
         let Completed { result, mut report } = self.get(key.clone(), level, timeout).await;
         let mut there = match result {
             Ok(there) => there,
-            // So far nothing was written.
+            // Nothing has been written yet.
             Err(failure) => return Completed { result: Err(Failure { unknown: false, ..failure }), report },
         };
         for begun_again in 0.. {

@@ -1,4 +1,4 @@
-//! Documents found by the value at some path, in keyspaces made with `--kind document`.
+//! Secondary index queries in keyspaces created with `--kind document`.
 //!
 //! ```text
 //!   Wanted { on: "address.city", equals: "\"London\"" } ─▶ page of documents, and where the next one begins
@@ -13,16 +13,16 @@ use crate::coordinator::{Completed, Failure, Level};
 use crate::wire::{Body, ClientScan, ClientStatus, IndexQuery, IndexState, MigrationState, QueryCost};
 use crate::world::ClusterWorld;
 
-/// Which documents are wanted. Values are given as JSON.
+/// An index query. Values are JSON.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wanted {
     /// The name of an index, or the path that it is on.
     pub on: String,
-    /// Those with this value.
+    /// Matches exactly this value.
     pub equals: Option<String>,
-    /// Those with this value or a higher one of its type; the index must have been made for ranges.
+    /// The inclusive lower bound. Only values of the same type match. Requires a range index.
     pub from: Option<String>,
-    /// Those with a lower value than this one.
+    /// The exclusive upper bound.
     pub until: Option<String>,
 }
 
@@ -31,15 +31,15 @@ pub struct Wanted {
 pub struct Found {
     /// Keys and documents, in the order of the index.
     pub documents: Vec<(Bytes, Bytes)>,
-    /// What [`Client::query`] takes for the next page; `None` when this was the last.
+    /// The cursor to pass to [`Client::query`] for the next page; `None` on the last page.
     pub next: Option<Bytes>,
-    /// How the page was come by.
+    /// The cost of the page.
     pub cost: QueryCost,
 }
 
 impl<W: ClusterWorld> Client<W> {
-    /// Finds up to `limit` documents; `after` is empty for the first page. Each is what a read of its key returns at this level. There is no
-    /// snapshot: a document that changes its value between two pages may be found twice, or not at all.
+    /// Returns up to `limit` documents; `after` is empty for the first page. Each document is what a read of its key would return at this
+    /// level. Pages share no snapshot: a document whose indexed value changes between pages may appear twice or not at all.
     pub async fn query(
         &mut self,
         wanted: &Wanted,
@@ -61,7 +61,7 @@ impl<W: ClusterWorld> Client<W> {
         .await
     }
 
-    /// How far the node is with the open step of a keyspace's documents, if there is one.
+    /// Returns the node's progress on the keyspace's active migration, if there is one.
     pub async fn migration(&mut self, keyspace: &str, timeout: Duration) -> Result<Option<MigrationState>, Failure> {
         let ask = ClientStatus { indexes_of: keyspace.to_string(), ..ClientStatus::default() };
         self.ask(Body::ClientStatus(ask), timeout, |reply| Ok(reply.documents.and_then(|said| said.migration)))
@@ -69,7 +69,7 @@ impl<W: ClusterWorld> Client<W> {
             .result
     }
 
-    /// How the indexes of a keyspace are on the node.
+    /// Returns the status of a keyspace's indexes on the node.
     pub async fn indexes(&mut self, keyspace: &str, timeout: Duration) -> Result<Vec<IndexState>, Failure> {
         let ask = ClientStatus { indexes_of: keyspace.to_string(), ..ClientStatus::default() };
         self.ask(Body::ClientStatus(ask), timeout, |reply| {

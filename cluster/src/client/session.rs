@@ -1,8 +1,8 @@
-//! What a client has seen of each key, so that it never reads something older, whichever replica answers (Terry et al. 1994: monotonic
-//! reads, read your writes).
+//! Session guarantees: tracks the newest version seen of each key, so that the client never reads an older one from any replica (Terry
+//! et al. 1994: monotonic reads, read your writes).
 //!
 //! ```text
-//!   put k ─▶ 7@n1     get k at one, token 7@n1 ─▶ n3 has 5@n2 ─▶ another replica is waited for ─▶ n2 has 7@n1
+//!   put k ─▶ 7@n1     get k at one, token 7@n1 ─▶ n3 has 5@n2 ─▶ wait for another replica ─▶ n2 has 7@n1
 //! ```
 
 use std::collections::BTreeMap;
@@ -11,10 +11,10 @@ use bytes::Bytes;
 
 use crate::versioning::Stamp;
 
-/// Keys of which the version is known for certain; of more the oldest half may be forgotten.
+/// The number of recent keys that are always tracked. Older ones are evicted a generation at a time.
 const KEYS: usize = 10_000;
 
-/// Versions that were seen last, and before.
+/// The versions seen, in two generations.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Session {
     now: BTreeMap<Bytes, Stamp>,

@@ -1,6 +1,6 @@
-//! The system tables of a node, as a client reads them: rows of JSON, so that newer nodes can tell more.
+//! Reads a node's system tables. Rows are JSON, so newer nodes can add columns.
 //!
-//! See [`crate::system::TABLES`] for what there is.
+//! [`crate::system::TABLES`] lists the tables.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ impl<W: ClusterWorld> Client<W> {
     ///
     /// # Errors
     ///
-    /// When there is no such table, the node does not answer, or it is of a build that has no system tables.
+    /// The table does not exist, the node does not respond, or the node predates system tables.
     pub async fn system_table(&mut self, table: &str, key: Bytes, timeout: Duration) -> Result<Vec<Value>, Failure> {
         let keyspace = self.keyspace.clone();
         let ask = ClientStatus { table: table.to_string(), key, keyspace, ..ClientStatus::default() };

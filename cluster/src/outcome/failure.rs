@@ -1,18 +1,18 @@
-//! Failures, as a client must tell them apart: what certainly did not happen, and what may have. A timeout is always of the
-//! second kind.
+//! Request failures. Clients must distinguish operations that were definitely not applied from those with an unknown outcome. A write
+//! that times out after it was sent has an unknown outcome.
 
 use crate::wire;
 
 /// Why an operation did not succeed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailureKind {
-    /// The request itself cannot be: an empty key, an impossible level, a value above the limit.
+    /// The request is invalid: for example an empty key, an impossible consistency level or an oversized value.
     BadRequest,
-    /// Too few answers in time.
+    /// Too few replicas responded in time.
     Timeout,
-    /// Replicas answered, and refused.
+    /// Replicas rejected the request.
     Refused,
-    /// The node has too much to do; nothing was begun.
+    /// The node is overloaded and did not start the request.
     Overloaded,
     /// A kind that this build does not know.
     Other,
@@ -22,31 +22,31 @@ pub enum FailureKind {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {reason}", if *.unknown { "unknown whether applied" } else { "not applied" })]
 pub struct Failure {
-    /// True: it may have been applied, or may yet be. False: it certainly was not and will not be.
+    /// True if the operation may have been applied or may still be. False if it was not and never will be.
     pub unknown: bool,
-    /// Why.
+    /// The category of the failure.
     pub kind: FailureKind,
-    /// For people: what happened and what to do.
+    /// A human-readable description and remedy.
     pub reason: String,
 }
 
 impl Failure {
-    /// It certainly was not applied and will not be.
+    /// A failure of an operation that was not applied and never will be.
     pub fn not_applied(kind: FailureKind, reason: impl Into<String>) -> Self {
         Self { unknown: false, kind, reason: reason.into() }
     }
 
-    /// It may have been applied, or may yet be.
+    /// A failure of an operation that may have been applied or may still be.
     pub fn unknown(kind: FailureKind, reason: impl Into<String>) -> Self {
         Self { unknown: true, kind, reason: reason.into() }
     }
 
-    /// The request cannot be.
+    /// An invalid request.
     pub fn bad_request(reason: impl ToString) -> Self {
         Self::not_applied(FailureKind::BadRequest, reason.to_string())
     }
 
-    /// The failure as a message.
+    /// Converts to the wire format.
     pub fn to_wire(&self) -> wire::Failure {
         let kind = match self.kind {
             FailureKind::Other => 0,
@@ -58,7 +58,7 @@ impl Failure {
         wire::Failure { certainly_not_applied: !self.unknown, kind, reason: self.reason.clone() }
     }
 
-    /// The failure of a message.
+    /// Converts from the wire format.
     pub fn from_wire(failure: wire::Failure) -> Self {
         let kind = match failure.kind {
             1 => FailureKind::BadRequest,

@@ -1,4 +1,4 @@
-//! Consistency levels: how many replicas must answer before the client does get its answer. Reads at R and writes at W meet
+//! Consistency levels: how many replicas must respond before the coordinator replies to the client. Read and write quorums intersect
 //! when R + W > N (Dynamo, section 4.5).
 
 use std::fmt;
@@ -7,30 +7,30 @@ use std::str::FromStr;
 /// How many of a key's N replicas an operation needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum Level {
-    /// A majority of them. The default, because it is safe: with it on both sides every read meets every write.
+    /// A majority. This is the default because quorum reads always intersect quorum writes.
     #[default]
     Quorum,
-    /// A majority of those in the data centre of the node that is asked: fast, and there while other data centres are out of
-    /// reach. What was written in one of them may be missing from such a read in another.
+    /// A majority of the replicas in the coordinator's data centre. It is fast and stays available when other data centres are
+    /// unreachable, but a read in one data centre may miss a write made in another.
     LocalQuorum,
-    /// Every one of them.
+    /// All replicas.
     All,
     /// Exactly this many; `one` is 1.
     Number(u8),
 }
 
-/// A level that cannot be.
+/// An invalid consistency level.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LevelError {
-    /// Not a level's name.
+    /// The name is not recognized.
     #[error("`{0}` is not a consistency level: use one, quorum, local_quorum, all or a number of replicas")]
     Unknown(String),
-    /// More replicas than there are.
+    /// The level exceeds the replication factor.
     #[error("the level asks for {asked} replicas, but each key has {replication}: use at most that many")]
     TooMany {
-        /// What was asked for.
+        /// The number of replicas requested.
         asked: u8,
-        /// N.
+        /// The replication factor.
         replication: usize,
     },
 }
@@ -39,7 +39,7 @@ impl Level {
     /// One replica.
     pub const ONE: Self = Self::Number(1);
 
-    /// How many replicas this level needs of `replication`; of a local quorum, those in the data centre.
+    /// The number of replicas required out of `replication`. For a local quorum, pass the replica count of the data centre.
     pub fn required(self, replication: usize) -> Result<usize, LevelError> {
         match self {
             Self::Quorum | Self::LocalQuorum => Ok(majority(replication)),
@@ -50,13 +50,13 @@ impl Level {
         }
     }
 
-    /// What messages carry of whoever leaves it to the keyspace.
+    /// The wire value that selects the keyspace's default level.
     pub const OF_KEYSPACE: u32 = u32::MAX - 1;
 
-    /// What messages carry of a local quorum.
+    /// The wire value of a local quorum.
     const LOCAL_QUORUM: u32 = u32::MAX - 2;
 
-    /// The level as messages carry it.
+    /// Converts to the wire format.
     pub fn to_wire(self) -> u32 {
         match self {
             Self::Quorum => 0,
@@ -66,7 +66,7 @@ impl Level {
         }
     }
 
-    /// The level of a message.
+    /// Converts from the wire format.
     pub fn from_wire(number: u32) -> Result<Self, LevelError> {
         match number {
             0 => Ok(Self::Quorum),
@@ -77,7 +77,7 @@ impl Level {
     }
 }
 
-/// The smallest number of `replication` replicas that any two sets of share one.
+/// The size of a majority of `replication` replicas. Any two majorities intersect.
 pub fn majority(replication: usize) -> usize {
     replication / 2 + 1
 }

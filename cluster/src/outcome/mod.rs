@@ -1,10 +1,10 @@
-//! What may be said of a request: how many replicas it waits for, what became of it, and who said what on the way. Shared by whoever
-//! asks, whoever coordinates and whoever agrees on metadata.
+//! Consistency levels, failures and consistency reports. These types are shared by the client, the coordinator and the metadata
+//! group.
 //!
 //! ```text
-//!   level     one, quorum, local_quorum, all, 2   how many must answer
-//!   failure   not applied, or unknown; why        never one for the other
-//!   report    n1 stored it after 0.6 ms, ...      whom it asked, and what they answered
+//!   level     one, quorum, local_quorum, all, 2   how many replicas must respond
+//!   failure   not applied, or unknown; why        the two are never conflated
+//!   report    n1 stored it after 0.6 ms, ...      which replicas were contacted, and their responses
 //! ```
 
 mod failure;
@@ -17,17 +17,17 @@ pub use failure::{Failure, FailureKind};
 pub use level::{Level, LevelError, majority};
 pub use report::{Answer, ConsistencyReport, Said};
 
-/// What an operation on one key came to.
+/// The outcome of an operation on one key.
 #[derive(Debug, Clone)]
 pub struct Completed<T> {
     /// The result.
     pub result: Result<T, Failure>,
-    /// Who was asked and who answered; `None` when nobody was.
+    /// The replicas contacted and their responses; `None` if none was contacted.
     pub report: Option<ConsistencyReport>,
 }
 
 impl<T> Completed<T> {
-    /// The same for whoever had `waited` before the coordinator began.
+    /// Adds the time spent queued before the coordinator started.
     pub(crate) fn after(mut self, waited: Duration) -> Self {
         if let Some(report) = &mut self.report {
             report.took_micros += waited.as_micros() as u64;

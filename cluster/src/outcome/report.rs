@@ -1,7 +1,6 @@
-//! The consistency report: for one operation, who was asked, who answered when with which version, what was repaired.
+//! The consistency report of one operation: the replicas contacted, the time and version of each response, and the read repairs.
 //!
-//! It is filled while the operation runs and read by people (`stormglass get --report`), by the laboratory, and by anyone
-//! who wants to know why an answer was what it was.
+//! The coordinator fills it in while the operation runs. Users (`stormglass get --report`) and the simulator read it to explain a result.
 
 use std::collections::BTreeMap;
 
@@ -10,40 +9,40 @@ use crate::versioning::Stamp;
 use crate::wire;
 use crate::world::NodeId;
 
-/// What a replica said.
+/// A replica's response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Said {
-    /// Nothing, by the time the coordinator decided.
+    /// No response by the time the coordinator decided.
     Nothing,
-    /// To a read: this version, or that it has none.
+    /// Read: the version that the replica holds, if any.
     Holds(Option<Stamp>),
-    /// To a write: stored.
+    /// Write: stored.
     Applied,
-    /// To a write: a newer version is there, which the write lost to.
+    /// Write: superseded by this newer version.
     Superseded(Stamp),
-    /// It did not do it, and why.
+    /// Rejected, with the reason.
     Refused(String),
 }
 
 /// One replica's part in an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// What it said.
+    /// The response.
     pub said: Said,
-    /// When, in microseconds after the request's arrival at the coordinator; `None` while it has said nothing.
+    /// Microseconds from the request's arrival at the coordinator to the response; `None` if there was no response.
     pub after_micros: Option<u64>,
-    /// Whether it was brought up to date before the client got its answer.
+    /// Whether the replica was repaired before the coordinator replied to the client.
     pub repaired: bool,
 }
 
 /// The report of one operation on one key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConsistencyReport {
-    /// The level asked for.
+    /// The requested consistency level.
     pub level: Level,
-    /// How many replicas that needs.
+    /// The number of replicas that the level requires.
     pub required: usize,
-    /// Who coordinated.
+    /// The coordinating node.
     pub coordinator: NodeId,
     /// Every replica that was asked.
     pub answers: BTreeMap<NodeId, Answer>,
@@ -52,15 +51,15 @@ pub struct ConsistencyReport {
 }
 
 impl Answer {
-    /// Whether the replica did what it was asked, or said what it holds.
+    /// Whether the replica responded without rejecting the request.
     pub fn has_answered(&self) -> bool {
         !matches!(self.said, Said::Nothing | Said::Refused(_))
     }
 }
 
 impl ConsistencyReport {
-    /// The answer that made up the number that the level needs: when it came, in microseconds after the request's arrival, and whose it
-    /// was. `None` when too few have answered.
+    /// The response that completed the quorum: its time in microseconds after the request's arrival, and its sender. `None` if too few
+    /// replicas responded.
     pub fn decisive(&self) -> Option<(u64, NodeId)> {
         let answered = self.answers.iter().filter(|(_, answer)| answer.has_answered());
         let mut answered: Vec<(u64, NodeId)> =
@@ -69,14 +68,14 @@ impl ConsistencyReport {
         answered.get(self.required.checked_sub(1)?).copied()
     }
 
-    /// A report of an operation that has asked `replicas` and heard nothing yet.
+    /// Creates a report with no responses from `replicas` yet.
     pub fn new(coordinator: NodeId, level: Level, required: usize, replicas: &[NodeId]) -> Self {
         let silent = Answer { said: Said::Nothing, after_micros: None, repaired: false };
         let answers = replicas.iter().map(|replica| (*replica, silent.clone())).collect();
         Self { level, required, coordinator, answers, took_micros: 0 }
     }
 
-    /// Notes what `node` said; later words of the same node do not change its first.
+    /// Records the first response of `node`. Later ones are ignored.
     pub(crate) fn note(&mut self, node: NodeId, said: Said, after_micros: u64) {
         if let Some(answer) = self.answers.get_mut(&node)
             && answer.said == Said::Nothing
@@ -92,17 +91,17 @@ impl ConsistencyReport {
         }
     }
 
-    /// The replicas that said nothing.
+    /// The replicas that did not respond.
     pub fn silent(&self) -> Vec<NodeId> {
         self.answers.iter().filter(|(_, answer)| answer.said == Said::Nothing).map(|(node, _)| *node).collect()
     }
 
-    /// The replicas that were brought up to date before the answer.
+    /// The replicas that were repaired before the reply.
     pub fn repaired(&self) -> Vec<NodeId> {
         self.answers.iter().filter(|(_, answer)| answer.repaired).map(|(node, _)| *node).collect()
     }
 
-    /// The report as a message.
+    /// Converts to the wire format.
     pub fn to_wire(&self) -> wire::Report {
         let asked = self.answers.iter().map(|(node, answer)| {
             let (said, version, reason) = match &answer.said {
@@ -130,7 +129,7 @@ impl ConsistencyReport {
         }
     }
 
-    /// The report of a message; `None` when it holds numbers that no report has.
+    /// Converts from the wire format; `None` if a field is out of range.
     pub fn from_wire(report: &wire::Report) -> Option<Self> {
         let mut answers = BTreeMap::new();
         for asked in &report.asked {

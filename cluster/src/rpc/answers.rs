@@ -1,7 +1,7 @@
-//! Room for what replicas answer to reads: nobody knows how large a row is before it is there, but it is much like those before it.
+//! The memory budget for replica responses to reads. Row sizes are unknown in advance, so recent rows provide the estimate.
 //!
 //! ```text
-//!   a read at three replicas ──▶ 3 x the largest row of late ──▶ room? ──▶ asked          no: it waits for others to end, as long as it may
+//!   a read of three replicas ──▶ reserve 3 x the largest recent row ──▶ send          budget exhausted: wait until the timeout
 //! ```
 
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,17 +10,17 @@ use std::time::Duration;
 use engine::world::Clock;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// What the answers of all reads in progress may measure.
+/// The total budget for all reads in progress.
 const BYTES: usize = 32 << 20;
 
-/// One permit is so many bytes.
+/// Bytes per semaphore permit.
 const UNIT: usize = 1 << 10;
 
-/// See the module.
+/// A memory budget for read responses.
 #[derive(Debug)]
 pub(crate) struct Answers {
     room: Semaphore,
-    /// The largest row of late, in bytes.
+    /// The size of the largest recent row, in bytes.
     large: AtomicUsize,
 }
 
@@ -31,7 +31,7 @@ impl Default for Answers {
 }
 
 impl Answers {
-    /// Room for the rows of so many replicas, and how long it was waited for; `None` when there was none in time.
+    /// Reserves memory for one row per replica. Returns the permit and the time waited, or `None` on timeout.
     pub(crate) async fn hold(
         &self,
         replicas: usize,
@@ -51,12 +51,12 @@ impl Answers {
         }
     }
 
-    /// What is kept free for answers now.
+    /// The bytes currently reserved.
     pub(crate) fn bytes(&self) -> usize {
         BYTES - self.room.available_permits() * UNIT
     }
 
-    /// A row was so large. Large ones are forgotten slowly.
+    /// Records a row size. The estimate rises immediately and decays slowly.
     pub(crate) fn note(&self, bytes: usize) {
         let before = self.large.load(Ordering::Relaxed);
         self.large.store(bytes.max(before - before / 64), Ordering::Relaxed);

@@ -1,9 +1,8 @@
-//! At most once: a client's request runs once, however many copies of it the network makes.
+//! At-most-once execution of client requests, even if the network duplicates them.
 //!
-//! A client numbers its requests upwards from 1 and never uses a number twice (a restarted client has a new identity). For
-//! each client the node remembers the highest number and which of the 128 numbers below it have been seen; a number further
-//! below is taken for a copy. Clients that were silent longest are forgotten when there are too many; a copy that is older
-//! than that would run again, which is why the bound is generous.
+//! A client numbers its requests from 1 and never reuses a number (a restarted client has a new identity). For each client the node
+//! keeps the highest number and a 128-bit window of the numbers seen; anything below the window is treated as a duplicate. When there
+//! are too many clients, the least recently active are evicted. A duplicate from an evicted client would run again, so the limit is high.
 
 use std::collections::BTreeMap;
 
@@ -17,11 +16,11 @@ struct Seen {
     highest: u64,
     /// Bit i: `highest - i` was seen.
     window: u128,
-    /// When the client was last heard, in requests that this node has seen.
+    /// The node's request count at this client's last request.
     heard: u64,
 }
 
-/// What has been seen of each client.
+/// The deduplication window of each client.
 #[derive(Debug, Default)]
 pub(crate) struct Duplicates {
     clients: BTreeMap<ClientId, Seen>,
@@ -29,7 +28,7 @@ pub(crate) struct Duplicates {
 }
 
 impl Duplicates {
-    /// Whether this is the first copy of a request; from now on it is not.
+    /// Records a request. Returns false for a duplicate.
     pub(crate) fn is_first(&mut self, client: ClientId, request: u64) -> bool {
         self.heard += 1;
         if self.clients.len() >= CLIENTS_MAX && !self.clients.contains_key(&client) {
@@ -51,7 +50,7 @@ impl Duplicates {
         true
     }
 
-    /// Forgets the half of the clients that were silent longest.
+    /// Evicts the least recently active half of the clients.
     fn forget_silent(&mut self) {
         let mut heard: Vec<u64> = self.clients.values().map(|seen| seen.heard).collect();
         heard.sort_unstable();

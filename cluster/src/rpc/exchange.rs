@@ -1,12 +1,11 @@
-//! Matching replies to what was asked. One exchange may ask many nodes; its replies wait in one queue, and are forgotten
-//! with it.
+//! Matches replies to requests. An exchange may address many nodes; its replies share one queue, which is dropped with it.
 //!
 //! ```text
-//!   deliver(number) ──▶ open exchanges: number ─▶ [ reply, reply ] + who waits ──▶ reply().await
+//!   deliver(number) ──▶ open exchanges: number ─▶ [ reply, reply ] + waker ──▶ reply().await
 //! ```
 //!
-//! The queues stand in the table itself: an operation opens an exchange or two, each for a handful of replies, and a channel
-//! for each would cost more than what it carries.
+//! The queues are stored inline in the table. An operation opens one or two exchanges with a few replies each, so a channel per exchange
+//! would be too expensive.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
@@ -28,14 +27,14 @@ struct Open<R> {
     replies_to: BTreeMap<u64, Replies<R>>,
 }
 
-/// What has come and was not taken yet, or who waits for it.
+/// Queued replies and the task waiting for them.
 #[derive(Debug)]
 struct Replies<R> {
     arrived: VecDeque<(NodeId, R)>,
     waiting: Option<Waker>,
 }
 
-/// One question, asked of one node or of many. Dropping it forgets it.
+/// One request to one or more nodes. Dropping it unregisters it.
 #[derive(Debug)]
 pub(crate) struct Exchange<R = ReplicaReply> {
     number: u64,
@@ -54,7 +53,7 @@ impl<R> Exchanges<R> {
         Self { open: Arc::new(Mutex::new(Open { next: first, replies_to: BTreeMap::new() })) }
     }
 
-    /// Opens an exchange with a number of its own.
+    /// Opens an exchange with a unique number.
     pub(crate) fn open(&self) -> Exchange<R> {
         let mut open = self.lock();
         let number = open.next;
@@ -65,7 +64,7 @@ impl<R> Exchanges<R> {
         Exchange { number, exchanges: self.clone() }
     }
 
-    /// Hands a reply to its exchange; false when nobody waits for it any more.
+    /// Delivers a reply. Returns false if its exchange is closed.
     pub(crate) fn deliver(&self, number: u64, from: NodeId, reply: R) -> bool {
         let mut open = self.lock();
         let Some(replies) = open.replies_to.get_mut(&number) else { return false };
@@ -79,18 +78,18 @@ impl<R> Exchanges<R> {
     }
 
     fn lock(&self) -> MutexGuard<'_, Open<R>> {
-        // Nothing panics while it holds the lock; a map that was left by a panic elsewhere is still whole.
+        // Nothing panics while holding the lock, so the map is consistent even if the mutex is poisoned.
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl<R> Exchange<R> {
-    /// What the asked must repeat in their replies.
+    /// The request id that replies must echo.
     pub(crate) fn number(&self) -> u64 {
         self.number
     }
 
-    /// The next reply. Never ends by itself: pair it with a deadline. Dropping the future loses nothing.
+    /// Waits for the next reply. It has no timeout, so pair it with a deadline. Cancel-safe.
     pub(crate) async fn reply(&mut self) -> (NodeId, R) {
         poll_fn(|context| {
             let mut open = self.exchanges.lock();
@@ -111,7 +110,7 @@ impl<R> Exchange<R> {
 impl<R> Drop for Exchange<R> {
     fn drop(&mut self) {
         let forgotten = self.exchanges.lock().replies_to.remove(&self.number);
-        // As a channel that closes: whoever waited looks again.
+        // Wake the waiter, as closing a channel would.
         if let Some(waiting) = forgotten.and_then(|replies| replies.waiting) {
             waiting.wake();
         }

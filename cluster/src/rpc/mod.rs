@@ -1,14 +1,15 @@
-//! Requests and answers over a network that promises nothing: matching, deadlines' raw material, deduplication.
+//! Request-response messaging over an unreliable network: reply matching, deduplication and admission control.
 //!
 //! ```text
-//!   coordinator ── Exchange 17: ReplicaGet ──▶ n2, n3, n4        every reply that repeats 17 lands in the exchange;
-//!               ◀── 17: ReplicaReply (n3), (n2) ──               one that comes after it was dropped is ignored
+//!   coordinator ── Exchange 17: ReplicaGet ──▶ n2, n3, n4        replies that echo 17 are queued in the exchange;
+//!               ◀── 17: ReplicaReply (n3), (n2) ──               replies that arrive after it is dropped are ignored
 //!
-//!   client c7 ── request 41 ──▶ node          the first copy runs; [`Duplicates`] drops every other copy
+//!   client c7 ── request 41 ──▶ node          the request runs once; [`Duplicates`] drops duplicates
 //! ```
 //!
-//! A put between nodes is answered once ([`RecentRequests`]): a later copy's refusal must not pass for the first copy's. A
-//! request of a client runs once ([`Duplicates`]), because each execution would give it a new stamp. Work in progress is bounded ([`Slots`]). Nothing is retried here: whoever asked knows whether that is right.
+//! A put between nodes gets one reply ([`RecentRequests`]), so that a rejected duplicate is not mistaken for the original. A client
+//! request runs once ([`Duplicates`]), because each execution would get a new stamp. [`Slots`] bounds the work in progress. This module
+//! never retries; only the caller knows whether that is safe.
 
 mod answers;
 mod duplicates;

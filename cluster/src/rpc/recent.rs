@@ -1,11 +1,11 @@
-//! At most once between nodes: a replica runs the first copy of a put and drops every other, and so does whoever is asked for a change
-//! of the metadata. Its second copy may find a leader where the first was sent on, and its sender has been told that nothing was changed.
+//! At-most-once execution between nodes, for replica puts and forwarded metadata changes. A duplicate metadata change could otherwise be
+//! applied by a new leader after its sender was told that nothing changed.
 //!
-//! Storing a stamped row twice would do no harm. Answering twice would: a late copy may be refused "for certain" (the engine
-//! has stopped, the slots are taken, a clock was set) although the first copy was stored, and the refusal may overtake the
-//! first answer. So there is one answer a request; when it is lost, the outcome is unknown, which is true.
+//! Storing a stamped row twice is harmless, but replying twice is not. A late duplicate may be rejected as "not applied" (engine stopped,
+//! no free slot, clock jump) although the original was stored, and that rejection may overtake the first reply. So each request gets one
+//! reply; if it is lost, the outcome is correctly reported as unknown.
 //!
-//! The last 65,536 of each kind are remembered. Copies arrive within the network's longest delay, and never across a restart.
+//! The last 65,536 requests of each kind are remembered. Duplicates arrive within the maximum network delay and never across a restart.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -13,7 +13,7 @@ use crate::world::NodeId;
 
 const REMEMBERED_MAX: usize = 65_536;
 
-/// The requests of other nodes that were seen lately.
+/// Recently seen requests from other nodes.
 #[derive(Debug, Default)]
 pub(crate) struct RecentRequests {
     seen: BTreeSet<(NodeId, u64)>,
@@ -21,7 +21,7 @@ pub(crate) struct RecentRequests {
 }
 
 impl RecentRequests {
-    /// Whether this is the first copy of a request; from now on it is not.
+    /// Records a request. Returns false for a duplicate.
     pub(crate) fn is_first(&mut self, from: NodeId, request: u64) -> bool {
         if !self.seen.insert((from, request)) {
             return false;

@@ -1,10 +1,10 @@
-//! A bound on work in progress: whoever gets no slot is refused before anything is begun, which is the only moment at which
+//! Admission control: bounds the work in progress. A request without a slot is rejected before it starts, the only point at which
 //! "not applied" is certain.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// So many at once.
+/// A limit on concurrent tasks and on the bytes that they hold.
 #[derive(Debug, Clone)]
 pub(crate) struct Slots {
     taken: Arc<Taken>,
@@ -18,7 +18,7 @@ struct Taken {
     bytes: AtomicUsize,
 }
 
-/// One of them, given back when dropped, also by a task that ends early.
+/// An acquired slot. Released on drop, even if its task ends early.
 #[derive(Debug)]
 pub(crate) struct Slot {
     taken: Arc<Taken>,
@@ -30,22 +30,21 @@ impl Slots {
         Self::within(most, usize::MAX)
     }
 
-    /// So many, which may hold so many bytes together.
+    /// Allows `most` slots that hold at most `bytes_most` in total.
     pub(crate) fn within(most: usize, bytes_most: usize) -> Self {
         Self { taken: Arc::default(), most, bytes_most }
     }
 
-    /// How many there are.
+    /// The capacity.
     pub(crate) fn most(&self) -> usize {
         self.most
     }
 
-    /// How many are taken now.
     pub(crate) fn taken(&self) -> usize {
         self.taken.slots.load(Ordering::Relaxed)
     }
 
-    /// What those who have one hold.
+    /// The bytes held by all acquired slots.
     pub(crate) fn bytes(&self) -> usize {
         self.taken.bytes.load(Ordering::Relaxed)
     }
@@ -55,7 +54,7 @@ impl Slots {
         self.take_with(0)
     }
 
-    /// The same for something that holds memory. One is given however much that is, when nobody else has any.
+    /// Acquires a slot that holds `bytes`. The byte limit is waived if no other slot holds any.
     pub(crate) fn take_with(&self, bytes: usize) -> Option<Slot> {
         let slot = Slot { taken: self.taken.clone(), bytes };
         let is_free = self.taken.slots.fetch_add(1, Ordering::Relaxed) < self.most;

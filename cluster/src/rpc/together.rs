@@ -1,12 +1,12 @@
-//! Several requests that make progress side by side, in one task.
+//! Runs several futures concurrently in one task.
 //!
-//! All are polled whenever one of them can go on, in their order: what happens is the same in every run. Meant for some dozens.
+//! Every wakeup polls all pending futures in order, which is deterministic. Intended for up to a few dozen futures.
 
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::Poll;
 
-/// Waits for all of these; their outputs stand in the same order.
+/// Waits for all futures and returns their outputs in input order.
 pub(crate) async fn together<F: Future>(mut parts: Vec<Pin<Box<F>>>) -> Vec<F::Output> {
     let mut done: Vec<Option<F::Output>> = parts.iter().map(|_| None).collect();
     poll_fn(|context| {

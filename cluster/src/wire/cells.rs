@@ -1,7 +1,7 @@
-//! What clients ask of cells, and coordinators of replicas. As in `messages.rs`, tags are never reused.
+//! Messages for reading wide-column cells. As in `messages.rs`, tags are never reused.
 //!
 //! ```text
-//!   client ──ClientCells──▶ node ──ReplicaCells──▶ the replicas of the rows       a cell is written by ClientPut, and deleted by ClientDelete
+//!   client ──ClientCells──▶ node ──ReplicaCells──▶ the replicas of the rows       cell writes use ClientPut and ClientDelete
 //! ```
 
 use bytes::Bytes;
@@ -11,13 +11,13 @@ use crate::cells::{Resume, Selection};
 /// Reads cells of a wide keyspace.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ClientCells {
-    /// Which.
+    /// The cells to read.
     #[prost(message, optional, tag = "1")]
     pub selection: Option<Selection>,
-    /// The level asked for, for each cell.
+    /// The consistency level, applied to each cell.
     #[prost(uint32, tag = "2")]
     pub level: u32,
-    /// How long the coordinator may try, in microseconds.
+    /// The coordinator's timeout, in microseconds.
     #[prost(uint64, tag = "3")]
     pub timeout_micros: u64,
     /// The name of the keyspace.
@@ -25,7 +25,7 @@ pub struct ClientCells {
     pub keyspace: String,
 }
 
-/// A page of them.
+/// A page of cells.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct CellsPage {
     /// Keys and values, in the order that was asked for.
@@ -34,24 +34,24 @@ pub struct CellsPage {
     /// Where the next page begins, if there is one.
     #[prost(message, optional, tag = "2")]
     pub next: Option<Resume>,
-    /// What each replica that answered has read.
+    /// The read cost on each replica that responded.
     #[prost(message, repeated, tag = "3")]
     pub costs: Vec<CellsCost>,
 }
 
-/// Reads cells of one replica, with the deletions that they depend on.
+/// Reads cells from one replica, with the tombstones that affect them.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaCells {
-    /// Which. Backwards only the beginnings of the rows are answered.
+    /// The cells to read. A reverse read returns only the start of each row.
     #[prost(message, optional, tag = "1")]
     pub selection: Option<Selection>,
-    /// The one partition that they are in; none for all that the replica holds.
+    /// The partition to read; absent for all that the replica holds.
     #[prost(uint32, optional, tag = "2")]
     pub partition: Option<u32>,
-    /// The time by which cells are too old, in microseconds since 1970.
+    /// The time against which retention is evaluated, in microseconds since 1970.
     #[prost(uint64, tag = "3")]
     pub now_micros: u64,
-    /// Of each column all cells, however few are wanted: the first few were deleted elsewhere.
+    /// Returns all versions of each column, ignoring the version limit, because the newest were deleted on another replica.
     #[prost(bool, tag = "4")]
     pub whole: bool,
 }
@@ -67,25 +67,25 @@ pub struct KeyValue {
     pub value: Bytes,
 }
 
-/// What a replica has read to answer.
+/// The cost of a cell read on one replica.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct CellsCost {
     /// Which replica.
     #[prost(uint32, tag = "1")]
     pub node: u32,
-    /// Cells and deletions that it looked at.
+    /// Cells and tombstones examined.
     #[prost(uint64, tag = "2")]
     pub looked_at: u64,
-    /// Those that it sent.
+    /// Cells and tombstones returned.
     #[prost(uint64, tag = "3")]
     pub sent: u64,
-    /// How often it went on at a later key, without reading what lies in between.
+    /// Seeks that skipped ahead to a later key.
     #[prost(uint64, tag = "4")]
     pub skips: u64,
-    /// Blocks that it looked into.
+    /// Blocks accessed.
     #[prost(uint64, tag = "5")]
     pub blocks: u64,
-    /// Those of them that were in its cache.
+    /// Block cache hits.
     #[prost(uint64, tag = "6")]
     pub blocks_cached: u64,
     /// Bytes that it read from files.
@@ -97,7 +97,7 @@ pub struct CellsCost {
 }
 
 impl CellsCost {
-    /// The sum of what one replica has read for several answers.
+    /// Combines the costs of two responses from the same replica.
     pub fn and(self, other: Self) -> Self {
         Self {
             node: self.node,

@@ -1,51 +1,51 @@
-//! What clients ask and hear of documents: queries by an index, and how indexes and migrations are on a node. As in `messages.rs`, tags are never
+//! Messages for document keyspaces: index queries, index status and migration status. As in `messages.rs`, tags are never
 //! reused.
 
-/// What is answered of documents, beside what all answers have.
+/// The document-specific fields of a client reply.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct DocumentReply {
-    /// Scan by an index: how the page was come by.
+    /// Index query: the cost of the page.
     #[prost(message, optional, tag = "1")]
     pub query_cost: Option<QueryCost>,
     /// Status: the indexes that were asked for.
     #[prost(message, repeated, tag = "2")]
     pub indexes: Vec<IndexState>,
-    /// Put and change: what is wrong with the document, which was written all the same.
+    /// Put and change: schema violations in a document that was written anyway.
     #[prost(string, repeated, tag = "3")]
     pub warnings: Vec<String>,
-    /// Status: how far the open step of these documents is.
+    /// Status: the progress of the keyspace's active migration.
     #[prost(message, optional, tag = "4")]
     pub migration: Option<MigrationState>,
-    /// Get and change: in which shape documents are served (the number of the open migration's last change); 0 for that in which they are stored.
+    /// Get and change: the schema version served (the number of the active migration's last change); 0 if documents are served as stored.
     #[prost(uint64, tag = "5")]
     pub shape: u64,
 }
 
 impl DocumentReply {
-    /// As replies carry it: most say nothing of documents.
+    /// Boxes the fields for a reply; `None` in the common case that all are empty.
     pub(crate) fn boxed(self) -> Option<Box<Self>> {
         (self != Self::default()).then(|| Box::new(self))
     }
 }
 
-/// Documents that are wanted by the value at some path. Values are JSON.
+/// A secondary index query. Values are JSON.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct IndexQuery {
     /// The name of the index, or the path that it is on.
     #[prost(string, tag = "1")]
     pub on: String,
-    /// This value.
+    /// Matches exactly this value.
     #[prost(string, optional, tag = "2")]
     pub equals: Option<String>,
-    /// This one, or a higher one of the same type.
+    /// The inclusive lower bound. Only values of the same type match.
     #[prost(string, optional, tag = "3")]
     pub from: Option<String>,
-    /// Only lower ones.
+    /// The exclusive upper bound.
     #[prost(string, optional, tag = "4")]
     pub until: Option<String>,
 }
 
-/// How a page of a query was come by.
+/// The cost of one page of an index query.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct QueryCost {
     /// The name of the index.
@@ -57,7 +57,7 @@ pub struct QueryCost {
     /// Nodes whose pages were used.
     #[prost(uint32, tag = "3")]
     pub nodes: u32,
-    /// Documents that these have sent.
+    /// Documents returned by those nodes.
     #[prost(uint32, tag = "4")]
     pub sent: u32,
     /// Documents that were read again, because replicas did not agree on them.
@@ -65,7 +65,7 @@ pub struct QueryCost {
     pub read_again: u32,
 }
 
-/// An index as one node has it, and what it has cost there since the node was started.
+/// The status of an index on one node, and its costs since the node started.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct IndexState {
     /// Its name.
@@ -74,16 +74,16 @@ pub struct IndexState {
     /// The path that it is on.
     #[prost(string, tag = "2")]
     pub path: String,
-    /// Whether it finds ranges.
+    /// Whether it supports range queries.
     #[prost(bool, tag = "3")]
     pub range: bool,
-    /// Whether each element of an array counts.
+    /// Whether each array element is indexed separately.
     #[prost(bool, tag = "4")]
     pub each: bool,
     /// Partitions that are done, while it is being built.
     #[prost(uint32, tag = "5")]
     pub partitions_built: u32,
-    /// Of so many; 0 when it is built.
+    /// The total number of partitions to build; 0 once the index is built.
     #[prost(uint32, tag = "6")]
     pub partitions_to_build: u32,
     /// Pages that queries have read.
@@ -103,31 +103,31 @@ pub struct IndexState {
     pub entry_bytes: u64,
 }
 
-/// How far a node is with the documents of a keyspace that get another shape.
+/// The progress of a document migration on one node.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct MigrationState {
-    /// Which step.
+    /// The migration number.
     #[prost(uint32, tag = "1")]
     pub number: u32,
-    /// Whether they get their old shape back.
+    /// Whether the migration is being rolled back.
     #[prost(bool, tag = "2")]
     pub is_undone: bool,
-    /// Whether an operator lets it rest.
+    /// Whether an operator has paused it.
     #[prost(bool, tag = "3")]
     pub is_paused: bool,
-    /// Whether it is this node that rewrites them.
+    /// Whether this node runs the backfill.
     #[prost(bool, tag = "4")]
     pub is_rewriting: bool,
-    /// Documents that it has looked at in this pass.
+    /// Documents scanned in this pass.
     #[prost(uint64, tag = "5")]
     pub seen: u64,
     /// Documents that it has rewritten.
     #[prost(uint64, tag = "6")]
     pub rewritten: u64,
-    /// Whether it has found none of the old shape any more.
+    /// Whether no documents in the old schema version remain.
     #[prost(bool, tag = "7")]
     pub is_done: bool,
-    /// How often it has looked at all of them.
+    /// The number of full passes over the documents.
     #[prost(uint64, tag = "8")]
     pub passes: u64,
 }

@@ -1,12 +1,11 @@
-//! What members of the metadata group tell each other, as bytes: messages of `raft`, and the entries that they and the disk
-//! carry.
+//! The wire format of the metadata group's `raft` messages, and of log entries both in messages and on disk.
 //!
 //! ```text
 //!   GroupMessage { cluster, from_disk, to_disk, term, ..., said }        Entry { index, term, command | membership | nothing }
-//!                  ╰──────────────┴─ whoever they are not meant for says who it is (Stranger), and does nothing else
+//!                  ╰──────────────┴─ on a mismatch, the receiver only replies with its identity (Stranger)
 //! ```
 //!
-//! A message that lacks something, or names what this build does not know, is none: the group goes on as if it had been lost.
+//! A message with a missing field or an unknown variant is dropped, as if the network had lost it.
 
 use std::collections::BTreeSet;
 
@@ -18,30 +17,30 @@ use crate::world::NodeId;
 /// A message between two members of the metadata group.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct GroupMessage {
-    /// Whose group.
+    /// The cluster id.
     #[prost(fixed64, tag = "1")]
     pub cluster: u64,
-    /// The disk of whoever says it.
+    /// The sender's disk id.
     #[prost(fixed64, tag = "2")]
     pub from_disk: u64,
-    /// The disk that it is meant for: a node that came back without its data is not the one that voted.
+    /// The receiver's expected disk id. A node that returns without its data is not the member that voted.
     #[prost(fixed64, tag = "3")]
     pub to_disk: u64,
-    /// The sender's term, or that of the election to come.
+    /// The sender's term, or for a pre-vote the proposed term.
     #[prost(uint64, tag = "4")]
     pub term: u64,
-    /// Where the sender listens, in what is no answer: whoever is new does not know yet.
+    /// The sender's listen address, which a new member does not know yet. Empty in replies.
     #[prost(string, tag = "5")]
     pub address: String,
-    /// The cluster that this one went on from when most of its voters were gone, if it did: its members belong to this one now.
+    /// The id of the cluster that this one was force-recovered from after quorum loss, if any. Its members now belong to this cluster.
     #[prost(fixed64, tag = "6")]
     pub follows: u64,
-    /// What it says.
+    /// The payload.
     #[prost(oneof = "Said", tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22")]
     pub said: Option<Said>,
 }
 
-/// See [`MessageBody`], whose variants these are.
+/// The wire form of [`MessageBody`], variant by variant.
 #[derive(Clone, PartialEq, prost::Oneof)]
 #[allow(missing_docs, reason = "documented where they are decided upon")]
 pub enum Said {
@@ -82,35 +81,35 @@ pub struct Candidacy {
     /// Its term.
     #[prost(uint64, tag = "2")]
     pub last_term: u64,
-    /// Whether the leader wants this election.
+    /// Whether the leader requested this election (leadership transfer).
     #[prost(bool, tag = "3")]
     pub is_asked_for: bool,
 }
 
-/// Entries, and where they belong.
+/// Raft AppendEntries.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Append {
-    /// The entry before them.
+    /// The index of the preceding entry.
     #[prost(uint64, tag = "1")]
     pub previous_index: u64,
     /// Its term.
     #[prost(uint64, tag = "2")]
     pub previous_term: u64,
-    /// In order.
+    /// The entries, in log order.
     #[prost(message, repeated, tag = "3")]
     pub entries: Vec<Entry>,
-    /// What is committed.
+    /// The commit index.
     #[prost(uint64, tag = "4")]
     pub committed: u64,
 }
 
-/// Where a follower's log may still be the leader's.
+/// A rejected append, with a hint at where the follower's log may match the leader's.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct Conflict {
-    /// The entry that was said to be before the others.
+    /// The `previous_index` of the rejected append.
     #[prost(uint64, tag = "1")]
     pub previous_index: u64,
-    /// The last one that may be the same.
+    /// The last index that may match.
     #[prost(uint64, tag = "2")]
     pub index: u64,
     /// Its term.
@@ -118,50 +117,50 @@ pub struct Conflict {
     pub term: u64,
 }
 
-/// The leader lives.
+/// A leader heartbeat.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct Heartbeat {
-    /// What is committed.
+    /// The commit index.
     #[prost(uint64, tag = "1")]
     pub committed: u64,
-    /// The last round of reads.
+    /// The latest read round.
     #[prost(uint64, tag = "2")]
     pub round: u64,
 }
 
-/// A piece of a snapshot.
+/// A chunk of a snapshot.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Piece {
-    /// The last entry that the snapshot stands for.
+    /// The last log index included in the snapshot.
     #[prost(uint64, tag = "1")]
     pub index: u64,
     /// Its term.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// The members then.
+    /// The membership at that index.
     #[prost(message, optional, tag = "3")]
     pub members: Option<Members>,
-    /// Where the piece begins.
+    /// The byte offset of the chunk.
     #[prost(uint64, tag = "4")]
     pub offset: u64,
-    /// The piece.
+    /// The chunk.
     #[prost(bytes = "bytes", tag = "5")]
     pub data: Bytes,
-    /// Bytes of the whole.
+    /// The size of the whole snapshot.
     #[prost(uint64, tag = "6")]
     pub total_bytes: u64,
-    /// CRC-32 of the piece.
+    /// CRC-32 of the chunk.
     #[prost(fixed32, tag = "7")]
     pub checksum: u32,
 }
 
-/// How much of a snapshot is there.
+/// Acknowledges snapshot chunks.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct Received {
-    /// The last entry that it stands for.
+    /// The last log index included in the snapshot.
     #[prost(uint64, tag = "1")]
     pub index: u64,
-    /// Where the next piece begins.
+    /// The offset of the next chunk expected.
     #[prost(uint64, tag = "2")]
     pub offset: u64,
 }
@@ -169,24 +168,24 @@ pub struct Received {
 /// An entry of the log.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Entry {
-    /// Its place.
+    /// The log index.
     #[prost(uint64, tag = "1")]
     pub index: u64,
     /// The term of the leader that wrote it.
     #[prost(uint64, tag = "2")]
     pub term: u64,
-    /// What it does; an entry that does nothing has neither.
+    /// The payload; absent for a no-op entry.
     #[prost(oneof = "Does", tags = "3, 4")]
     pub does: Option<Does>,
 }
 
-/// What an entry does.
+/// The payload of a log entry.
 #[derive(Clone, PartialEq, prost::Oneof)]
 pub enum Does {
     /// A command of the state machine.
     #[prost(bytes = "bytes", tag = "3")]
     Command(Bytes),
-    /// Makes these the members.
+    /// A membership change.
     #[prost(message, tag = "4")]
     Members(Members),
 }
@@ -194,18 +193,18 @@ pub enum Does {
 /// The members of the group, by number.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Members {
-    /// Whose votes count.
+    /// The voting members.
     #[prost(uint32, repeated, tag = "1")]
     pub voters: Vec<u32>,
-    /// Whose votes count until they have left.
+    /// The voters of the old configuration during joint consensus.
     #[prost(uint32, repeated, tag = "2")]
     pub outgoing: Vec<u32>,
-    /// Who gets the log.
+    /// Non-voting members that replicate the log.
     #[prost(uint32, repeated, tag = "3")]
     pub learners: Vec<u32>,
 }
 
-/// The answer of a node that a message was not meant for: who it is.
+/// The identity of a node that received a message meant for another cluster or disk.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Stranger {
     /// Its cluster; 0 for none yet.
@@ -214,30 +213,30 @@ pub struct Stranger {
     /// Its disk.
     #[prost(fixed64, tag = "2")]
     pub disk: u64,
-    /// The newest version of the messages that it speaks.
+    /// The newest protocol version that it supports.
     #[prost(uint32, tag = "3")]
     pub speaks: u32,
-    /// How its cluster was founded, as a [`crate::metadata::Founding`] in JSON: for others of the same file. Mostly empty.
+    /// Its cluster's [`crate::metadata::Founding`] as JSON, for nodes configured with the same member list. Usually empty.
     #[prost(bytes = "bytes", tag = "4")]
     pub founding: Bytes,
-    /// What it knows of its cluster, if it was restored from a backup and no cluster has taken it in since.
+    /// Set if it was restored from a backup and has not joined a cluster since.
     #[prost(message, optional, tag = "5")]
     pub restored: Option<Restored>,
 }
 
-/// What a node knows that was restored from a backup.
+/// The state of a node restored from a backup.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct Restored {
-    /// The last entry that its metadata reflects.
+    /// The applied log index of its metadata.
     #[prost(fixed64, tag = "1")]
     pub applied: u64,
-    /// Whether its disk had all that its place demands.
+    /// Whether its disk held all the data that the placement assigned to it.
     #[prost(bool, tag = "2")]
     pub is_filled: bool,
 }
 
 impl GroupMessage {
-    /// A message as bytes carry it.
+    /// Converts a Raft message to the wire format.
     pub fn new(cluster: u64, from_disk: u64, to_disk: u64, message: &raft::Message) -> Self {
         let said = match &message.body {
             MessageBody::PreVote { last_index, last_term } => {
@@ -278,7 +277,7 @@ impl GroupMessage {
         Self { cluster, from_disk, to_disk, term: message.term, address: String::new(), follows: 0, said: Some(said) }
     }
 
-    /// Whether it answers another message, and so counts for whoever says it.
+    /// Whether this is a reply to another message, and so counts as its sender's vote or acknowledgement.
     pub fn is_answer(&self) -> bool {
         matches!(
             self.said,
@@ -294,7 +293,7 @@ impl GroupMessage {
         )
     }
 
-    /// What it says, from one node to another; `None` when it makes no sense.
+    /// Converts to a Raft message; `None` if malformed.
     pub fn into_message(self, from: NodeId, to: NodeId) -> Option<raft::Message> {
         let body = match self.said? {
             Said::PreVote(Candidacy { last_index, last_term, .. }) => MessageBody::PreVote { last_index, last_term },
@@ -329,7 +328,7 @@ impl GroupMessage {
     }
 }
 
-/// Whether entries can stand one behind the other in a log: what the machine takes for granted.
+/// Whether indexes are consecutive and terms do not decrease, as the Raft state machine assumes.
 fn follow_each_other(previous_index: u64, previous_term: u64, entries: &[raft::Entry]) -> bool {
     let mut before = (previous_index, previous_term);
     entries.iter().all(|entry| {
@@ -351,11 +350,11 @@ impl From<&raft::Entry> for Entry {
 }
 
 impl Entry {
-    /// The entry; `None` when it makes no sense.
+    /// Converts to a Raft entry; `None` if malformed.
     pub fn into_entry(self) -> Option<raft::Entry> {
         let body = match self.does {
             None => Body::Empty,
-            // The log outlives the frame that it came in, and must not keep it.
+            // Copy, so that the log does not keep the whole frame alive.
             Some(Does::Command(command)) => Body::Command(Bytes::copy_from_slice(&command)),
             Some(Does::Members(members)) => Body::Membership(members.into_membership()?),
         };
@@ -375,7 +374,7 @@ impl From<&Membership> for Members {
 }
 
 impl Members {
-    /// The members; `None` for numbers that are no nodes, and for a group without voters.
+    /// Converts to a Raft membership; `None` if a node id is invalid or there are no voters.
     pub fn into_membership(self) -> Option<Membership> {
         let nodes = |numbers: Vec<u32>| -> Option<BTreeSet<NodeId>> {
             numbers.into_iter().map(|number| u16::try_from(number).ok().map(NodeId)).collect()

@@ -1,6 +1,7 @@
-//! Every message of clients, and the envelope of all, field by field. Tags are never reused; a field that goes away leaves its number empty.
+//! The envelope and the client messages. Protobuf tags are never reused; a removed field leaves its number reserved.
 //!
-//! Levels travel as `0` quorum, `u32::MAX` all, one less for whatever the keyspace says, otherwise a number of replicas. Times are microseconds. A version is
+//! Consistency levels are encoded as `0` (quorum), `u32::MAX` (all), `u32::MAX - 1` (keyspace default), `u32::MAX - 2` (local quorum)
+//! or a replica count. Times are in microseconds. A version is
 //! `time` (hybrid) and `node`; `time` 0 means none.
 
 use bytes::Bytes;
@@ -20,22 +21,22 @@ pub struct Envelope {
     /// [`super::SPEAK_VERSION`] of the sender.
     #[prost(uint32, tag = "1")]
     pub version: u32,
-    /// Chosen by the asker, repeated in the answer.
+    /// The request id, chosen by the sender and echoed in the reply.
     #[prost(fixed64, tag = "2")]
     pub request: u64,
     /// The sender's placement epoch.
     #[prost(uint64, tag = "3")]
     pub epoch: u64,
-    /// The sender's cluster, if it has a metadata group: numbers of epochs mean something only within one.
+    /// The sender's cluster id, if it has a metadata group. Epochs are comparable only within one cluster.
     #[prost(fixed64, tag = "4")]
     pub cluster: u64,
-    /// The number of the keyspace that a replica's request is about; 0 for that of everybody who names none.
+    /// The keyspace number of a replica request; 0 for the default keyspace.
     #[prost(uint32, tag = "5")]
     pub keyspace: u32,
-    /// How many replicas each of its keys has, where it is not the one of everybody.
+    /// The keyspace's replication factor; 0 for the default keyspace.
     #[prost(uint32, tag = "6")]
     pub replication: u32,
-    /// The oldest version that understands the message; 0 for any. Newer versions add fields, which older ones pass over.
+    /// The minimum protocol version needed to understand the message; 0 for any. Older versions ignore unknown fields.
     #[prost(uint32, tag = "7")]
     pub needs: u32,
     /// The message itself.
@@ -88,7 +89,7 @@ pub enum Body {
     /// Coordinator to replica.
     #[prost(message, tag = "22")]
     ReplicaScan(ReplicaScan),
-    /// A node with a new disk to one that serves.
+    /// Rebuilding replica to streaming source.
     #[prost(message, tag = "23")]
     ReplicaFill(ReplicaFill),
     /// Between replicas of a partition.
@@ -103,7 +104,7 @@ pub enum Body {
     /// Between replicas of a partition.
     #[prost(message, tag = "27")]
     ReplicaSettle(ReplicaSettle),
-    /// A coordinator to a replica that is there again.
+    /// Coordinator to a replica that is back up.
     #[prost(message, tag = "28")]
     ReplicaHints(ReplicaHints),
     /// Replica to coordinator.
@@ -112,7 +113,7 @@ pub enum Body {
     /// Between members of the metadata group.
     #[prost(message, boxed, tag = "30")]
     Group(Box<GroupMessage>),
-    /// The answer of a node that a message of the group was not meant for.
+    /// The reply of a node that received a metadata group message meant for another cluster or disk.
     #[prost(message, tag = "31")]
     Stranger(Stranger),
     /// Any node to the leader of the metadata group.
@@ -130,7 +131,7 @@ pub enum Body {
     /// Client to node.
     #[prost(message, boxed, tag = "36")]
     ClientChange(Box<ClientChange>),
-    /// The answer.
+    /// The reply to `MetadataAsk`.
     #[prost(message, tag = "39")]
     MetadataReply(MetadataReply),
     /// Client to node.
@@ -147,16 +148,16 @@ pub struct ClientGet {
     /// The user key.
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
-    /// The level asked for.
+    /// The consistency level.
     #[prost(uint32, tag = "2")]
     pub level: u32,
-    /// How long the coordinator may try, in microseconds.
+    /// The coordinator's timeout, in microseconds.
     #[prost(uint64, tag = "3")]
     pub timeout_micros: u64,
-    /// The name of the keyspace; empty for the one without a name.
+    /// The keyspace name; empty for the default keyspace.
     #[prost(string, tag = "4")]
     pub keyspace: String,
-    /// The client's token: the newest version of the key that it has seen. Nothing older is answered while a replica may have it.
+    /// The session token: the newest version of the key that the client has seen. No older one is returned while a replica may have it.
     #[prost(message, optional, tag = "5")]
     pub token: Option<Version>,
 }
@@ -170,19 +171,19 @@ pub struct ClientPut {
     /// The value.
     #[prost(bytes = "bytes", tag = "2")]
     pub value: Bytes,
-    /// The level asked for.
+    /// The consistency level.
     #[prost(uint32, tag = "3")]
     pub level: u32,
-    /// How long the coordinator may try, in microseconds.
+    /// The coordinator's timeout, in microseconds.
     #[prost(uint64, tag = "4")]
     pub timeout_micros: u64,
-    /// The client's token: the newest version it has seen, which this write must exceed.
+    /// The session token: the newest version that the client has seen, which this write must exceed.
     #[prost(message, optional, tag = "5")]
     pub token: Option<Version>,
-    /// The name of the keyspace; empty for the one without a name.
+    /// The keyspace name; empty for the default keyspace.
     #[prost(string, tag = "6")]
     pub keyspace: String,
-    /// What the client knew of the key, where it may have several values: the context of the answer that it read them in.
+    /// The causal context from an earlier read, in keyspaces that keep siblings.
     #[prost(bytes = "bytes", tag = "7")]
     pub context: Bytes,
 }
@@ -193,24 +194,24 @@ pub struct ClientDelete {
     /// The user key.
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
-    /// The level asked for.
+    /// The consistency level.
     #[prost(uint32, tag = "2")]
     pub level: u32,
-    /// How long the coordinator may try, in microseconds.
+    /// The coordinator's timeout, in microseconds.
     #[prost(uint64, tag = "3")]
     pub timeout_micros: u64,
-    /// The client's token: the newest version it has seen, which this deletion must exceed.
+    /// The session token: the newest version that the client has seen, which the tombstone must exceed.
     #[prost(message, optional, tag = "4")]
     pub token: Option<Version>,
-    /// The name of the keyspace; empty for the one without a name.
+    /// The keyspace name; empty for the default keyspace.
     #[prost(string, tag = "5")]
     pub keyspace: String,
-    /// What the client knew of the key: only that is deleted.
+    /// The causal context. Only the siblings that it covers are deleted.
     #[prost(bytes = "bytes", tag = "6")]
     pub context: Bytes,
 }
 
-/// Writes or deletes one key if a condition holds, where writes are agreed on.
+/// Conditionally writes or deletes one key in a linearizable keyspace.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ClientChange {
     /// The user key.
@@ -219,30 +220,30 @@ pub struct ClientChange {
     /// The value; without one the key is deleted.
     #[prost(bytes = "bytes", optional, tag = "2")]
     pub value: Option<Bytes>,
-    /// The level asked for.
+    /// The consistency level.
     #[prost(uint32, tag = "3")]
     pub level: u32,
-    /// How long the coordinator may try, in microseconds.
+    /// The coordinator's timeout, in microseconds.
     #[prost(uint64, tag = "4")]
     pub timeout_micros: u64,
     /// The name of the keyspace.
     #[prost(string, tag = "5")]
     pub keyspace: String,
-    /// What must hold; nothing when it is missing.
+    /// The precondition; absent for an unconditional change.
     #[prost(message, optional, tag = "6")]
     pub condition: Option<ChangeCondition>,
-    /// The value is a part of a document changed, and the document was served in this shape: in another one nothing is changed.
+    /// For a patched document, the schema version in which it was read. If that version has changed, nothing is written.
     #[prost(uint64, optional, tag = "7")]
     pub shape: Option<u64>,
 }
 
-/// What must hold of a key: that it has this version, or this value; with neither that it has no value.
+/// A precondition: the key has this version or this value. If neither is set, the key must have no value.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ChangeCondition {
-    /// Its version.
+    /// The expected version.
     #[prost(message, optional, tag = "1")]
     pub version: Option<Version>,
-    /// Its value.
+    /// The expected value.
     #[prost(bytes = "bytes", optional, tag = "2")]
     pub value: Option<Bytes>,
 }
@@ -250,87 +251,86 @@ pub struct ChangeCondition {
 /// Reads a page of keys in order, from `from` (inclusive) to `until` (exclusive; empty for no end).
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ClientScan {
-    /// First key of interest.
+    /// The inclusive start key.
     #[prost(bytes = "bytes", tag = "1")]
     pub from: Bytes,
-    /// First key not of interest; empty for no end.
+    /// The exclusive end key; empty for no end.
     #[prost(bytes = "bytes", tag = "2")]
     pub until: Bytes,
-    /// Most rows in the page.
+    /// The maximum number of rows in the page.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
-    /// The level asked for, for each key.
+    /// The consistency level, applied to each key.
     #[prost(uint32, tag = "4")]
     pub level: u32,
-    /// How long the coordinator may try, in microseconds.
+    /// The coordinator's timeout, in microseconds.
     #[prost(uint64, tag = "5")]
     pub timeout_micros: u64,
-    /// The name of the keyspace; empty for the one without a name.
+    /// The keyspace name; empty for the default keyspace.
     #[prost(string, tag = "6")]
     pub keyspace: String,
-    /// Only documents that an index finds, in its order; `from` is where the page before ended then.
+    /// Makes this an index query, with results in index order. `from` is then the cursor from the previous page.
     #[prost(message, optional, boxed, tag = "7")]
     pub query: Option<Box<IndexQuery>>,
 }
 
-/// Asks a node how it is.
+/// Requests a node's status.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ClientStatus {
-    /// How long the other replicas may take to say whether they take writes, in microseconds; 0 when it is not asked whether the
-    /// node can write.
+    /// The timeout for probing whether the other replicas accept writes, in microseconds; 0 to skip the write health check.
     #[prost(uint64, tag = "1")]
     pub patience_micros: u64,
-    /// The name of a keyspace whose indexes are asked for, in the place of anything else.
+    /// If set, the reply has the index status of this keyspace instead.
     #[prost(string, tag = "2")]
     pub indexes_of: String,
-    /// The system table that is asked for, in the place of anything else: its rows come as the fact of this name, as JSON.
+    /// If set, the reply has this system table instead: one fact of that name, with the rows as JSON.
     #[prost(string, tag = "3")]
     pub table: String,
-    /// The key that the table is about, if it is about one.
+    /// The key argument, for system tables that take one.
     #[prost(bytes = "bytes", tag = "4")]
     pub key: Bytes,
-    /// The keyspace of that key; empty for the one without a name.
+    /// The keyspace of that key; empty for the default keyspace.
     #[prost(string, tag = "5")]
     pub keyspace: String,
 }
 
-/// Asks the metadata group for something, or to change something.
+/// A read or change request for the metadata group.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ClientMetadata {
     /// A [`crate::metadata::Request`] as JSON.
     #[prost(bytes = "bytes", tag = "1")]
     pub request: Bytes,
-    /// How long the node may try, in microseconds.
+    /// The node's timeout, in microseconds.
     #[prost(uint64, tag = "2")]
     pub timeout_micros: u64,
 }
 
-/// A client's request, sent on to whoever leads the metadata group.
+/// A client request forwarded to the metadata leader.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct MetadataAsk {
     /// A [`crate::metadata::Request`] as JSON.
     #[prost(bytes = "bytes", tag = "1")]
     pub request: Bytes,
-    /// Whose request it is: a change that is asked for twice is made once.
+    /// The client id, used with `sequence` to apply a repeated change only once.
     #[prost(fixed64, tag = "2")]
     pub client: u64,
-    /// Its number.
+    /// The client's request number.
     #[prost(fixed64, tag = "3")]
     pub sequence: u64,
-    /// The last entry that was applied where the request came in, when it did.
+    /// The applied Raft log index of the forwarding node when the request arrived.
     #[prost(uint64, tag = "4")]
     pub since: u64,
 }
 
-/// Whether somebody is there, and who else is.
+/// A failure detector message.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Presence {
-    /// A message of SWIM, as `foca` writes it.
+    /// A SWIM message encoded by `foca`.
     #[prost(bytes = "bytes", tag = "1")]
     pub said: Bytes,
 }
 
-/// What became of it.
+/// The reply to a forwarded metadata request.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct MetadataReply {
     /// A [`crate::metadata::Reply`] as JSON.
@@ -350,7 +350,7 @@ pub struct ClientReply {
     /// Get: the version read; put and delete: the version written.
     #[prost(message, optional, tag = "3")]
     pub version: Option<Version>,
-    /// Who was asked and who answered.
+    /// The consistency report.
     #[prost(message, optional, tag = "4")]
     pub report: Option<Report>,
     /// Scan: the rows.
@@ -365,22 +365,22 @@ pub struct ClientReply {
     /// Metadata: a [`crate::metadata::Answer`] as JSON.
     #[prost(bytes = "bytes", tag = "8")]
     pub metadata: Bytes,
-    /// Backup: what there is.
+    /// Backup: the status.
     #[prost(message, optional, tag = "9")]
     pub backup: Option<BackupState>,
-    /// Repair: how it goes.
+    /// Repair: the status.
     #[prost(message, optional, boxed, tag = "10")]
     pub repair: Option<Box<RepairState>>,
-    /// Hot: what there is.
+    /// Hot: the hot keys and partitions.
     #[prost(message, optional, boxed, tag = "11")]
     pub hot: Option<Box<HotState>>,
-    /// Get: all values, where a key may have several.
+    /// Get: all values, in keyspaces that keep siblings.
     #[prost(message, optional, boxed, tag = "12")]
     pub siblings: Option<Box<SiblingValues>>,
-    /// Change: the condition does not hold, and nothing was changed; value and version are those of the key.
+    /// Change: the condition failed and nothing was written. `value` and `version` are the key's current ones.
     #[prost(bool, tag = "13")]
     pub differs: bool,
-    /// What only documents have.
+    /// Fields specific to document keyspaces.
     #[prost(message, optional, boxed, tag = "14")]
     pub documents: Option<Box<DocumentReply>>,
     /// Cells: the page.
@@ -388,27 +388,27 @@ pub struct ClientReply {
     pub cells: Option<Box<CellsPage>>,
 }
 
-/// The values of a key that were written without knowing of each other.
+/// The concurrent values of a key.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct SiblingValues {
     /// The newest first.
     #[prost(bytes = "bytes", repeated, tag = "1")]
     pub values: Vec<Bytes>,
-    /// What a client knows that has read them, for its next write.
+    /// The causal context for the client's next write.
     #[prost(bytes = "bytes", tag = "2")]
     pub context: Bytes,
 }
 
-/// Why an operation did not succeed, and whether it may have happened all the same.
+/// Why an operation failed, and whether it may still have been applied.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Failure {
-    /// True: it certainly was not applied and will not be. False, also when missing: it may have been, or may yet be.
+    /// True if the operation was not applied and never will be. False or absent if the outcome is unknown.
     #[prost(bool, tag = "1")]
     pub certainly_not_applied: bool,
     /// [`crate::coordinator::FailureKind`] as a number.
     #[prost(uint32, tag = "2")]
     pub kind: u32,
-    /// For people: what happened and what to do.
+    /// A human-readable description and remedy.
     #[prost(string, tag = "3")]
     pub reason: String,
 }
@@ -424,13 +424,13 @@ pub struct Version {
     pub node: u32,
 }
 
-/// One named fact of a status.
+/// One name-value pair of a status reply.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Fact {
-    /// What it is, units last.
+    /// The name, with any unit as a suffix.
     #[prost(string, tag = "1")]
     pub name: String,
-    /// What it is now.
+    /// The current value.
     #[prost(string, tag = "2")]
     pub value: String,
 }
@@ -438,7 +438,7 @@ pub struct Fact {
 /// The consistency report of one operation.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Report {
-    /// The level asked for.
+    /// The consistency level.
     #[prost(uint32, tag = "1")]
     pub level: u32,
     /// How many replicas that level needs.
@@ -461,16 +461,16 @@ pub struct Asked {
     /// The replica.
     #[prost(uint32, tag = "1")]
     pub node: u32,
-    /// When its answer came, after the request's arrival at the coordinator; absent when none had come.
+    /// Microseconds from the request's arrival at the coordinator to the response; absent if there was none.
     #[prost(uint64, optional, tag = "2")]
     pub after_micros: Option<u64>,
     /// [`crate::coordinator::Said`] as a number.
     #[prost(uint32, tag = "3")]
     pub said: u32,
-    /// The version it holds, where it said so.
+    /// The version that the replica reported, if any.
     #[prost(message, optional, tag = "4")]
     pub version: Option<Version>,
-    /// Whether it was brought up to date before the answer.
+    /// Whether the replica was repaired before the reply.
     #[prost(bool, tag = "5")]
     pub repaired: bool,
     /// Why it refused.

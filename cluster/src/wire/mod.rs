@@ -11,8 +11,8 @@
 //!   client ──ClientMetadata──▶ node ──MetadataAsk──▶ the leader of the metadata group ◀──Group──▶ its other members
 //! ```
 //!
-//! `request` is chosen by the asker and repeated in the answer. `epoch` is the asker's placement. Decoding trusts nothing:
-//! a frame that is no envelope, one that needs a newer version or one without a body is an error, never a panic.
+//! The sender chooses `request`, and the reply echoes it. `epoch` is the sender's placement epoch. Decoding treats input as untrusted:
+//! a malformed frame, one that needs a newer version or one without a body is an error, never a panic.
 
 mod cells;
 mod documents;
@@ -33,16 +33,16 @@ pub use messages::*;
 pub use operators::*;
 pub use replicas::*;
 
-/// The version of the messages that this build speaks.
+/// The protocol version of this build.
 pub const SPEAK_VERSION: u32 = 5;
 
-/// A frame that is not a message of ours.
+/// Why a frame cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MalformedMessage {
     /// Not protobuf of the expected shape.
     #[error("the frame is not a message: {0}")]
     NotAMessage(String),
-    /// From a newer build, and not for this one.
+    /// The message requires a newer protocol version.
     #[error("the message needs version {0}, this build speaks {SPEAK_VERSION}: upgrade it")]
     OtherVersion(u32),
     /// A message kind that this build does not know.
@@ -50,18 +50,18 @@ pub enum MalformedMessage {
     UnknownBody,
 }
 
-/// Writes a message of somebody without a cluster, or of one whose members are fixed.
+/// Encodes a message without a cluster id, for a sender that is in no cluster or has static membership.
 pub fn encode(request: u64, epoch: u64, body: Body) -> Bytes {
     encode_in(0, request, epoch, body)
 }
 
-/// Writes a message of a member of `cluster`.
+/// Encodes a message from a member of `cluster`.
 pub fn encode_in(cluster: u64, request: u64, epoch: u64, body: Body) -> Bytes {
     let (version, body) = (SPEAK_VERSION, Some(body));
     Bytes::from(Envelope { version, request, epoch, cluster, body, ..Default::default() }.encode_to_vec())
 }
 
-/// Writes a request to a replica of a key that is placed by `placement`.
+/// Encodes a replica request with the cluster, epoch and keyspace of `placement`.
 pub(crate) fn encode_to_replica(placement: &Placement, request: u64, body: Body) -> Bytes {
     let (keyspace, replication) = match placement.keyspace() {
         DATA_KEYSPACE => (0, 0),
@@ -75,19 +75,19 @@ pub(crate) fn encode_to_replica(placement: &Placement, request: u64, body: Body)
 /// A message as received.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Message {
-    /// Chosen by the asker, repeated in the answer.
+    /// The request id, chosen by the sender and echoed in the reply.
     pub request: u64,
     /// The sender's placement epoch.
     pub epoch: u64,
-    /// Its cluster; 0 for none, and for one whose members are fixed.
+    /// The sender's cluster id; 0 for none or for static membership.
     pub cluster: u64,
-    /// The keyspace that a replica's request is about, and how many replicas its keys have; `None` for that of everybody.
+    /// The keyspace number and replication factor of a replica request; `None` for the default keyspace.
     pub keyspace: Option<(u32, usize)>,
-    /// What it says.
+    /// The payload.
     pub body: Body,
 }
 
-/// Reads a message from the network; byte fields share the frame's memory.
+/// Decodes a frame. Byte fields share the frame's memory.
 pub fn decode(frame: Bytes) -> Result<Message, MalformedMessage> {
     let envelope = Envelope::decode(frame).map_err(|error| MalformedMessage::NotAMessage(error.to_string()))?;
     if envelope.needs > SPEAK_VERSION {

@@ -1,9 +1,9 @@
-//! What nodes ask each other's replicas, and what these answer. As in `messages.rs`, tags are never reused.
+//! Requests to replicas and their replies. As in `messages.rs`, tags are never reused.
 //!
 //! ```text
-//!   Get, Put, Update, Scan         a coordinator, for a client          Fill                             a node that takes rows over
-//!   Compare, Missing, Heal         the leader of a comparison           Settle                           the same, of deletions
-//!   Vote                           a proposer of a key whose writes are agreed on      Hints            a coordinator, later
+//!   Get, Put, Update, Scan    from a coordinator, for a client     Fill      from a node that is streaming a partition in
+//!   Compare, Missing, Heal    from a repair leader                 Settle    from a repair leader, for tombstone GC
+//!   Vote                      from a CASPaxos proposer             Hints     from a coordinator that replays hints
 //! ```
 
 use bytes::Bytes;
@@ -28,23 +28,23 @@ pub struct ReplicaPut {
     /// The row, encoded.
     #[prost(bytes = "bytes", tag = "2")]
     pub row: Bytes,
-    /// 1: a new write, whose stamp is judged by the replica's clock; 2: write-back or repair, which is not. Anything else is
-    /// refused.
+    /// 1: a new write, whose stamp is checked against the replica's clock. 2: a write-back or repair, which is not checked. Other values
+    /// are rejected.
     #[prost(uint32, tag = "3")]
     pub origin: u32,
 }
 
-/// Puts a value in the place of those that its client knew, where a key may have several. Answered with the new row, which then goes to all
+/// Replaces the siblings covered by the client's causal context. The reply has the new row, which the coordinator then sends to all
 /// replicas.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaUpdate {
     /// The user key.
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
-    /// The context that the client got with these values.
+    /// The client's causal context.
     #[prost(bytes = "bytes", tag = "2")]
     pub knowing: Bytes,
-    /// The value; without one those are deleted.
+    /// The new value; absent to delete the covered siblings.
     #[prost(bytes = "bytes", optional, tag = "3")]
     pub value: Option<Bytes>,
     /// The hybrid time of the coordinator.
@@ -52,7 +52,7 @@ pub struct ReplicaUpdate {
     pub time: u64,
 }
 
-/// Asks for a replica's vote on a key whose writes are agreed on: with neither ballot nor row only for what it holds.
+/// A CASPaxos prepare or accept request. With neither ballot nor row, it only reads the replica's row.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaVote {
     /// The user key.
@@ -61,15 +61,15 @@ pub struct ReplicaVote {
     /// Prepare: promise to accept nothing below this ballot.
     #[prost(message, optional, tag = "2")]
     pub ballot: Option<Version>,
-    /// Accept: this row, whose stamp is its ballot. With a ballot too that is promised, for the next row.
+    /// Accept: the row, whose stamp is its ballot. If `ballot` is also set, it is promised for the next proposal.
     #[prost(bytes = "bytes", optional, tag = "3")]
     pub row: Option<Bytes>,
 }
 
-/// What a replica says to that, beside its row.
+/// An acceptor's response, sent along with its row.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct ReplicaVoted {
-    /// Whether it does not do what it was asked, because a higher ballot was promised or accepted.
+    /// Whether the request was rejected because a higher ballot was promised or accepted.
     #[prost(bool, tag = "1")]
     pub is_refused: bool,
     /// That ballot.
@@ -80,50 +80,50 @@ pub struct ReplicaVoted {
     pub is_vote: bool,
 }
 
-/// Reads a page of rows of all partitions that the replica holds, in key order, deletions included.
+/// Reads a page of rows from all partitions that the replica holds, in key order, including tombstones.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaScan {
-    /// First key of interest.
+    /// The inclusive start key.
     #[prost(bytes = "bytes", tag = "1")]
     pub from: Bytes,
-    /// First key not of interest; empty for no end.
+    /// The exclusive end key; empty for no end.
     #[prost(bytes = "bytes", tag = "2")]
     pub until: Bytes,
-    /// Most rows.
+    /// The maximum number of rows.
     #[prost(uint32, tag = "3")]
     pub limit: u32,
-    /// Nothing is read: the replica refuses when it takes no writes, and says why.
+    /// Makes this a health probe: the replica reads nothing and refuses, with a reason, if it cannot accept writes.
     #[prost(bool, tag = "4")]
     pub is_probe: bool,
-    /// Writes of the keys are agreed on: the answer tells which rows are no votes.
+    /// The keyspace is linearizable: the reply lists the rows that do not count as votes.
     #[prost(bool, tag = "5")]
     pub is_agreed: bool,
-    /// Only documents that an index finds, in its order: `from` and the keys of the answer are its entries then.
+    /// Makes this an index scan, in index order. `from` and the keys in the reply are then index entries.
     #[prost(message, optional, boxed, tag = "6")]
     pub found_by: Option<Box<FoundBy>>,
 }
 
-/// What is wanted of an index.
+/// A range of a secondary index.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct FoundBy {
-    /// Its number.
+    /// The index number.
     #[prost(fixed64, tag = "1")]
     pub index: u64,
-    /// The first value that is wanted, as bytes that sort like values (`documents/ordered.rs`).
+    /// The inclusive start value, in order-preserving encoding (`documents/ordered.rs`).
     #[prost(bytes = "vec", tag = "2")]
     pub first: Vec<u8>,
-    /// The first one behind it that is not.
+    /// The exclusive end value.
     #[prost(bytes = "vec", tag = "3")]
     pub behind: Vec<u8>,
 }
 
-/// Reads a page of all rows of one partition, deletions included.
+/// Reads a page of one partition for streaming, including tombstones.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaFill {
-    /// Its number.
+    /// The partition number.
     #[prost(uint32, tag = "1")]
     pub partition: u32,
-    /// First key of interest.
+    /// The inclusive start key.
     #[prost(bytes = "bytes", tag = "2")]
     pub from: Bytes,
 }
@@ -131,47 +131,47 @@ pub struct ReplicaFill {
 /// Rows of one partition that two replicas compare.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct RepairRange {
-    /// Its number.
+    /// The partition number.
     #[prost(uint32, tag = "1")]
     pub partition: u32,
-    /// First key of interest.
+    /// The inclusive start key.
     #[prost(bytes = "bytes", tag = "2")]
     pub from: Bytes,
-    /// First key not of interest; empty for the partition's end.
+    /// The exclusive end key; empty for the end of the partition.
     #[prost(bytes = "bytes", tag = "3")]
     pub until: Bytes,
     /// Rows with this hybrid time, or a later one, are left out.
     #[prost(fixed64, tag = "4")]
     pub before: u64,
-    /// How many leaves their tree has: a power of two.
+    /// The number of Merkle tree leaves, a power of two.
     #[prost(uint32, tag = "5")]
     pub leaves: u32,
-    /// Deletions with an older hybrid time are left out: every replica has had them, and some may keep them no longer.
+    /// Tombstones below this hybrid time are left out: every replica has received them, and some may have purged them.
     #[prost(fixed64, tag = "6")]
     pub closed: u64,
 }
 
-/// Asks whether a replica has the same rows.
+/// Compares Merkle tree roots with a replica.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaCompare {
-    /// Which.
+    /// The rows to compare.
     #[prost(message, optional, tag = "1")]
     pub range: Option<RepairRange>,
-    /// The root of the asker's tree.
+    /// The root of the sender's tree.
     #[prost(fixed64, tag = "2")]
     pub root: u64,
 }
 
-/// Asks for what differs in some leaves.
+/// Requests the row differences within some Merkle tree leaves.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaMissing {
     /// The rows that were compared.
     #[prost(message, optional, tag = "1")]
     pub range: Option<RepairRange>,
-    /// The leaves, by their numbers.
+    /// The leaf numbers.
     #[prost(uint32, repeated, tag = "2")]
     pub leaves: Vec<u32>,
-    /// The digests of all rows that the asker has in them.
+    /// The digests of all the sender's rows in those leaves.
     #[prost(fixed64, repeated, tag = "3")]
     pub digests: Vec<u64>,
 }
@@ -184,47 +184,47 @@ pub struct ReplicaHeal {
     pub rows: Vec<ReplicaRow>,
 }
 
-/// Stores rows that a replica has missed while it was away, unless newer ones are there.
+/// Replays hinted rows. The replica stores each unless it has a newer one.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaHints {
     /// The rows.
     #[prost(message, repeated, tag = "1")]
     pub rows: Vec<ReplicaRow>,
-    /// Partitions of which it has missed more: it compares them with others first.
+    /// Partitions whose hints overflowed the quota. The replica repairs them first.
     #[prost(uint32, repeated, tag = "2")]
     pub beyond: Vec<u32>,
 }
 
-/// What a replica says of rows that it compared.
+/// A replica's reply to a repair, hint or streaming request.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ReplicaCompared {
     /// Compare: the leaves of its own tree; none when the roots are equal.
     #[prost(fixed64, repeated, tag = "1")]
     pub leaves: Vec<u64>,
-    /// Compare and missing: only rows before this key were looked at, there are too many; empty when all were.
+    /// Compare and missing: the page was truncated before this key; empty if it is complete.
     #[prost(bytes = "bytes", tag = "2")]
     pub complete_until: Bytes,
-    /// Missing: which of the asker's digests it lacks, by their places.
+    /// Missing: the positions of the sender's digests that the replica lacks.
     #[prost(uint32, repeated, tag = "3")]
     pub lacks: Vec<u32>,
     /// Heal and hints: how many rows were stored, because it lacked them.
     #[prost(uint32, tag = "4")]
     pub stored: u32,
-    /// Fill: the hybrid time below which the replica has every row that there is; 0 when it cannot say.
+    /// Fill: the replica has every row below this hybrid time; 0 if unknown.
     #[prost(fixed64, tag = "5")]
     pub closed: u64,
 }
 
-/// Steps by which the replicas of a partition let deletions go (see `replica/floors.rs`).
+/// Advances the tombstone GC watermarks of a partition (see `replica/floors.rs`).
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct ReplicaSettle {
-    /// Its number.
+    /// The partition number.
     #[prost(uint32, tag = "1")]
     pub partition: u32,
-    /// No client's write with an older hybrid time is taken from now on.
+    /// The replica must reject client writes below this hybrid time from now on.
     #[prost(fixed64, tag = "2")]
     pub promised: u64,
-    /// All replicas have had every older row, and keep it.
+    /// All replicas have durably received every row below this hybrid time.
     #[prost(fixed64, tag = "3")]
     pub closed: u64,
 }
@@ -247,22 +247,22 @@ pub struct ReplicaReply {
     /// Scan: every row before this key is in the page; empty when the page reaches the end.
     #[prost(bytes = "bytes", tag = "5")]
     pub complete_until: Bytes,
-    /// What the replica's wall clock said when it answered, in microseconds since 1970.
+    /// The replica's wall clock when it replied, in microseconds since 1970.
     #[prost(fixed64, tag = "6")]
     pub wall_micros: u64,
-    /// Refused because the request is of an older epoch: the one that the replica is in.
+    /// The replica's epoch, if it rejected the request for having an older one.
     #[prost(uint64, tag = "7")]
     pub newer_epoch: u64,
-    /// Compare, missing, heal and hints: what came of it.
+    /// Compare, missing, heal and hints: the result.
     #[prost(message, optional, boxed, tag = "8")]
     pub compared: Option<Box<ReplicaCompared>>,
-    /// Vote: what came of it.
+    /// Vote: the result.
     #[prost(message, optional, boxed, tag = "9")]
     pub voted: Option<Box<ReplicaVoted>>,
-    /// Scan: places of rows that are no votes.
+    /// Scan: the positions of rows that do not count as votes.
     #[prost(uint32, repeated, tag = "10")]
     pub undecided: Vec<u32>,
-    /// Cells: what was read for them.
+    /// Cells: the read cost.
     #[prost(message, optional, boxed, tag = "15")]
     pub cells_cost: Option<Box<CellsCost>>,
 }
