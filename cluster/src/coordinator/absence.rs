@@ -1,7 +1,7 @@
-//! What cannot be done because of nodes that are gone is refused at once: waiting for them would not bring them back.
+//! Fails an operation immediately if the failure detector shows that it cannot reach a quorum, instead of waiting for the timeout.
 //!
 //! ```text
-//!   quorum of n1 n2 n3, n2 and n3 gone ─▶ not applied, now       one ─▶ n1 is asked
+//!   quorum of n1 n2 n3, n2 and n3 down ─▶ not applied, immediately       one ─▶ sent to n1
 //! ```
 
 use std::collections::BTreeSet;
@@ -10,14 +10,14 @@ use super::write::join;
 use super::{ConsistencyReport, Counted, Failure, FailureKind, Said};
 use crate::world::NodeId;
 
-/// What a client does.
+/// The kind of operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wanted {
     Read,
     Write,
 }
 
-/// Why an operation has no chance, if it has none; the report says who is to blame.
+/// Returns the failure if a quorum is unreachable, and records the unavailable replicas in the report.
 pub(super) fn in_vain(
     report: &mut ConsistencyReport,
     counted: &Counted,
@@ -31,7 +31,7 @@ pub(super) fn in_vain(
     let (is_there, required) = (|node| !gone.contains(&node), report.required);
     let there = quorum.by_nodes(is_there);
     if quorum.is_read(&there, required) {
-        // Enough serving replicas are there, but a transfer may need more nodes.
+        // Enough serving replicas are up, but a transfer may need more nodes.
         let has_chance = match wanted {
             Wanted::Read => counted.is_read(is_there, required),
             Wanted::Write => quorum.is_written(&there, required),

@@ -1,15 +1,15 @@
-//! Requests for keys whose writes are agreed on: this node proposes, and the key's replicas vote (see `register`).
+//! Coordinates linearizable requests with CASPaxos: this node proposes, and the key's replicas are the acceptors (see `register`).
 //!
 //! ```text
-//!   read    look ─▶ a majority has one row by one ballot ────────────────────────────────▶ answer
-//!                   it differs ─▶ a moment for the others ─▶ propose what is there
-//!   change  prepare ─▶ promised by a majority ─▶ decide ─▶ accept ─▶ by a majority ──────▶ answer
-//!                   ╰─ somebody else is ahead ─▶ a pause ─▶ again with a higher ballot
+//!   read    look ─▶ a majority has the same row and ballot ───────────────────────────────▶ reply
+//!                   they differ ─▶ wait briefly for the rest ─▶ re-propose the newest row
+//!   change  prepare ─▶ promised by a majority ─▶ decide ─▶ accept ─▶ by a majority ──────▶ reply
+//!                   ╰─ preempted ─▶ back off ─▶ retry with a higher ballot
 //! ```
 //!
-//! Proposals of one key through this node take turns, and one that comes soon after another needs no promise (`turns.rs`).
+//! This node serializes its proposals per key, and back-to-back proposals can skip the prepare phase (`turns.rs`).
 //!
-//! What comes of it is written down by the replicas, so that the level is always a majority at least: a lower one is taken for that.
+//! The protocol needs a majority to persist each decision, so lower consistency levels are raised to quorum.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,17 +33,17 @@ use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{Body, ReplicaReply, ReplicaVote, ReplicaVoted};
 use crate::world::{ClusterWorld, NodeId};
 
-/// The pause after another proposer was ahead: anything up to this, and twice as long each time.
+/// The initial bound of the random backoff after a preemption. It doubles each time.
 const PAUSE: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
-/// How long replicas may say nothing before they are asked again, and twice as long each time.
+/// The initial retransmission timeout. It doubles each time.
 const SILENCE: Duration = Duration::from_millis(100);
 
-/// How long a reader waits at least for replicas that may still agree.
+/// The minimum time that a read waits for replicas that may still agree.
 const MOMENT: Duration = Duration::from_millis(1);
 
-/// A client's request for such a key, in whichever epoch.
+/// A linearizable request, with the state that it keeps across ballots and epochs.
 pub(crate) struct Agreement {
     key: Bytes,
     level: Level,
@@ -52,26 +52,26 @@ pub(crate) struct Agreement {
     proposer: Proposer,
     /// What the next ballot must exceed.
     ahead: Option<Stamp>,
-    /// How often another proposer was ahead.
+    /// The number of preemptions so far.
     beaten: u32,
     /// How long the last ballot took.
     took: Duration,
-    /// How long replicas may say nothing.
+    /// The current retransmission timeout.
     silence: Duration,
 }
 
-/// What a ballot came to.
+/// The result of one ballot.
 enum Round {
     Ended(Ended, Option<Box<LateWrite>>),
-    /// Another proposer is ahead.
+    /// Preempted by a higher ballot.
     Beaten,
-    /// Too few have said anything: what was asked, or the answer, may be lost.
+    /// Too few responses; a request or reply may have been lost.
     Silence,
     Failed(Failure),
     NewerEpoch(u64),
 }
 
-/// Whom a request asks in an epoch.
+/// The replicas and quorum of a request in one epoch.
 struct Asking {
     nodes: Vec<NodeId>,
     counted: Counted,
@@ -85,7 +85,6 @@ impl Asking {
 }
 
 impl Agreement {
-    /// One that begins now.
     pub(crate) fn new(key: Bytes, wanted: Wanted, level: Level, (started, timeout): (Instant, Duration)) -> Self {
         let (deadline, proposer) = (started + timeout, Proposer::new(wanted));
         Self { key, level, started, deadline, proposer, ahead: None, beaten: 0, took: Duration::ZERO, silence: SILENCE }
@@ -95,21 +94,21 @@ impl Agreement {
         self.deadline
     }
 
-    /// What may be said of a failure, after all that was sent.
+    /// Marks a failure as unknown if any proposal may have been accepted.
     fn failed(&self, failure: Failure) -> Failure {
         Failure { unknown: failure.unknown || self.proposer.may_have_applied(), ..failure }
     }
 
     fn pause(&self, stamp: Stamp) -> Duration {
         let longest = PAUSE.max(self.took).saturating_mul(1 << self.beaten.min(10)).min(PAUSE_MAX);
-        // Each proposer's own: two that have met do not meet again.
+        // Per-proposer jitter, so that two proposers do not collide again.
         let mixed = (stamp.time ^ (u64::from(stamp.node.0) << 48)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
         Duration::from_micros(mixed % (longest.as_micros() as u64).max(1))
     }
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// Does what a client wants of a key, as far as it can be done in this epoch. The second part, when there is one, is for
+    /// Runs a linearizable request in the current epoch. Pass the second result, if any, to
     /// [`Coordinator::await_late`].
     pub(crate) async fn agree(&self, agreement: &mut Agreement) -> (Tried<Ended>, Option<LateWrite>) {
         let asking = match self.asking(agreement) {
@@ -172,7 +171,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         if let Wanted::Change(Some(value), _) = &proposer.wanted {
             limits::check_value(value).map_err(Failure::bad_request)?;
         }
-        // Refused if it cannot be, before it is raised.
+        // Validate the level before raising it.
         let replication = self.placement.replication();
         let asked = level.required(replication).map_err(Failure::bad_request)?;
         if *level == Level::LocalQuorum || asked < majority(replication) {
@@ -206,7 +205,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Some((row, true)) => return agreement.proposer.seen(row).map(|ended| Round::Ended(ended, None)),
                 Some((_, false)) => return None,
                 None if heard == Standing::Enough && patience.is_none() => {
-                    // As long again as it took so far.
+                    // Wait as long again as the request has taken so far.
                     let now = clock.now();
                     let moment = now.saturating_since(agreement.started).max(MOMENT);
                     patience = Some((now + moment).min(agreement.deadline));
@@ -229,7 +228,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             let until = clock.now() + agreement.pause(Stamp { node: self.node, ..ahead });
             clock.sleep_until(until.min(agreement.deadline)).await;
         }
-        // What others have said to an earlier ballot is not to blame for what comes now.
+        // Reset the report: responses to an earlier ballot do not explain this one.
         *report = self.report_of(agreement, asking);
         let began = self.world.clock().now();
         if began >= agreement.deadline {
@@ -237,7 +236,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let promised = turn.take(self.placement.epoch(), began).filter(|_| agreement.beaten == 0);
         let prepared = match promised {
-            // Of what is remembered nobody has said again that it is still so.
+            // The cached row has not been reconfirmed, so it does not count as chosen.
             Some((row, ballot)) => Ok((ballot, Some(row), false)),
             None => self.prepare(agreement, asking, report).await,
         };
@@ -271,7 +270,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// Has a majority promise a new ballot; returns it with the newest row, and whether that is chosen.
+    /// Runs the prepare phase. Returns the ballot, the newest row, and whether that row is chosen.
     async fn prepare(
         &self,
         agreement: &mut Agreement,
@@ -280,18 +279,18 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<(Ballot, Option<ReadRow>, bool), Round> {
         let stamp = self.ballot(agreement.ahead, agreement.deadline).await;
         let (key, ballot) = (agreement.key.clone(), Ballot { epoch: self.placement.epoch(), stamp });
-        // A majority is enough to know what there is, whatever the level.
+        // A majority is enough to learn the current value at any level.
         let majority = majority(asking.configuration().size());
         let prepare = ReplicaVote { key, ballot: Some(stamp.into()), row: None };
         let prepared = self.gather_votes(prepare, agreement, (asking, majority), report).await?;
         let counted = (asking.configuration(), asking.required);
-        // Those who have not answered might say that it is chosen: it does no harm to propose it again.
+        // The remaining replicas might show that the row is chosen, but re-proposing it is harmless.
         let (newest, is_chosen) = Proposer::look(&prepared.held, counted, ballot.epoch)
             .unwrap_or_else(|| (Proposer::newest(&prepared.held).cloned(), false));
         Ok((ballot, newest, is_chosen))
     }
 
-    /// Asks all replicas for something, until as many as `required` of each set have done it.
+    /// Sends a request to all replicas and waits for `required` votes in each replica set.
     async fn gather_votes(
         &self,
         ask: ReplicaVote,
@@ -309,7 +308,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                     _ if clock.now() >= agreement.deadline => break,
                     // No ballot is promised twice.
                     None => return Err(Round::Silence),
-                    // Those who say nothing may be dead: without whoever is ahead there will never be enough.
+                    // The silent replicas may be down, leaving no quorum without those that promised a higher ballot.
                     Some(_) if votes.is_beaten => return Err(Round::Beaten),
                     Some(_) => votes.ask_again(self, asking, ask.clone()),
                 }
@@ -321,22 +320,22 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Standing::Enough => return Ok(votes),
                 Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
                 Standing::InVain if report.silent().is_empty() => return Err(Round::Failed(refused(report))),
-                // The others may be dead, and whoever is ahead writes on meanwhile: they get as long again.
+                // The rest may be down while the other proposer advances, so wait only as long again.
                 Standing::Open if votes.is_beaten => {
                     let now = clock.now();
                     silence = silence.min(now + now.saturating_since(asked).max(MOMENT));
                 }
-                // Others may be heard of who tell of another epoch, or are ahead.
+                // Further replies may report a newer epoch or a higher ballot.
                 Standing::InVain | Standing::Open => {}
             }
         }
         let failure = timed_out(report);
-        // Nothing comes of a promise alone.
+        // A promise alone changes nothing.
         let unknown = agreement.proposer.wanted == Wanted::Read || agreement.proposer.may_have_applied();
         Err(Round::Failed(Failure { unknown, ..failure }))
     }
 
-    /// Takes the next answer; `false` when the time is up.
+    /// Handles the next reply; `false` on timeout.
     async fn next_vote(
         &self,
         votes: &mut Votes,
@@ -350,7 +349,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             reply = votes.exchange.reply() => reply,
             () = clock.sleep_until(until) => return Ok(false),
         };
-        // A node that stood still may find what was true long ago.
+        // After a process pause, the reply may be stale.
         if clock.now() > agreement.deadline {
             return Ok(false);
         }
@@ -373,11 +372,11 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 }
 
-/// A question to all replicas of a key, and what they have said to it: nothing of those that refused.
+/// A request to all replicas of a key and their votes. A refusal is recorded as `None`.
 struct Votes {
     exchange: Exchange,
     held: BTreeMap<NodeId, Option<Vote>>,
-    /// Whether one of them has heard of a proposer that is ahead.
+    /// Whether a replica reported a higher ballot.
     is_beaten: bool,
 }
 
@@ -388,7 +387,7 @@ impl Votes {
         Self { exchange, held: BTreeMap::new(), is_beaten: false }
     }
 
-    /// Asks those that have said nothing once more.
+    /// Resends the request to the replicas that have not responded.
     fn ask_again<W: ClusterWorld>(&mut self, coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) {
         let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
         self.exchange = coordinator.exchanges.open();
@@ -402,7 +401,7 @@ impl Votes {
     }
 }
 
-/// A replica's part in it.
+/// Handles a vote request on a replica.
 pub(super) async fn answer<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Result<ReplicaReply, Refusal> {
     let no_ballot = || Refusal::definite("the ballot is not a version that any node has given out");
     let holds = |vote: Vote| {

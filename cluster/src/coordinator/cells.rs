@@ -1,13 +1,13 @@
-//! Cells of a wide keyspace: those of a row from its replicas, those of a range of rows from whoever holds a part of it, each cell at the
-//! asked level.
+//! Coordinates wide-column reads. A single row is read from its replicas, and a row range from all nodes that hold part of it. The
+//! consistency level applies to each cell.
 //!
 //! ```text
-//!   n1  13:05  13:00           latest 2 ─▶ both answers are gone through again: deleted on one is deleted
-//!   n2  13:05† 13:00           latest 2 ─▶ 13:00, and 12:55 is missing: once more, with all of the column
+//!   n1  13:05  13:00           latest 2 ─▶ merge both responses: a tombstone (†) on either deletes the cell
+//!   n2  13:05† 13:00           latest 2 ─▶ 13:00, but 12:55 is missing: short read, retry with the whole column
 //! ```
 //!
-//! A cell, or a deletion, that too few replicas hold is read again by itself, which writes it back. Backwards the rows are found first,
-//! and then read forwards.
+//! A cell or tombstone that too few replicas hold is re-read individually, which writes it back. A reverse read first finds the rows and
+//! then reads them forwards.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -29,19 +29,19 @@ use crate::versioning::{Row, Stamp};
 use crate::wire::{Body, CellsCost, ReplicaCells, ReplicaPut, ReplicaReply};
 use crate::world::{ClusterWorld, NodeId};
 
-/// Cells that are read again at once.
+/// Cells re-read concurrently.
 const READ_AT_ONCE: usize = 16;
 
-/// How long the others may take to say what time it is.
+/// The timeout for probing the other nodes' clocks.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// Cells that replicas are given after one answer, because they lacked them; more are left to comparisons.
+/// Maximum cells read-repaired per response. The rest is left to anti-entropy repair.
 const BEHIND_MOST: usize = 100;
 
-/// Rows that are looked for at once, backwards.
+/// Rows located per step of a reverse read.
 const ROWS_BACK: usize = 64;
 
-/// What a client gets.
+/// A page of cells for the client.
 #[derive(Debug, Default)]
 pub(crate) struct CellsFound {
     pub(crate) cells: Vec<(Bytes, Bytes)>,
@@ -49,7 +49,7 @@ pub(crate) struct CellsFound {
     pub(crate) costs: BTreeMap<NodeId, CellsCost>,
 }
 
-/// How a client wants it, and by which time cells are too old.
+/// The parameters of a read. Retention is evaluated at `now_micros`.
 #[derive(Debug, Clone, Copy)]
 struct Terms {
     level: Level,
@@ -60,10 +60,10 @@ struct Terms {
 /// The part of a selection that is read together.
 #[derive(Debug, PartialEq)]
 struct Section {
-    /// `None` where all may have some of it.
+    /// `None` if it may span all partitions.
     partition: Option<PartitionId>,
     selection: Selection,
-    /// Where the next one begins; backwards where it ends.
+    /// The start of the next section, or its end in a reverse read.
     next: Option<Bytes>,
 }
 
@@ -74,7 +74,7 @@ impl Section {
         let row = Scopes::of(from).row;
         if row > 0 && !until.is_empty() && until[..] <= next_row(from, row)[..] {
             let partition = Some(placement.partition_of(from));
-            // A row has only one direction.
+            // A single row is always read forwards.
             selection.backwards = false;
             return Self { partition, selection, next };
         }
@@ -103,7 +103,7 @@ impl Section {
     }
 }
 
-/// The first key behind a row.
+/// The first key after a row.
 fn next_row(key: &[u8], row: usize) -> Vec<u8> {
     let mut next = key[..row].to_vec();
     next[row - 1] += 1;
@@ -113,23 +113,23 @@ fn next_row(key: &[u8], row: usize) -> Vec<u8> {
 /// One node's answer, decoded.
 #[derive(Debug, Clone, Default)]
 struct NodePage {
-    /// Each with its bytes, which go to other replicas as they are.
+    /// Each row with its original bytes, which read repair forwards unchanged.
     rows: BTreeMap<Bytes, (Row, Bytes)>,
     complete_until: Option<Bytes>,
     cost: CellsCost,
 }
 
-/// What answers come to.
+/// The merged responses.
 struct Answers {
     cells: Vec<Merged>,
     next: Option<Resume>,
-    /// Whether cells are missing that a replica did not send because it had enough others.
+    /// Whether this is a short read: a replica stopped at its version limit before cells that are needed.
     is_short: bool,
-    /// What replicas lack although enough others have it.
+    /// Rows that a quorum holds but some replicas lack.
     behind: Vec<Behind>,
 }
 
-/// A row, and who lacks it.
+/// A row and the replicas that lack it.
 struct Behind {
     key: Bytes,
     row: Bytes,
@@ -141,9 +141,9 @@ struct Behind {
 enum Merged {
     /// Enough replicas hold it.
     Agreed(Bytes, Bytes),
-    /// They differ on a cell that the reader wants.
+    /// The replicas disagree on a requested cell.
     Differs(Bytes),
-    /// Too few hold this deletion, or none newer in its place, and others are hidden by it.
+    /// A tombstone that hides other cells, and that too few replicas hold at this version or a newer one.
     Hides(Bytes, Stamp),
 }
 
@@ -157,8 +157,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         Tried { completed: Completed { result, report: None }, newer_epoch }
     }
 
-    /// A new stamp must exceed the newest deletion of a cell's row, family or column that this node itself holds; and that of a deletion must
-    /// exceed all that is stored here, as it has a key of its own.
+    /// The floor for a new stamp in a wide keyspace. It must exceed the local tombstones of the cell's row, family and column. A new
+    /// tombstone has its own key, so it must also exceed every cell stored here.
     pub(super) async fn known_deletion(&self, key: &[u8], replicas: &[NodeId]) -> Option<Stamp> {
         if self.placement.layout().is_none() || !replicas.contains(&self.node) {
             return None;
@@ -167,13 +167,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         let deletion = tokio::select! {
             biased;
             known = self.replica.deletion_above(key) => known.unwrap_or_default(),
-            // Its own disk may stand still while the others could take the write.
+            // The local disk may be stalled while the other replicas could accept the write.
             () = clock.sleep_until(clock.now() + super::PATIENCE) => None,
         };
         deletion.max(Some(self.replica.newest_cell()))
     }
 
-    /// Whether this node's clock is in step with those of most others.
+    /// Whether this node's clock agrees with the majority.
     pub(crate) async fn knows_time(&self) -> bool {
         let clock = self.world.clock();
         self.placement.members().len() == 1 || self.know_clock(clock.now() + PATIENCE).await.is_ok()
@@ -210,7 +210,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             let next = page.next.or(section.next.map(|key| Resume { key, ..Resume::default() }));
             let Some(next) = next else { return Ok(found) };
             selection.backwards = section.selection.backwards;
-            // A range may be empty for long: its reader hears of it before the time is up.
+            // A long range may be empty, so return a partial page before the timeout.
             if found.cells.len() >= limit || bytes >= PAGE_BYTES || self.world.clock().now() >= half {
                 found.next = Some(next);
                 return Ok(found);
@@ -229,7 +229,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<CellsFound, Failure> {
         loop {
             let (found, has_vanished) = self.forwards_once(section, layout, terms, newer_epoch).await?;
-            // In the place of a cell that was deleted meanwhile an older one may be wanted, and what a deletion hides must stay hidden.
+            // Retry if a cell was deleted concurrently (an older one may now qualify) or a tombstone could not be confirmed.
             if !has_vanished {
                 return Ok(found);
             }
@@ -240,7 +240,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// The same, and whether a cell that was wanted is deleted by now, or a deletion not known to enough.
+    /// One attempt. The flag is set if a selected cell has since been deleted or a tombstone is not on enough replicas.
     async fn forwards_once(
         &self,
         section: &Section,
@@ -288,7 +288,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 *newer_epoch = (*newer_epoch).max(read.newer_epoch);
                 let row = read.completed.result?.map(|read| read.row);
                 if let Some(stamp) = hidden_by {
-                    // Who answers now may not have heard of it: what it hides would be there again for the next reader.
+                    // This quorum may lack the tombstone, so the cells that it hides could reappear for the next reader.
                     has_vanished |= row.is_none_or(|row| row.stamp < stamp);
                 } else {
                     let value = row.and_then(|row| row.value);
@@ -300,7 +300,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok((CellsFound { cells, next, costs }, has_vanished))
     }
 
-    /// Gives replicas what they lack. Nobody waits for it, and nothing depends on it.
+    /// Best-effort background read repair.
     fn bring_up_to_date(&self, behind: Vec<Behind>) {
         Metrics::add(&self.metrics.read_repairs_late, behind.len() as u64);
         for Behind { key, row, nodes } in behind {
@@ -309,7 +309,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// As many cells as fit a page, also where those that answer end theirs early because much is in between that nobody wants.
+    /// Fills a page, continuing if replicas end their pages early after skipping many unselected cells.
     async fn forwards_on(
         &self,
         mut section: Section,
@@ -333,7 +333,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// The last rows of a section, each as it is forwards.
+    /// Reads the last rows of a section in reverse row order. Cells within a row stay in forward order.
     async fn backwards(
         &self,
         section: &Section,
@@ -348,7 +348,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let pages = self.gather_cells(&ask, false, terms, newer_epoch).await?;
         let mut costs = BTreeMap::new();
         add_costs(&mut costs, pages.iter().map(|(node, page)| (*node, page.cost)).collect());
-        // Whoever has told of so many rows may have more before them.
+        // A replica that returned a full page may have more rows before it.
         let told = pages.values().filter(|page| page.rows.len() >= count);
         let told_from = told.filter_map(|page| page.rows.keys().next()).max();
         let (known_from, has_more) = (told_from.unwrap_or(from).clone(), told_from.is_some());
@@ -390,7 +390,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             let mut reached = start.clone();
             for row in by_row.rev() {
                 if !cells.is_empty() && cells.len() + row.len() > *limit as usize {
-                    // The row before this one was the last.
+                    // The page ends with the previous row.
                     let (last, _) = &cells[cells.len() - 1];
                     reached = last.slice(..Scopes::of(last).row);
                     break;
@@ -403,7 +403,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// Answers of enough nodes that every partition of a section has enough replicas among them.
+    /// Collects responses until every partition of the section has a quorum.
     async fn gather_cells(
         &self,
         section: &Section,
@@ -452,7 +452,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                     refused.remove(&node);
                     pages.insert(node, page);
                 }
-                // Of two copies of the question the one that was answered counts.
+                // If the request was duplicated, a page takes precedence over a refusal.
                 Err(reason) if !pages.contains_key(&node) => _ = refused.insert(node, reason),
                 Err(_) => {}
             }
@@ -472,7 +472,7 @@ fn add_costs(costs: &mut BTreeMap<NodeId, CellsCost>, more: BTreeMap<NodeId, Cel
     }
 }
 
-/// What a replica says of a cell that it was given: a newer deletion of its row, family or column has beaten it like a newer version.
+/// The version that a replica reports for a cell write. A newer row, family or column tombstone supersedes it like a newer version.
 pub(super) async fn beaten<W: World>(replica: &Replica<W>, key: &[u8], stored: Stamp) -> Result<Stamp, Refusal> {
     Ok(replica.deletion_above(key).await?.max(Some(stored)).unwrap_or(stored))
 }
@@ -491,7 +491,7 @@ fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
 }
 
 impl Through<'_> {
-    /// The newest row of a key, whether enough replicas hold it, and which others have answered without it.
+    /// The newest row of a key, whether enough replicas hold it, and the responding replicas that lack it.
     fn newest<'r>(
         self,
         key: &Bytes,
@@ -510,7 +510,7 @@ impl Through<'_> {
     }
 }
 
-/// In which columns the answer of a node ends because it has all that is wanted, as far as that replica knows, and at which key.
+/// For each column, the key at which each node stopped because it reached the version limit.
 type Stops = BTreeMap<Vec<u8>, BTreeMap<NodeId, Bytes>>;
 
 fn stops<'s>(pages: &BTreeMap<NodeId, NodePage>, picker: impl Fn() -> Picker<'s>) -> Stops {
@@ -529,7 +529,7 @@ fn stops<'s>(pages: &BTreeMap<NodeId, NodePage>, picker: impl Fn() -> Picker<'s>
     stops
 }
 
-/// What the reader gets of these answers.
+/// Merges the replicas' pages into the client's page.
 fn merge(
     through: Through<'_>,
     pages: &BTreeMap<NodeId, NodePage>,
@@ -569,7 +569,7 @@ fn merge(
         is_short |= !was_full && first_stop(column).is_some_and(|stop| key > stop);
         let picked = picker.pick(key, newest.stamp, newest.value.is_none());
         was_full = picker.is_full();
-        // Whoever had enough before this key may well have it.
+        // A replica that stopped before this key may still have it.
         let stopped_before = |node: &NodeId| stops.get(column)?.get(node).map(|stop| stop < key);
         lack.retain(|node| stopped_before(node) != Some(true));
         if picked != Picked::Passed && is_held && !lack.is_empty() && behind.len() < BEHIND_MOST {

@@ -1,9 +1,9 @@
-//! Whether this node's clock may give a new version. What a quorum write promises to later reads stands on it, so that such a write
-//! waits until most others were heard; the answers to every request tell of clocks, and only who has heard none for a while asks.
+//! Checks this node's clock before it issues a stamp. Quorum consistency depends on it, so a quorum write waits until a majority has
+//! confirmed the clock. Every reply carries a clock sample; the node sends probes only when its samples are stale.
 //!
 //! ```text
-//!   in step with most      the write goes on            not known: nothing heard lately, or the wall clock has jumped
-//!   out of step with most  refused, nothing was begun       ─▶ a probe to all others, and on with whatever they say
+//!   agrees with the majority      the write proceeds       unknown: no recent samples, or the wall clock has jumped
+//!   disagrees with the majority   rejected, not applied        ─▶ probe all other nodes, then decide
 //! ```
 
 use std::sync::PoisonError;
@@ -16,25 +16,25 @@ use crate::versioning::{Stamp, Standing};
 use crate::wire::{self, Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
-/// How long the others may take to answer a probe before they are asked again.
+/// The interval after which an unanswered probe is resent.
 const PATIENCE: Duration = Duration::from_millis(250);
 
-/// How long a proposer waits for them at most.
+/// The longest that a proposer waits for a probe.
 const A_MOMENT: Duration = Duration::from_millis(50);
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// Refuses when most other nodes' clocks say that this one's is wrong.
+    /// Fails if this node's clock disagrees with the majority.
     pub(super) fn check_clock(&self) -> Result<(), Failure> {
         if self.standing() == Standing::OutOfStep { Err(self.out_of_step()) } else { Ok(()) }
     }
 
-    /// The same, and waits until enough of them were heard.
+    /// Like `check_clock`, but first waits for enough samples.
     pub(super) async fn know_clock(&self, deadline: Instant) -> Result<(), Failure> {
         match self.standing() {
             Standing::InStep => Ok(()),
             Standing::OutOfStep => Err(self.out_of_step()),
             Standing::Unknown => {
-                // On the heap: every write would carry its size along.
+                // Boxed to keep the future of every write small.
                 Box::pin(self.probe_clocks(deadline)).await?;
                 self.check_clock()
             }
@@ -50,8 +50,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         Failure::not_applied(FailureKind::Refused, reason)
     }
 
-    /// A ballot above `ahead`. It need not be the newest stamp, only be above those that were promised, so that no clock keeps a node from
-    /// proposing. One that is known to be wrong is corrected all the same: deletions go, and replicas are compared, by such stamps.
+    /// A ballot above `ahead`. It only has to exceed earlier promises, so clock skew never blocks a proposal. A known skew is corrected
+    /// anyway, because tombstone GC and repair rely on these stamps.
     pub(super) async fn ballot(&self, ahead: Option<Stamp>, deadline: Instant) -> Stamp {
         self.refresh_clocks(deadline).await;
         self.ballot_above(ahead)
@@ -60,13 +60,13 @@ impl<W: ClusterWorld> Coordinator<W> {
     /// Probes the other clocks briefly if too few are known.
     pub(super) async fn refresh_clocks(&self, deadline: Instant) {
         if self.standing() == Standing::Unknown {
-            // Where too few are there to tell, the replicas may still be enough.
+            // There may be a replica quorum even if too few nodes are up to check the clock.
             let until = deadline.min(self.world.clock().now() + A_MOMENT);
             drop(Box::pin(self.probe_clocks(until)).await);
         }
     }
 
-    /// A ballot by the clocks that are known.
+    /// A ballot above `ahead`, based on the existing clock samples.
     pub(super) fn ballot_above(&self, ahead: Option<Stamp>) -> Stamp {
         let wall = self.time_of_most();
         // Acceptors refuse ballots below their GC watermark.
@@ -74,7 +74,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Stamp { time: Stamp::time_of_wall(wall.micros).max(above), node: self.node }
     }
 
-    /// The time by most clocks, as far as they are known: by one that stands still nothing would grow old.
+    /// The estimated wall time of the majority. With a stopped local clock, nothing would expire.
     pub(crate) fn time_of_most(&self) -> WallTime {
         let (now, wall) = (self.world.clock().now(), self.world.clock().wall());
         self.watch.lock().unwrap_or_else(PoisonError::into_inner).as_most_say(now, wall)
@@ -84,7 +84,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let others: Vec<NodeId> =
             self.placement.members().iter().copied().filter(|member| *member != self.node).collect();
         let clock = self.world.clock();
-        // One probe tells all who wait.
+        // All waiters share one probe.
         let _probing = tokio::select! {
             biased;
             probing = self.probing.lock() => probing,
@@ -130,7 +130,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.watch.lock().unwrap_or_else(PoisonError::into_inner).standing(now, wall)
     }
 
-    /// Notes what an answer says of its sender's clock; whether that and this node's are further apart than clocks may be.
+    /// Records the clock sample in a reply. Returns whether the sender's clock is more than `max_clock_offset` from ours.
     pub(super) fn watch_clock(&self, from: NodeId, reply: &wire::ReplicaReply, asked: Instant) -> bool {
         if from == self.node || reply.wall_micros == 0 {
             return false;

@@ -1,13 +1,13 @@
-//! Whose answers count for an operation: those of the whole replica set, or of the part of it in one data centre.
+//! Quorum tracking: which replicas' responses count for an operation, either the whole replica set or its part in one data centre.
 //!
 //! ```text
-//!   replicas      n1 eu   n2 eu   n3 eu   n4 us   n5 us   n6 us         asked through n1
+//!   replicas      n1 eu   n2 eu   n3 eu   n4 us   n5 us   n6 us         coordinator: n1
 //!   quorum        any four of them
-//!   local_quorum  two of n1 n2 n3; a write goes to the others too, and nobody waits for them
+//!   local_quorum  two of n1 n2 n3; a write also goes to the others, but the coordinator does not wait for them
 //! ```
 //!
-//! During a change of the replica set both its present and its next members in the data centre must have a majority; where the next
-//! ones are all elsewhere, a majority of them.
+//! While the replica set changes, a local quorum needs a majority of both the current and the next members in the data centre. If all
+//! next members are elsewhere, it needs a majority of those.
 
 use std::borrow::Cow;
 
@@ -16,11 +16,11 @@ use crate::replica_set::Configuration;
 use crate::ring::{PartitionId, Placement};
 use crate::world::NodeId;
 
-/// See the module.
+/// The replicas that count toward an operation's quorum.
 #[derive(Debug)]
 pub(super) struct Counted {
     all: Configuration,
-    /// `None` where all count.
+    /// The replicas in the local data centre; `None` if all replicas count.
     near: Option<Configuration>,
 }
 
@@ -31,7 +31,7 @@ impl From<Configuration> for Counted {
 }
 
 impl Counted {
-    /// The replica set of a partition, as it counts at a level for operations through `node`.
+    /// The replicas of a partition that count at `level` when `node` coordinates.
     pub(super) fn of(
         placement: &Placement,
         partition: PartitionId,
@@ -46,19 +46,19 @@ impl Counted {
         Ok(Self { all, near: Some(near) })
     }
 
-    /// The members of which a quorum is wanted.
+    /// The configuration in which a quorum is required.
     pub(super) fn quorum(&self) -> &Configuration {
         self.near.as_ref().unwrap_or(&self.all)
     }
 
-    /// Whether the answers of these nodes are enough to choose what a read returns.
+    /// Whether the responses of these nodes form a read quorum.
     pub(super) fn is_read(&self, answered: impl Fn(NodeId) -> bool, required: usize) -> bool {
         let quorum = self.quorum();
         let answered = quorum.by_nodes(answered);
         quorum.is_covered(&answered, required) && quorum.is_current(&answered, required)
     }
 
-    /// Why an operation fails that enough serving replicas could answer.
+    /// The error message for an operation that has enough serving replicas but is blocked by a partition transfer.
     pub(super) fn transfer_obstacle(&self) -> String {
         let pending: Vec<NodeId> = self.quorum().pending_sources().into_iter().collect();
         if pending.is_empty() {
@@ -70,18 +70,18 @@ impl Counted {
         )
     }
 
-    /// Whether a node answers for its keys, and is not just being filled.
+    /// Whether a node serves its keys, rather than still being rebuilt.
     pub(super) fn serves(&self, node: NodeId) -> bool {
         self.all.disk_of(node).is_some_and(|disk| self.all.serves(disk))
     }
 
-    /// Whether the operation may wait for a node.
+    /// Whether a node's response can count toward the quorum.
     pub(super) fn counts(&self, node: NodeId) -> bool {
         self.near.as_ref().is_none_or(|near| near.disk_of(node).is_some())
     }
 }
 
-/// Those of a partition's replicas that count, and how many of them must answer.
+/// The replicas that count at `level`, and how many of them must respond.
 pub(super) fn wanted<'r>(
     placement: &Placement,
     replicas: &'r [NodeId],

@@ -1,5 +1,5 @@
-//! Doing what the decisions ask for: sending, waiting for whichever comes first (an answer or the deadline), and nothing
-//! else. One `select!` an operation, always in the same order.
+//! Drives the read and write state machines: sends their requests and feeds them each reply or the deadline. Each operation uses one
+//! biased `select!`, so the polling order is deterministic.
 
 use std::time::Duration;
 
@@ -17,10 +17,10 @@ use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{Body, ReplicaGet, ReplicaPut, ReplicaReply};
 use crate::world::{ClusterWorld, NodeId};
 
-/// How long replicas that have not answered are waited for after the reply, to be repaired.
+/// How long to wait for slow replicas after replying to the client, in order to repair them.
 const LATE: Duration = Duration::from_secs(1);
 
-/// A read whose answer is decided, but not all of whose replicas have answered.
+/// A completed read with replica responses still outstanding.
 pub(crate) struct LateAnswers {
     operation: ReadOperation,
     exchange: Exchange,
@@ -28,29 +28,29 @@ pub(crate) struct LateAnswers {
     deadline: Instant,
 }
 
-/// A write that is stored as its client wanted it, but not known to be on all replicas.
+/// A write that is stored on some replicas but not known to be on all.
 pub(crate) struct LateWrite {
     exchange: Exchange,
-    /// Those that are not known to have it.
+    /// Replicas not known to have the write.
     pub(crate) missed: Vec<NodeId>,
-    /// Those of them that have said nothing yet.
+    /// Those of them that have not responded yet.
     awaited: Vec<NodeId>,
     pub(crate) key: Bytes,
     pub(crate) row: Bytes,
-    /// Whether its client was told that it is stored.
+    /// Whether the write was acknowledged to the client.
     pub(crate) is_acknowledged: bool,
     stamp: Stamp,
     deadline: Instant,
 }
 
-/// What is left of an operation when its client has its answer.
+/// The background work that remains after replying to the client.
 pub(crate) enum Late {
     Read(Box<LateAnswers>),
     Write(LateWrite),
 }
 
 impl Late {
-    /// What it holds in memory.
+    /// The memory that it holds.
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::Read(read) => read.operation.newest_bytes(),
@@ -60,14 +60,14 @@ impl Late {
 }
 
 impl LateWrite {
-    /// What is left of a write, if anything is.
+    /// The remaining work of a write, if any.
     pub(super) fn of(
         (operation, is_acknowledged): (&WriteOperation, bool),
         exchange: Exchange,
         write: &NewWrite,
     ) -> Option<Self> {
         let missed: Vec<NodeId> = operation.missed_by().collect();
-        // Also when its client was told that the outcome is unknown: whoever has the row has it for good.
+        // This includes unknown outcomes: a replica that stored the row keeps it.
         if missed.is_empty() || !operation.is_stored() {
             return None;
         }
@@ -77,7 +77,7 @@ impl LateWrite {
         Some(Self { exchange, missed, awaited, key, row, is_acknowledged, stamp: *stamp, deadline })
     }
 
-    /// The same of a row that was agreed on: who missed it, and whose answer is awaited.
+    /// The remaining work of a CASPaxos write, given the replicas that missed it and those yet to respond.
     pub(super) fn missed(
         (missed, awaited): (Vec<NodeId>, Vec<NodeId>),
         exchange: Exchange,
@@ -121,8 +121,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// A write that lost to a newer one counts as stored. Not when this node's clock differs from that of whoever holds it, or has
-    /// the newer one in its future: then that may be older than the write, which a slow clock stamped too low, and is lost.
+    /// A superseded write normally counts as stored. Under clock skew (the replica's clock differs from ours, or its version is in our
+    /// future) it counts as refused: the winning version may really be older, and the write would be silently lost.
     fn judge_lost(&self, answer: WriteAnswer, clocks_differ: bool) -> WriteAnswer {
         match answer.said {
             Said::Superseded(held) if clocks_differ || self.replica.is_too_far_ahead(held) => {
@@ -137,7 +137,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// Reads a key at `level`, and nothing older than `token` while a replica may have that. The second part, when there is one, is for [`Coordinator::repair_late`].
+    /// Reads a key at `level`, returning nothing older than `token` while a replica may have that version. Pass the second result, if any,
+    /// to [`Coordinator::repair_late`].
     pub(crate) async fn get(
         &self,
         key: Bytes,
@@ -150,7 +151,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Ok(plan) => plan,
             Err(failure) => return (Tried::refused(failure), None),
         };
-        // Others may only be of use where the client has seen more than the data centre has.
+        // Remote replicas matter only if the session token may be newer than the local data centre's data.
         if level == Level::LocalQuorum && token.is_none() {
             replicas.to_mut().retain(|node| counted.counts(*node));
         }
@@ -193,7 +194,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 }
                 () = &mut deadline => return Err(read.operation.on_deadline()),
             };
-            // A node that stood still may find both: what it was told before may have been deleted since, and the deletion gone.
+            // After a process pause, both may be ready. The reply may be stale: its value may since have been deleted and purged.
             if self.world.clock().now() > read.deadline {
                 return Err(read.operation.on_deadline());
             }
@@ -215,7 +216,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// After the reply: waits a moment for the replicas that have not answered. Whoever stores it has not missed the write.
+    /// After the reply, waits briefly for the remaining replicas and removes those that store the write from `missed`.
     pub(crate) async fn await_late(&self, late: &mut LateWrite) {
         let deadline = self.world.clock().sleep_until(late.deadline.min(self.world.clock().now() + LATE));
         tokio::pin!(deadline);
@@ -232,8 +233,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// After the reply: waits for the replicas that have not answered, and brings those up to date that answered with
-    /// something older. Nobody waits for it, and nothing depends on it.
+    /// Background read repair: after the reply, waits for the remaining replicas and updates those with a stale version. Best effort.
     pub(crate) async fn repair_late(&self, mut read: Box<LateAnswers>) {
         for node in read.operation.stale() {
             self.repair_one(&read, node);
@@ -254,7 +254,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     fn repair_one(&self, read: &LateAnswers, node: NodeId) {
         if let Some(row) = read.operation.repair_of(node) {
             Metrics::add(&self.metrics.read_repairs_late, 1);
-            // An exchange of its own that is dropped at once: the acknowledgement is of no interest.
+            // Fire and forget: the exchange is dropped immediately.
             self.ask(&self.exchanges.open(), &[node], &repair(read.key.clone(), row));
         }
     }
@@ -264,8 +264,7 @@ fn repair(key: Bytes, row: &ReadRow) -> Body {
     Body::ReplicaPut(ReplicaPut { key, row: row.stored.clone(), origin: Origin::Repair.to_wire() })
 }
 
-/// The next replica that stored what was written back, or refused to, and the newer epoch that it is in; pending while nothing
-/// was.
+/// Waits for the next write-back reply: the replica, whether it stored the row, and its newer epoch. Pending forever without a write-back.
 async fn stored(write_back: &mut Option<(Exchange, Stamp)>) -> (NodeId, bool, u64) {
     match write_back {
         Some((exchange, stamp)) => {

@@ -1,8 +1,8 @@
-//! Whether a write at the default level would succeed now, found out without writing.
+//! Checks, without writing, whether a write at the default consistency level would succeed.
 //!
 //! ```text
 //!   own engine, own clock ──▶ ReplicaScan { is_probe } to all others ──▶ a quorum for every partition? ─▶ no obstacle
-//!                                                                          time is up ─▶ who is silent, who refuses and why
+//!                                                                          timeout ─▶ report unresponsive and refusing nodes
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,8 +16,8 @@ use crate::wire::{Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// Why a write at the default level would not succeed, each reason with what to do; empty when it would. The other replicas
-    /// have `patience` to answer.
+    /// The reasons why a write at the default level would fail, each with a remedy; empty if it would succeed. `patience` is the timeout
+    /// for probing the other replicas.
     pub(crate) async fn obstacles(&self, patience: Duration) -> Vec<String> {
         let mut obstacles = Vec::new();
         let own = self.replica.takes_writes();
@@ -28,12 +28,12 @@ impl<W: ClusterWorld> Coordinator<W> {
         obstacles
     }
 
-    /// Asks the other replicas whether they take writes, until there are enough.
+    /// Probes the other replicas until every partition has a write quorum. Returns the reason if one does not.
     async fn missing_quorum(&self, mut able: BTreeSet<NodeId>, patience: Duration) -> Option<String> {
         let others: Vec<NodeId> =
             self.placement.members().iter().copied().filter(|member| *member != self.node).collect();
         if others.is_empty() {
-            // Then everything was said of this node alone.
+            // On a single node, the local checks cover everything.
             return None;
         }
         let mut refused = BTreeMap::new();

@@ -1,13 +1,13 @@
-//! The coordinator: any node, for any key. It asks the key's replicas, decides when enough have answered, and tells the
-//! client what happened and what may have happened.
+//! The coordinator. Any node can coordinate any key: it sends the request to the key's replicas, waits for a quorum, and reports the
+//! outcome to the client.
 //!
 //! ```text
 //!   put   stamp ──▶ ReplicaPut to all N ──▶ W stored ─────────────────────────────▶ ok
 //!   get   ReplicaGet to all N ──▶ R answered ──▶ newest ──▶ written back, if need be ──▶ value
 //! ```
 //!
-//! The decisions are pure ([`write`], [`read`], [`scan`]); this file and `drive.rs` do what they ask for. Rows are asked of
-//! all replicas at once, not digests of some: a slow replica then costs nothing, at the price of R - 1 rows of traffic.
+//! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows from
+//! all replicas instead of digests from some, so a slow replica adds no latency, at the cost of R - 1 extra rows of traffic.
 
 mod absence;
 mod agree;
@@ -58,13 +58,13 @@ pub use crate::outcome::{
     Answer, Completed, ConsistencyReport, Failure, FailureKind, Level, LevelError, Said, majority,
 };
 
-/// How long a write waits to learn which version this node has of its key.
+/// How long a write waits for the local read of its key's version.
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// What an operation came to in one epoch.
+/// The result of an operation's attempt in one epoch.
 pub(crate) struct Tried<T> {
     pub(crate) completed: Completed<T>,
-    /// A replica is in this epoch already: the operation begins again there, and nothing that was answered counts.
+    /// A newer epoch reported by a replica. The operation is retried there, and this attempt's responses are discarded.
     pub(crate) newer_epoch: Option<u64>,
 }
 
@@ -78,7 +78,7 @@ impl<T> Tried<T> {
     }
 }
 
-/// A write with its stamp, which stays the same in whichever epoch it is stored.
+/// A stamped write. The stamp is kept across retries in newer epochs.
 pub(crate) struct NewWrite {
     key: Bytes,
     row: Bytes,
@@ -86,14 +86,14 @@ pub(crate) struct NewWrite {
     level: Level,
     started: Instant,
     timeout: Duration,
-    /// Replicas merge it with what they have: it cannot lose to a newer one.
+    /// Whether replicas merge it with their row, so that it cannot be superseded.
     merges: bool,
 }
 
 /// A page of a cluster scan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page {
-    /// Keys and values in key order, deletions left out.
+    /// Keys and values in key order, without deleted keys.
     pub rows: Vec<(Bytes, Bytes)>,
     /// Where the next page begins; `None` when this was the last.
     pub next: Option<Bytes>,
@@ -109,10 +109,10 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     exchanges: Exchanges,
     clock: Arc<Mutex<HybridClock>>,
     watch: Arc<Mutex<ClockWatch>>,
-    /// Held by whoever asks the others for their clocks.
+    /// Held while probing the other nodes' clocks.
     probing: Arc<tokio::sync::Mutex<()>>,
     metrics: Arc<Metrics>,
-    /// Nobody waits for these.
+    /// Nodes considered down. Operations do not wait for them.
     gone: Arc<Gone>,
     turns: Arc<turns::Turns>,
 }
@@ -145,7 +145,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// The same coordinator in another epoch: what has begun in this one ends in it, or begins again.
+    /// This coordinator in another epoch. Operations in progress finish in the old epoch or are retried.
     pub(crate) fn in_epoch_of(&self, placement: Arc<Placement>) -> Self {
         let mut next = self.clone();
         if placement.members().len() != self.placement.members().len() {
@@ -159,7 +159,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         next
     }
 
-    /// The same coordinator for the keys of a keyspace.
+    /// This coordinator for another keyspace.
     pub(crate) fn of_keyspace(
         &self,
         (keyspace, replication): (u32, usize),
@@ -169,7 +169,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok(Self { replica: self.replica.placed_by(placement.clone()), placement, ..self.clone() })
     }
 
-    /// The same for a keyspace that may have indexes.
+    /// Enables secondary index maintenance.
     pub(crate) fn with_indexes(self) -> Self {
         Self { replica: self.replica.with_indexes(), ..self }
     }
@@ -190,7 +190,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         &self.exchanges
     }
 
-    /// Gives a value (`None` deletes) its stamp. Nothing is stored yet.
+    /// Validates and stamps a write (`None` deletes). Nothing is stored yet.
     pub(crate) async fn begin_write(
         &self,
         key: Bytes,
@@ -205,8 +205,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.placement.check_key(&key, value.is_some()).map_err(Failure::bad_request)?;
         let started = self.world.clock().now();
         let (replicas, required) = self.replicas(&key, level)?;
-        // One replica alone knows the newest version of its keys, and a minority must be able to serve `one`, as must a data centre
-        // that is cut off from the others.
+        // Only cluster-wide quorum writes wait for a clock check. A single replica knows its newest versions, and both a minority at `one`
+        // and a partitioned data centre must stay available.
         let is_of_all = replicas.len() == self.placement.replication();
         if is_of_all && required > 1 && required >= majority(replicas.len()) {
             self.know_clock(started + timeout).await?;
@@ -222,7 +222,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok(NewWrite { key, row, stamp, level, started, timeout, merges: false })
     }
 
-    /// Stores a write on as many replicas as its level needs; returns its version. The second part, when there is one, is for
+    /// Stores a write at its consistency level and returns its version. Pass the second result, if any, to
     /// [`Coordinator::await_late`].
     pub(crate) async fn store(&self, write: &NewWrite) -> (Tried<Stamp>, Option<LateWrite>) {
         let (replicas, required, counted) = match self.plan(&write.key, write.level) {
@@ -255,7 +255,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         counted::wanted(&self.placement, replicas, level, self.node)
     }
 
-    /// Whom an operation asks, how many replicas must answer, and whose answers count.
+    /// The nodes to contact, the number of responses required, and the replicas that count.
     fn plan(&self, key: &[u8], level: Level) -> Result<(Cow<'_, [NodeId]>, usize, Counted), Failure> {
         let (_, required) = self.replicas(key, level)?;
         let partition = self.placement.partition_of(key);
@@ -263,8 +263,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok((self.placement.concerned(partition), required, counted))
     }
 
-    /// The version that this node itself holds of the key: a new stamp must exceed it. `None` too when its own replica cannot
-    /// say: the other replicas may well be able to serve, and this one will refuse its part by itself.
+    /// The local version of the key, which a new stamp must exceed. Also `None` if the local read fails or stalls, since the other
+    /// replicas may still accept the write.
     async fn known_version(&self, key: &[u8], replicas: &[NodeId]) -> Option<Stamp> {
         if !replicas.contains(&self.node) {
             return None;
@@ -272,7 +272,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut read = pin!(self.replica.get(key));
         let mut known = poll_fn(|context| Poll::Ready(read.as_mut().poll(context))).await;
         if known.is_pending() {
-            // Its own disk may stand still while the others could take the write: a clock in step is as good.
+            // The local disk may be stalled while the others could accept the write. A synchronized clock is sufficient.
             let clock = self.world.clock();
             known = tokio::select! {
                 biased;
@@ -284,14 +284,14 @@ impl<W: ClusterWorld> Coordinator<W> {
         row.map(|read| read.row.stamp)
     }
 
-    /// A stamp for a new write. Whoever asks for one has looked whether this node's clock can be trusted.
+    /// Issues a stamp for a new write. The caller must have checked that the clock can be trusted.
     fn stamp(&self, floor: Option<Stamp>) -> Result<Stamp, Failure> {
         let wall = self.world.clock().wall();
         let stamp = self.clock.lock().unwrap_or_else(PoisonError::into_inner).next(wall, floor);
         stamp.map_err(|error| Failure::not_applied(FailureKind::Refused, error.to_string()))
     }
 
-    /// Sends `body` to every node of `to`; their answers arrive in `exchange`. This node's own part is a task of its own.
+    /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served in a separate task.
     fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
         let frame = wire::encode_to_replica(&self.placement, exchange.number(), body.clone());
         let buggify = self.world.buggify();
@@ -314,7 +314,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// Asks one other node, and waits for its answer; `None` when the time is up.
+    /// Sends a request to one node and waits for the reply; `None` on timeout.
     pub(crate) async fn ask_one(&self, node: NodeId, body: &Body, patience: Duration) -> Option<wire::ReplicaReply> {
         let mut exchange = self.exchanges.open();
         self.ask(&exchange, &[node], body);
@@ -332,14 +332,14 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 }
 
-/// The answer of a replica to a request of an older epoch than its own.
+/// A replica's reply to a request from an older epoch.
 pub(crate) fn outdated(asked: u64, own: u64) -> wire::ReplicaReply {
     let reason = format!("the request is of epoch {asked}, this replica is in {own}");
     let refused = Failure::not_applied(FailureKind::Refused, reason).to_wire();
     wire::ReplicaReply { refused: Some(refused), newer_epoch: own, ..Default::default() }
 }
 
-/// Does what a coordinator asks of a replica, and words the answer. What an epoch ended on the way does not count.
+/// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
 pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) -> wire::ReplicaReply {
     let (own, mut answer) = (replica.placement().epoch(), Ok(wire::ReplicaReply::default()));
     if replica.newer_epoch().is_none() {
@@ -392,7 +392,7 @@ async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<wi
         Body::ReplicaScan(scan) if scan.is_probe => {
             replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| wire::ReplicaReply::default())
         }
-        // On the heap: every read and write would carry its size along.
+        // Boxed to keep the future of every read and write small.
         Body::ReplicaScan(scan) => {
             let wire::ReplicaScan { from, until, limit, is_agreed, found_by, .. } = scan;
             let page = match found_by {

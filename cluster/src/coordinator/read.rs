@@ -1,15 +1,14 @@
-//! Deciding a read: which version to return, and who must hold it before it is returned.
+//! The read state machine: which version to return, and which replicas must hold it first.
 //!
 //! ```text
-//!   all asked ──R answers──▶ newest of them ──held by max(majority, N - R + 1)?──▶ yes: return it
+//!   ask all ──R responses──▶ newest of them ──held by max(majority, N - R + 1)?──▶ yes: return it
 //!                                              no: write it back to every replica not known to hold it,
 //!                                                  wait until that many do, then return it
 //! ```
 //!
-//! The write-back (ABD, Attiya, Bar-Noy and Dolev 1995) is what makes quorum reads linearizable: a version that one reader
-//! saw is on a majority before any other reader at a quorum can miss it. It happens before the reply, also when those asked agree but are
-//! fewer. A level below a majority promises nothing of the kind and returns at once. Replicas that answer late with
-//! something older are repaired after the reply.
+//! The write-back (ABD, Attiya, Bar-Noy and Dolev 1995) makes quorum reads linearizable: a version is on a majority before it is
+//! returned, so no later quorum read can miss it. It is also needed when the responding replicas agree but are too few. Levels below a
+//! majority give no such guarantee and return immediately. Replicas that respond late with a stale version are repaired after the reply.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +17,7 @@ use super::{ConsistencyReport, Counted, Failure, FailureKind, Said, majority};
 use crate::versioning::{Merged, ReadRow, Stamp, covers, merge};
 use crate::world::NodeId;
 
-/// What a read needs next.
+/// The next action of a read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ReadStep {
     /// Store this row on these replicas, and report each with `on_stored`.
@@ -36,7 +35,7 @@ enum Phase {
     Decided,
 }
 
-/// What a replica answered: all of it where rows merge, otherwise the version is enough.
+/// A replica's response: the whole row if it has siblings to merge, otherwise only the version.
 #[derive(Debug)]
 enum Held {
     Version(Stamp),
@@ -60,9 +59,9 @@ impl Held {
 #[derive(Debug)]
 pub(super) struct ReadOperation {
     pub(super) report: ConsistencyReport,
-    /// A replica is in this epoch already.
+    /// A newer epoch reported by a replica.
     pub(super) newer_epoch: Option<u64>,
-    /// Whose answers count.
+    /// The replicas that count toward the quorum.
     counted: Counted,
     phase: Phase,
     held: BTreeMap<NodeId, Option<Held>>,
@@ -96,12 +95,12 @@ impl ReadOperation {
         }
     }
 
-    /// The same for a client that has seen this version.
+    /// Sets the client's session token.
     pub(super) fn after(self, token: Option<Stamp>) -> Self {
         Self { token, ..self }
     }
 
-    /// Whether nothing is missing that the client has seen, or nobody can have it.
+    /// Whether the result is at least as new as the session token, or all replicas have responded.
     fn is_recent(&self) -> bool {
         stamp_of(self.newest.as_ref()) >= self.token || self.held.len() == self.report.answers.len()
     }
@@ -110,7 +109,7 @@ impl ReadOperation {
         self.counted.is_read(|node| self.held.contains_key(&node), self.report.required)
     }
 
-    /// What the newest row measures.
+    /// The encoded size of the newest row.
     pub(super) fn newest_bytes(&self) -> usize {
         self.newest.as_ref().map_or(0, |row| row.stored.len())
     }
@@ -120,7 +119,7 @@ impl ReadOperation {
         if required >= majority(replication) { majority(replication).max(replication - required + 1) } else { 1 }
     }
 
-    /// Whether what was chosen may be returned when these nodes hold it. A level below a majority promises nothing of the kind.
+    /// Whether the chosen version may be returned if these nodes hold it. Below a majority level, one holder is enough.
     fn is_held_by(&self, holds: impl Fn(NodeId) -> bool) -> bool {
         let (required, quorum) = (self.report.required, self.counted.quorum());
         let by_disks = quorum.by_nodes(holds);
@@ -131,7 +130,7 @@ impl ReadOperation {
         }
     }
 
-    /// Whether a replica is known to hold what was chosen, or something newer still. Nothing is held by whoever has answered.
+    /// Whether a replica is known to hold the chosen version or a newer one. If the key is absent, any response qualifies.
     fn holds(&self, node: NodeId) -> bool {
         let covers_newest = |held: &Option<Held>| match (&self.newest, held) {
             (None, _) => true,
@@ -141,7 +140,7 @@ impl ReadOperation {
         self.stored.contains(&node) || self.held.get(&node).is_some_and(covers_newest)
     }
 
-    /// Takes one replica's row, or its refusal. Repeated answers count once.
+    /// Handles one replica's row or refusal. Duplicate responses are ignored.
     pub(super) fn on_answer(
         &mut self,
         from: NodeId,
@@ -182,7 +181,7 @@ impl ReadOperation {
                 let is_enough = self.is_read() && self.is_recent();
                 if is_enough { self.gathered() } else { self.in_vain() }
             }
-            // A late answer shows that this replica needs no write-back; the answer itself stays what it was.
+            // A late response may show that this replica needs no write-back. It does not change the result.
             Phase::WritingBack => self.confirmed(),
             Phase::Decided => None,
         }
@@ -193,7 +192,7 @@ impl ReadOperation {
         if let Some(answer) = self.confirmed() {
             return Some(answer);
         }
-        // That there is nothing cannot be written back: the members of the next set must still say that it has not taken over.
+        // An absent key cannot be written back, but the next replica set must still confirm that it has not taken over.
         let row = self.newest.clone()?;
         let to: Vec<NodeId> = self
             .report
@@ -249,7 +248,7 @@ impl ReadOperation {
         if self.phase == Phase::Gathering { self.in_vain() } else { None }
     }
 
-    /// Fails when too few are left that can answer. Who has not spoken yet may.
+    /// Fails the read if too few replicas can still respond.
     fn in_vain(&mut self) -> Option<ReadStep> {
         let has_spoken = |node: &NodeId| {
             self.refused.contains_key(node) || (self.held.contains_key(node) && !self.counted.serves(*node))
@@ -278,7 +277,7 @@ impl ReadOperation {
         Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)))
     }
 
-    /// The time is up.
+    /// Fails the read with a timeout.
     pub(super) fn on_deadline(&mut self) -> Failure {
         let reason = match self.phase {
             Phase::WritingBack => format!(
@@ -309,7 +308,7 @@ impl ReadOperation {
         Failure::unknown(FailureKind::Timeout, reason)
     }
 
-    /// A replica is in a newer epoch, and no answer of this one counts there.
+    /// Aborts the attempt because a replica is in a newer epoch, where these responses do not count.
     pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Failure {
         self.phase = Phase::Decided;
         self.newer_epoch = Some(epoch);
@@ -330,12 +329,12 @@ impl ReadOperation {
     pub(super) fn repair_of(&self, from: NodeId) -> Option<&ReadRow> {
         let held = self.held.get(&from)?;
         let has_it = |row: &ReadRow| held.as_ref().is_some_and(|held| held.covers(row));
-        // A read of one data centre leaves the others to repair.
+        // A local-quorum read leaves other data centres to anti-entropy repair.
         let is_ours = self.counted.counts(from) && !self.written_back.contains(&from);
         self.newest.as_ref().filter(|row| is_ours && !has_it(row))
     }
 
-    /// The replicas that answered with something older and were not brought up to date.
+    /// The replicas that responded with a stale version and have not been repaired.
     pub(super) fn stale(&self) -> Vec<NodeId> {
         self.held.keys().copied().filter(|node| self.repair_of(*node).is_some()).collect()
     }

@@ -1,9 +1,9 @@
-//! The leader's part in making the replicas of a partition equal, page by page (see `repair`).
+//! The leader's side of anti-entropy repair: reconciles the replicas of a partition page by page (see `repair`).
 //!
 //! ```text
-//!   own page ─▶ compare with n2: what it has more, is taken in │ what it lacks, is sent
-//!            ─▶ compare with n3: the same, and n2 gets what only n3 had
-//!            ─▶ has any of it been stored anywhere? once more : the next page
+//!   local page ─▶ compare with n2: fetch the rows that only n2 has │ send the rows that n2 lacks
+//!              ─▶ compare with n3: likewise, and forward to n2 what only n3 had
+//!              ─▶ was any row stored? repeat the page : next page
 //! ```
 
 use std::time::Duration;
@@ -23,35 +23,35 @@ use crate::wire::{
 };
 use crate::world::{ClusterWorld, NodeId};
 
-/// How long a replica may take to read a page, and how often it is asked: all of it may be done twice.
+/// The timeout and number of attempts for each request. All repair requests are idempotent.
 const PATIENCE: Duration = Duration::from_secs(2);
 const TRIES: u32 = 3;
 
-/// A page in which rows are still found missing after so many rounds is left to the next pass.
+/// A page that still has differences after this many rounds is left to the next pass.
 const ROUNDS_MAX: u32 = 8;
 
-/// A partition whose replicas are being compared.
+/// The state of a partition's repair in progress.
 pub(crate) struct Comparison {
     pub(crate) partition: PartitionId,
-    /// Rows with this hybrid time, or a later one, may still be on their way.
+    /// Rows at or after this hybrid time are excluded, since they may still be in flight.
     pub(crate) before: u64,
-    /// Whom to compare with; whoever fails is struck off.
+    /// The replicas to compare with. A replica that fails is removed.
     pub(crate) others: Vec<NodeId>,
-    /// Those that did not answer at all.
+    /// The replicas that did not respond.
     pub(crate) silent: Vec<NodeId>,
     pub(crate) pass: Pass,
 }
 
-/// Why a comparison ends before its time.
+/// Why a repair was aborted.
 #[derive(Debug)]
 pub(crate) enum Stopped {
-    /// Another epoch has begun: others may hold the partition.
+    /// The epoch changed, so the partition may have other replicas.
     Epoch,
     /// The leader cannot read, or store, its own rows.
     Own(String),
 }
 
-/// Why another replica is not compared with any further.
+/// Why a replica is dropped from the repair.
 enum Failed {
     Silent,
     Refused(String),
@@ -59,7 +59,7 @@ enum Failed {
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// Makes a page equal on all replicas that answer; returns where the next one begins.
+    /// Reconciles a page across all responding replicas. Returns the start of the next page.
     pub(crate) async fn repair_page(
         &self,
         comparison: &mut Comparison,
@@ -105,7 +105,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         unreachable!("a number ends the rounds")
     }
 
-    /// Has all replicas of a partition take a step towards letting deletions go; returns whether all did.
+    /// Advances the tombstone GC watermarks on all replicas of a partition. Returns whether all succeeded.
     pub(crate) async fn settle(&self, comparison: &mut Comparison, promised: u64, closed: u64) -> bool {
         let step = ReplicaSettle { partition: u32::from(comparison.partition.0), promised, closed };
         if !comparison.silent.is_empty() || self.replica.settle(&step).await.is_err() {
@@ -119,8 +119,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         true
     }
 
-    /// Brings another replica and this one to the same rows; `equal` are those that had the same as this one, and get what is new.
-    /// Returns how many rows were stored, wherever.
+    /// Reconciles this replica with `other` and forwards new rows to `equal`, the replicas already reconciled. Returns the number of rows
+    /// stored across all replicas.
     async fn make_equal(
         &self,
         other: NodeId,
@@ -152,14 +152,14 @@ impl<W: ClusterWorld> Coordinator<W> {
                 new.push(ReplicaRow { key, row });
             }
         }
-        // What lies behind is left to the next page.
+        // Rows beyond this point are left to the next page.
         shorten(range, tree, compared.complete_until);
         let is_new = |key: &Bytes| new.iter().any(|row| row.key == *key);
         let lacking = compared.lacks.iter().filter_map(|place| keys.get(*place as usize)).filter(|key| !is_new(key));
         let lacking = lacking.filter_map(|key| Some(ReplicaRow { key: key.clone(), row: tree.row(key)?.clone() }));
         stored += self.heal(other, lacking.collect(), pass).await?;
         for node in equal {
-            // Whoever fails now may lack it: there must be another round.
+            // A replica that fails here may lack the rows, so force another round.
             stored += self.heal(*node, new.clone(), pass).await.unwrap_or(1);
         }
         Ok(stored)
@@ -218,7 +218,7 @@ impl Comparison {
     }
 }
 
-/// Ends a page where another replica's ends, if that is earlier.
+/// Truncates a page to another replica's page end, if that is earlier.
 fn shorten(range: &mut RepairRange, tree: &mut Tree, until: Bytes) {
     if !until.is_empty() && until > range.from && (range.until.is_empty() || until < range.until) {
         tree.cut(&until);
@@ -226,7 +226,7 @@ fn shorten(range: &mut RepairRange, tree: &mut Tree, until: Bytes) {
     }
 }
 
-/// A replica's part in it.
+/// Handles a repair or hint request on a replica.
 pub(super) async fn answer<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
     let (rows, compared) = match body {
         Body::ReplicaCompare(ReplicaCompare { range: Some(range), root }) => {

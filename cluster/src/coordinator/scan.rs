@@ -1,16 +1,16 @@
-//! A scan of the cluster: partitions merged in key order, each key at the asked level, without a snapshot.
+//! Cluster-wide scans. Partitions are merged in key order, the consistency level applies per key, and there is no snapshot.
 //!
-//! Every node is asked for its next page. When each partition has R replicas among those that answered, the pages are
-//! merged up to the first key that some answered page does not reach. A key on which replicas differ is read again by
-//! itself at the level asked for, which writes the newest version back: a scan promises per key what a read does.
+//! The coordinator requests a page from every node. Once each partition has R responding replicas, it merges the pages up to the earliest
+//! page end. A key on which replicas disagree is re-read individually at the requested level, which writes the newest version back. A
+//! scan therefore gives each key the same guarantee as a read.
 //!
 //! ```text
 //!   n1  a=5  c=2      k=1 | complete until m
 //!   n2  a=5  c=3  f=9     | complete until g        merged up to g: a=5, c (read again), f=9
 //! ```
 //!
-//! A query by an index is the same scan in the order of its entries: the rows of each node stand at the entries that found them, and one that
-//! is read again stands where its newest version belongs, if it does.
+//! An index query is the same scan in index order. Each row is positioned at its matching index entry. A re-read row is positioned by
+//! its newest version, or dropped if that no longer matches.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -34,20 +34,20 @@ use crate::world::{ClusterWorld, NodeId};
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
 const CONCURRENT_READS: usize = 128;
 
-/// What is read page by page.
+/// The parameters of a scan.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Listing {
     pub(crate) from: Bytes,
     /// Exclusive; empty for no end.
     pub(crate) until: Bytes,
     pub(crate) limit: usize,
-    /// The number of the index by which documents are found; `from` is one of its entries then.
+    /// For an index query, the index number and the query. `from` is then an index entry.
     pub(crate) by: Option<(u64, Query)>,
-    /// Whether writes of the keys are agreed on.
+    /// Whether the keyspace is linearizable.
     pub(crate) is_agreed: bool,
 }
 
-/// A page, and what it took.
+/// A page and its cost.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Listed {
     /// Keys and values in their order.
@@ -70,13 +70,13 @@ struct NodePage {
 }
 
 impl Listing {
-    /// The key of a row that stands here.
+    /// The user key of the row at this scan position.
     fn key(&self, at: &Bytes) -> Bytes {
-        // Nodes are trusted to send entries; what is none belongs to no document.
+        // Nodes are trusted to send valid entries. A malformed one matches no document.
         if self.by.is_some() { key_of(at).unwrap_or_default() } else { at.clone() }
     }
 
-    /// Where a value stands, if it belongs there at all.
+    /// The scan position of a value; `None` if it does not match the query.
     fn place(&self, key: &Bytes, value: &[u8]) -> Option<Bytes> {
         self.by.as_ref().map_or_else(|| Some(key.clone()), |(_, query)| query.place(key, value))
     }
@@ -95,14 +95,14 @@ impl Listing {
 /// What is known of one key after merging.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Merged {
-    /// Every replica that answered holds this version.
+    /// Enough replicas hold this version.
     Agreed(Bytes, Option<Bytes>),
-    /// They differ, or fewer hold it than must.
+    /// Too few replicas hold the newest version, or it is not settled. The key must be re-read.
     Differs(Bytes),
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// One page.
+    /// Reads one page.
     pub(crate) async fn scan(&self, listing: &Listing, level: Level, timeout: Duration) -> Tried<Listed> {
         let mut newer_epoch = None;
         let result = self.scan_in_epoch(listing, level, timeout, &mut newer_epoch).await;
@@ -123,7 +123,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let replication = self.placement.replication();
         let is_lower =
             level == Level::LocalQuorum || level.required(replication).is_ok_and(|asked| asked < majority(replication));
-        // Where writes are agreed on, fewer than a majority know nothing for certain.
+        // A linearizable keyspace needs at least a quorum.
         let level = if listing.is_agreed && is_lower { Level::Quorum } else { level };
         let through = Through { placement: &self.placement, level, node: self.node };
         for partition in self.placement.all() {
@@ -143,7 +143,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         for keys in Vec::from_iter(differing).chunks(CONCURRENT_READS) {
             let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
-                // A document that is changed meanwhile may stand elsewhere by now: it is found there, and only there.
+                // A concurrently updated document may have moved in the index. Return it only at its new position.
                 let at = value.as_ref().and_then(|value| listing.place(key, value));
                 let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
                 read_again.insert(key.clone(), at.filter(is_here).zip(value));
@@ -161,7 +161,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok(Listed { rows, next, nodes: pages.len(), sent, read_again: times_read_again })
     }
 
-    /// The values of keys on whose rows replicas differ, in their order.
+    /// Re-reads keys on which replicas disagree, and returns their values in order.
     async fn read_all_again(
         &self,
         listing: &Listing,
@@ -183,7 +183,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok(values)
     }
 
-    /// The value of a key on whose row replicas differ.
+    /// Re-reads a key on which replicas disagree.
     async fn read_again(
         &self,
         listing: &Listing,
@@ -210,7 +210,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         Ok(read.and_then(|read| read.row.value))
     }
 
-    /// Pages of enough nodes that every partition has enough replicas among them.
+    /// Collects pages until every partition has a quorum.
     async fn gather(
         &self,
         listing: &Listing,
@@ -254,7 +254,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 }
 
-/// What the nodes have answered so far, each in one of both.
+/// The responses so far. Each node is in at most one map.
 #[derive(Debug, Default)]
 struct Heard {
     pages: BTreeMap<NodeId, NodePage>,
@@ -262,7 +262,7 @@ struct Heard {
 }
 
 impl Heard {
-    /// Of a node that answers two copies of the question a page counts, whichever comes first.
+    /// Records a response. If the request was duplicated, a page takes precedence over a refusal in either order.
     fn hear(&mut self, node: NodeId, answer: Result<NodePage, String>) {
         match answer {
             Ok(page) => {
@@ -313,7 +313,7 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
         if end.as_ref().is_some_and(|end| key >= end) {
             break;
         }
-        // Deletions make a page shorter than its limit; the caller asks for the next one.
+        // Tombstones make a page shorter than its limit; the caller requests the next one.
         if merged.len() == listing.limit {
             return (merged, Some(key.clone()));
         }

@@ -1,7 +1,7 @@
-//! Which replicas count for a read of many keys, and when enough of them have answered.
+//! Quorum tracking for scans: which replicas count, and when every partition has enough responses.
 //!
 //! ```text
-//!   partition 7   n1 n2 n3   quorum     pages of n1 and n3 cover it; while it moves, also a part of those that are to have it
+//!   partition 7   n1 n2 n3   quorum     pages from n1 and n3 cover it; while it moves, some next replicas must respond too
 //! ```
 
 use std::borrow::Cow;
@@ -13,22 +13,22 @@ use super::{Failure, FailureKind, Level};
 use crate::ring::{PartitionId, Placement};
 use crate::world::NodeId;
 
-/// See the module.
+/// The quorum rules of a multi-key read.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Through<'p> {
     pub(super) placement: &'p Placement,
     pub(super) level: Level,
-    /// Who coordinates it.
+    /// The coordinator.
     pub(super) node: NodeId,
 }
 
 impl Through<'_> {
-    /// Those of a set of replicas that count, and how many of them must answer; nobody where none counts.
+    /// The replicas that count and how many must respond; empty if none counts.
     pub(super) fn wanted<'r>(self, replicas: &'r [NodeId]) -> (Cow<'r, [NodeId]>, usize) {
         wanted(self.placement, replicas, self.level, self.node).unwrap_or_default()
     }
 
-    /// Why a read fails to which every node has answered: their refusals, and any pending sources.
+    /// The failure of a read that has no quorum after all nodes responded. Lists their refusals and any pending sources.
     pub(super) fn refusal(self, refused: &BTreeMap<NodeId, String>) -> Failure {
         let pending = self.placement.all().find(|partition| self.placement.has_backlog(*partition));
         let pending =
@@ -49,7 +49,7 @@ impl Through<'_> {
         if is_changing && !Counted::of(placement, partition, self.level, self.node).is_ok_and(is_read) {
             return false;
         }
-        // Those that are to take over must say that they have not yet: what was written since would be missing.
+        // The next replicas must confirm that they have not taken over yet, or the scan could miss newer writes.
         let confirmed = if next.is_empty() { 0 } else { ReadOperation::holders_required(next.len(), of_next) };
         answered(&replicas) >= required && (!placement.is_moving() || answered(&next) >= confirmed)
     }

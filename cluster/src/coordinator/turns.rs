@@ -1,13 +1,13 @@
-//! Proposals of one key take turns at a node: they would only be ahead of each other. Whoever comes soon after another may go on where that
-//! one has ended.
+//! The per-key proposal queue. A node serializes its proposals for a key, which would otherwise preempt each other. A proposal that
+//! closely follows another can reuse a promise piggybacked on its accept.
 //!
 //! ```text
-//!   put a   prepare ─▶ accept                                     two round trips, and the same for the next
-//!   put b   prepare ─▶ accept, and promise me 4, 12@n1            written again within a moment: somebody may come again
-//!   put c              accept by 4, 12@n1, and promise me ...     one round trip, unless another node was ahead meanwhile
+//!   put a   prepare ─▶ accept                                     two round trips
+//!   put b   prepare ─▶ accept, with a promise for 4, 12@n1        the key was just written, so another write is likely
+//!   put c              accept at 4, 12@n1, with the next promise  one round trip, unless another node has preempted it
 //! ```
 //!
-//! No ballot is used twice: what was promised for the next is taken out with the turn.
+//! No ballot is used twice: each turn consumes the cached promise.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -20,21 +20,21 @@ use tokio::sync::OwnedMutexGuard;
 use crate::register::Ballot;
 use crate::versioning::{ReadRow, Stamp};
 
-/// Keys that are remembered; those that nobody waits for are forgotten together. Of a larger row the next ballot is not asked for.
+/// At `KEYS_MAX` cached keys, all idle ones are evicted. Rows above `ROW_BYTES_MAX` get no piggybacked promise.
 const KEYS_MAX: usize = 1_024;
 const ROW_BYTES_MAX: usize = 4 << 10;
 
-/// How soon the next proposal must come. Its stamp is no older than that: comparisons of replicas leave out what is younger than two seconds.
+/// The lifetime of a cached promise. It bounds the age of the next stamp, and repair excludes only rows younger than two seconds.
 const SOON: Duration = Duration::from_millis(500);
 
-/// Of one node, for keys of all keyspaces.
+/// A node's proposal queues, by keyspace and key.
 #[derive(Debug, Default)]
 pub(super) struct Turns(Mutex<BTreeMap<(u32, Bytes), Shared>>);
 
-/// Whoever holds the lock may propose.
+/// The lock holder may propose.
 type Shared = Arc<tokio::sync::Mutex<Last>>;
 
-/// What the last proposal of a key has left.
+/// The state left by the last proposal for a key.
 #[derive(Debug, Default)]
 pub(super) struct Last {
     at: Option<Instant>,
@@ -58,18 +58,18 @@ impl Turns {
 }
 
 impl Last {
-    /// The row that a majority accepted last, when all of it has promised this ballot to whoever comes next.
+    /// Takes the last accepted row and the ballot that the same majority promised, if they are still valid.
     pub(super) fn take(&mut self, epoch: u64, now: Instant) -> Option<(ReadRow, Ballot)> {
         let (row, stamp) = self.promised.take()?;
         (row.epoch() == epoch && self.is_soon(now)).then_some((row, Ballot { epoch, stamp }))
     }
 
-    /// Whether a promise for the next proposal is worth having.
+    /// Whether to request a promise for the next proposal.
     pub(super) fn expects_another(&self, row: &ReadRow, now: Instant) -> bool {
         row.stored.len() <= ROW_BYTES_MAX && self.is_soon(now)
     }
 
-    /// A row was accepted, with a promise for the next ballot perhaps, which was made `at` this time.
+    /// Records an accepted row and the promise for the next ballot, if any, requested at time `at`.
     pub(super) fn note(&mut self, row: ReadRow, next: Option<Stamp>, at: Instant) {
         *self = Self { at: Some(at), promised: next.map(|next| (row, next)) };
     }

@@ -1,11 +1,11 @@
-//! Writes to keys that may have several values: one replica makes the new row, and all get it.
+//! Writes in keyspaces that keep siblings: one replica builds the new row, and the coordinator replicates it.
 //!
 //! ```text
-//!   put, knowing n1:5 ─▶ the first replica that takes it, this node's own if it has one ─▶ its row with the new value
-//!                                                                        ─▶ ReplicaPut to all, as any other write
+//!   put, context n1:5 ─▶ the first replica that accepts it, preferably the local one ─▶ its row with the new value
+//!                                                                        ─▶ ReplicaPut to all, like any other write
 //! ```
 //!
-//! A replica that says nothing may have taken it: then nobody else is asked, or the value would stand there twice.
+//! After a timeout no other replica is tried: the first may have applied the write, and the value would appear twice.
 
 use bytes::Bytes;
 use engine::world::Clock;
@@ -18,7 +18,7 @@ use crate::world::{ClusterWorld, NodeId};
 /// Why a write was not begun.
 pub(crate) struct NotBegun {
     pub(crate) failure: Failure,
-    /// A replica is in this epoch already: there it begins again.
+    /// A newer epoch reported by a replica, in which the write is retried.
     pub(crate) newer_epoch: Option<u64>,
 }
 
@@ -29,12 +29,12 @@ impl From<Failure> for NotBegun {
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// The hybrid time of a new write. It stays the same in whichever epoch it is stored: a replica that has taken it does not take it twice.
+    /// The hybrid time of a new write. It is kept across epochs, so that a replica recognizes a retry.
     pub(crate) fn time_of_update(&self) -> Result<u64, Failure> {
         Ok(self.stamp(None)?.time)
     }
 
-    /// Has a replica put a value (`None` deletes) in the place of those that the client knew. It is on this replica then, and on no other.
+    /// Replaces the siblings covered by the client's context on one replica (`None` deletes). The result is not yet replicated.
     pub(crate) async fn begin_update(
         &self,
         key: Bytes,
@@ -56,7 +56,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Err(Failure::unknown(FailureKind::Timeout, reason).into());
             };
             if reply.newer_epoch > self.placement.epoch() {
-                // It may have taken the write before that epoch began.
+                // The replica may have applied the write before that epoch began.
                 let reason =
                     format!("epoch {} began, and this node does not know it yet: read the key", reply.newer_epoch);
                 let failure = Failure::unknown(FailureKind::Refused, reason);

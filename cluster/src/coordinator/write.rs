@@ -1,13 +1,13 @@
-//! Deciding a write: which answers make it done, which make it fail, and what may be said of it meanwhile.
+//! The write state machine: derives the outcome of a write from the replicas' responses.
 //!
 //! ```text
 //!                  W applied or superseded ─────────────▶ Ok
-//!   all asked ──▶  everyone answered, nobody applied ───▶ NotApplied   (nobody has it, nobody will)
-//!                  everyone answered, some applied  ────▶ Unknown      (fewer than W have it; it may win later)
+//!   ask all ──▶    all responded, none applied ─────────▶ NotApplied   (no replica has it or ever will)
+//!                  all responded, some applied ─────────▶ Unknown      (fewer than W have it; it may win later)
 //!                  deadline ────────────────────────────▶ Unknown
 //! ```
 //!
-//! A replica that holds something newer has done its duty: last write wins. Pure: answers go in, a decision comes out.
+//! A replica with a newer version counts as an acknowledgement, because the last write wins. This module does no I/O.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::world::NodeId;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct WriteAnswer {
     pub(super) said: Said,
-    /// For a refusal: whether the replica may have stored the row all the same.
+    /// For a refusal: whether the replica may have stored the row anyway.
     pub(super) may_have_applied: bool,
 }
 
@@ -32,9 +32,9 @@ impl WriteAnswer {
 #[derive(Debug)]
 pub(super) struct WriteOperation {
     pub(super) report: ConsistencyReport,
-    /// A replica is in this epoch already.
+    /// A newer epoch reported by a replica.
     pub(super) newer_epoch: Option<u64>,
-    /// Whose answers count.
+    /// The replicas that count toward the quorum.
     counted: Counted,
     answered: BTreeMap<NodeId, WriteAnswer>,
 }
@@ -45,7 +45,7 @@ impl WriteOperation {
         Self { report, newer_epoch: None, counted: counted.into(), answered: BTreeMap::new() }
     }
 
-    /// Takes one answer; a decision when this was the one that made it. Repeated answers of one replica count once.
+    /// Handles one response and returns the outcome once it is decided. Duplicate responses are ignored.
     pub(super) fn on_answer(
         &mut self,
         from: NodeId,
@@ -72,18 +72,18 @@ impl WriteOperation {
         !self.answered.contains_key(&node)
     }
 
-    /// Whether some replica is known to have it.
+    /// Whether any replica is known to have stored the write.
     pub(super) fn is_stored(&self) -> bool {
         self.answered.values().any(WriteAnswer::is_stored)
     }
 
-    /// Those that are not.
+    /// The replicas not known to have stored the write.
     pub(super) fn missed_by(&self) -> impl Iterator<Item = NodeId> {
         let has_stored = |node: &NodeId| self.answered.get(node).is_some_and(WriteAnswer::is_stored);
         self.report.answers.keys().copied().filter(move |node| !has_stored(node))
     }
 
-    /// The time is up.
+    /// The failure to report on timeout.
     pub(super) fn on_deadline(&self) -> Failure {
         let (stored, required) = (self.stored(), self.report.required);
         let mut others = self.refusals();
@@ -95,7 +95,7 @@ impl WriteOperation {
         )
     }
 
-    /// A replica is in a newer epoch, and no answer of this one counts there. The failure is for when that epoch stays unknown here.
+    /// Aborts the attempt because a replica is in a newer epoch. The failure is reported only if this node does not learn that epoch.
     pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Failure {
         self.newer_epoch = Some(epoch);
         let (stored, required) = (self.stored(), self.report.required);
@@ -104,13 +104,13 @@ impl WriteOperation {
         Failure::unknown(FailureKind::Refused, reason)
     }
 
-    /// How many have stored it, of those that serve and count.
+    /// The number of acknowledgements from serving replicas that count toward the quorum.
     fn stored(&self) -> usize {
         let counts = |node: NodeId| self.counted.serves(node) && self.counted.counts(node);
         self.answered.iter().filter(|(node, answer)| answer.is_stored() && counts(**node)).count()
     }
 
-    /// Who said no, and why.
+    /// One message for each response that did not count.
     fn refusals(&self) -> Vec<String> {
         let refusal = |(node, answer): (&NodeId, &WriteAnswer)| match &answer.said {
             Said::Refused(reason) => Some(format!("{node}: {reason}")),
