@@ -1,11 +1,11 @@
-//! One replica's cells: what of a selection it has, read without what lies in between; and what of its cells retention has dropped.
+//! Wide-column reads on one replica, using seeks to skip unselected cells, and removal of cells dropped by retention.
 //!
 //! ```text
 //!   partition 7   station-7 │ readings:temperature 13:05 13:00 12:55 … │ readings:wind 13:05 …       latest 1
-//!                             taken ────────────────▶ the next column is sought ───▶ taken
+//!                             selected ─────────────▶ seek to the next column ─────▶ selected
 //! ```
 //!
-//! Deletions travel with the cells, so that whoever asked several replicas knows them. A page ends early when nothing is found for long.
+//! Pages include tombstones, so that the coordinator can merge replicas. A page ends early after a long run without a match.
 
 use std::collections::BTreeMap;
 
@@ -21,31 +21,31 @@ use crate::ring::PartitionId;
 use crate::versioning::Stamp;
 use crate::wire::{CellsCost, ReplicaCells, ReplicaReply, ReplicaRow};
 
-/// Cells that are passed one by one before the next wanted one is sought.
+/// Cells to step over before seeking to the next selected one.
 const PASSED_MOST: u32 = 1;
 
-/// Deletions in a page beside the cells that the reader wants.
+/// Maximum tombstones in a page, in addition to the selected cells.
 const DELETIONS_MOST: usize = 1_000;
 
-/// Cells that are looked at in vain before a page ends.
+/// Consecutive non-matching cells after which a page ends.
 const IN_VAIN_MOST: u64 = 50_000;
 
-/// Of what retention drops so many cells are removed at once.
+/// Maximum cells removed by retention in one batch.
 const REMOVED_AT_ONCE: usize = 4_000;
 
-/// A write may take so long to its replica.
+/// The longest that a write can be in flight to its replica.
 const ON_ITS_WAY_MICROS: u64 = 60_000_000;
 
-/// What a pass over a partition reads at once from each run.
+/// Readahead per sorted run during a pass over a partition.
 const READAHEAD_BYTES: usize = 256 << 10;
 
-/// Cells with the deletions that they depend on, in order, and how far they are all of them.
+/// A page under construction: cells and the tombstones that affect them, in key order.
 struct Page {
-    /// Where it begins: deletions of what this is in the middle of stand before.
+    /// The start key. Tombstones of the enclosing row, family or column sort before it.
     from: Bytes,
-    /// Each with whether the reader gets it.
+    /// Each row, and whether it is a selected cell.
     rows: BTreeMap<Bytes, (Bytes, bool)>,
-    /// Cells that the reader wants, and how many there are.
+    /// The maximum and current number of selected cells.
     limit: usize,
     taken: usize,
     bytes: usize,
@@ -54,7 +54,7 @@ struct Page {
 }
 
 impl Page {
-    /// Whether a key is in reach of the page.
+    /// Whether a key is before the end of the page.
     fn reaches(&self, key: &[u8]) -> bool {
         self.complete_until.as_ref().is_none_or(|end| key < end)
     }
@@ -71,7 +71,7 @@ impl Page {
             self.cut(last.clone());
         }
         if let Some((last, _)) = self.rows.last_key_value().filter(|_| self.taken == self.limit) {
-            // Nothing more has to be read to know that.
+            // The page is full, so end it right after this key.
             self.cut(Bytes::from([&last[..], &[0]].concat()));
         }
     }
@@ -81,7 +81,7 @@ impl Page {
         self.bytes > PAGE_BYTES && self.rows.range(self.from.clone()..).nth(1).is_some()
     }
 
-    /// The page reaches no further than this key.
+    /// Truncates the page before `at`.
     fn cut(&mut self, at: Bytes) {
         if self.reaches(&at) {
             for (key, (row, is_taken)) in self.rows.split_off(&at) {
@@ -94,7 +94,7 @@ impl Page {
 }
 
 impl<W: World> Replica<W> {
-    /// Answers a coordinator.
+    /// Serves a coordinator's cell read.
     pub(crate) async fn cells(&self, ask: ReplicaCells) -> Result<ReplicaReply, Refusal> {
         self.answers_reads()?;
         let selection = ask.selection.unwrap_or_default();
@@ -164,7 +164,7 @@ impl<W: World> Replica<W> {
             }
             if let Some(next) = picker.skip() {
                 target = next;
-                // Behind the last wanted cell not even the next one is read.
+                // Do not read past the last selected cell.
                 if (!until.is_empty() && target[..] >= until[..]) || !page.reaches(&target) {
                     break;
                 }
@@ -181,13 +181,13 @@ impl<W: World> Replica<W> {
         Ok(())
     }
 
-    /// The newest deletion of the row, the family or the column of a cell.
+    /// The stamp of the newest tombstone on a cell's row, family or column.
     pub(crate) async fn deletion_above(&self, key: &[u8]) -> Result<Option<Stamp>, Refusal> {
         let marks = self.marks_around(self.placement.partition_of(key), &Bytes::copy_from_slice(key)).await?;
         Ok(marks.into_iter().map(|(_, _, stamp)| stamp).max())
     }
 
-    /// The deletions of the row, the family and the column that a key is in the middle of.
+    /// The tombstones of the row, family and column that enclose a key.
     async fn marks_around(&self, partition: PartitionId, key: &Bytes) -> Result<Vec<(Bytes, Bytes, Stamp)>, Refusal> {
         let scopes = Scopes::of(key);
         if scopes.row == 0 || scopes.row == key.len() || self.placement.partition_of(key) != partition {
@@ -211,7 +211,7 @@ impl<W: World> Replica<W> {
         Ok(found)
     }
 
-    /// The beginnings of the last rows, as many as are wanted, the last first.
+    /// The start keys of the last rows in the selection, up to its limit, in reverse order.
     async fn rows_before(&self, selection: &Selection, partitions: &[PartitionId]) -> Result<ReplicaReply, Refusal> {
         let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
         let mut rows: Vec<Bytes> = Vec::new();
@@ -240,8 +240,8 @@ impl<W: World> Replica<W> {
         Ok(ReplicaReply { rows, cells_cost: Some(Box::new(cost)), ..Default::default() })
     }
 
-    /// Leaves out what retention has dropped, here or on another replica, of a page that begins at `from`: no copy of it
-    /// is missing anywhere. Returns also how much of that was written before the hybrid time `old`.
+    /// Filters out of a page the cells dropped by retention, here or on another replica, so that repair does not treat them as missing.
+    /// Also returns how many of them were written before the hybrid time `old`.
     pub(super) async fn leave_out_dropped(
         &self,
         partition: PartitionId,
@@ -257,7 +257,7 @@ impl<W: World> Replica<W> {
         }
         let column = Scopes::of(from).column;
         if column > 0 && layout.counts(from) {
-            // How many newer cells there are in front of the page.
+            // Count the newer versions that precede the page.
             let range = keys_of(self.placement.keyspace(), partition, &from[..column], from);
             let snapshot = self.db.snapshot();
             let before = self.db.iterate(range, Direction::Forward, &snapshot);
@@ -283,12 +283,12 @@ impl<W: World> Replica<W> {
         Ok((page, dropped))
     }
 
-    /// Goes through a partition's cells to remove what nobody will see again; `None` where there are no cells.
+    /// Creates the state for reclaiming a partition's permanently hidden cells; `None` if the keyspace is not wide.
     pub(crate) fn reclaimer(&self, partition: PartitionId) -> Option<Reclaimer<Sequence>> {
         let layout = self.placement.layout()?.clone();
         let floor = self.floors.of((self.placement.keyspace(), partition));
         let is_alone = self.placement.concerned(partition).len() == 1 && !self.placement.has_backlog(partition);
-        // What the only replica does not know of was never acknowledged.
+        // With a single replica, any write that it lacks was never acknowledged.
         let now_micros = self.gc_micros();
         let known = if is_alone { now_micros.saturating_sub(ON_ITS_WAY_MICROS) } else { 0 };
         let closed = floor.closed.max(Stamp::time_of_wall(known));
@@ -296,7 +296,7 @@ impl<W: World> Replica<W> {
         Some(Reclaimer::new(layout, now_micros, floors))
     }
 
-    /// Goes through a page of them, and removes what may go; returns where the next one begins.
+    /// Reclaims one page of cells. Returns the start of the next page.
     pub(crate) async fn reclaim_page(
         &self,
         partition: PartitionId,
@@ -307,7 +307,7 @@ impl<W: World> Replica<W> {
         let is_small = self.world.buggify().fires_one_in(2, "retention looks at a few cells at a time");
         let bytes_most = if is_small { 1 << 8 } else { PAGE_BYTES };
         {
-            // For a page alone: what is deleted meanwhile is kept for no other.
+            // Hold the snapshot for one page only, so that it does not pin deleted data.
             let snapshot = self.db.snapshot();
             let range = keys_of(keyspace, partition, from, &[]);
             let options = IterateOptions { fill_cache: false, readahead_bytes: READAHEAD_BYTES };

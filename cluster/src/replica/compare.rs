@@ -1,11 +1,11 @@
-//! A range of one partition, compared with another replica's: what `repair` asks of each.
+//! The replica's side of anti-entropy `repair`: compares a key range of one partition with the leader's.
 //!
 //! ```text
-//!   ReplicaCompare   rows of the range that are old enough ─▶ a tree ─▶ the same root? nothing : its leaves
-//!   ReplicaMissing   the same tree again                            ─▶ rows that the asker lacks, and which of its own lack here
+//!   ReplicaCompare   rows of the range that are old enough ─▶ Merkle tree ─▶ same root? nothing : its leaves
+//!   ReplicaMissing   rebuild the same tree ─▶ the rows that the leader lacks, and the leader's rows that are missing here
 //! ```
 //!
-//! Nothing is kept in between: what changes meanwhile is compared again.
+//! No state is kept between requests. Rows that change in between are compared again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,19 +22,19 @@ use crate::ring::PartitionId;
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire::{RepairRange, ReplicaCompared, ReplicaSettle};
 
-/// Bytes after which the leader's page ends. The others read on for as much again, since they may have more.
+/// The size of the leader's page. Other replicas read up to twice as much, since they may have more rows.
 const PAGE_BYTES: usize = 1 << 20;
 
-/// A range as it is here.
+/// The local Merkle tree of a range.
 pub(crate) struct Compared {
     pub(crate) tree: Tree,
-    /// Where it was cut, because there is too much for one page.
+    /// The key at which the range was truncated to fit one page.
     pub(crate) next: Option<Bytes>,
-    /// Deletions that are old enough to go, once all replicas have had them.
+    /// Tombstones old enough to purge once all replicas have them.
     pub(crate) old_deletions: u64,
 }
 
-/// What was read of a range.
+/// The rows read from a range.
 struct Rows {
     rows: Vec<(Bytes, Bytes)>,
     next: Option<Bytes>,
@@ -42,7 +42,7 @@ struct Rows {
 }
 
 impl<W: World> Replica<W> {
-    /// The leader's own page, which says how far the others look. Its `leaves` are chosen here.
+    /// Builds the leader's page, and sets the end, leaf count and watermark of `range` for the other replicas.
     pub(crate) async fn own_page(&self, range: &mut RepairRange) -> Result<Compared, Refusal> {
         let partition = PartitionId(range.partition as u16);
         range.closed = self.floors.of((self.placement.keyspace(), partition)).closed;
@@ -54,7 +54,7 @@ impl<W: World> Replica<W> {
         Ok(Compared { tree: Tree::new(rows, range.leaves), next, old_deletions })
     }
 
-    /// Takes a step towards letting the deletions of a partition go.
+    /// Advances the tombstone GC watermarks of a partition.
     pub(crate) async fn settle(&self, step: &ReplicaSettle) -> Result<(), Refusal> {
         let partition = self.partition(step.partition)?;
         self.admit(partition, Request::Fill)?;
@@ -66,7 +66,7 @@ impl<W: World> Replica<W> {
         if step.closed > self.floors.of(of).promised {
             return Err(Refusal::definite("it has not promised that"));
         }
-        // Rows that it was given are as durable as what it says of them.
+        // Repaired rows must be durable before the watermark that covers them.
         self.db.sync().await.map_err(|error| Refusal::of_write(&error))?;
         self.floors.raise(&self.db, of, (step.promised, step.closed), self.world.clock().now()).await
     }
@@ -76,7 +76,7 @@ impl<W: World> Replica<W> {
         partition.map(PartitionId).ok_or_else(|| Refusal::definite("there is no such partition"))
     }
 
-    /// Compares a range with another replica's, of which the root is known.
+    /// Compares a range with the leader's root hash.
     pub(crate) async fn compare(&self, range: &RepairRange, root: u64) -> Result<ReplicaCompared, Refusal> {
         let Compared { tree, next, .. } = self.same_page(range).await?;
         if next.is_none() && tree.root() == root {
@@ -86,8 +86,8 @@ impl<W: World> Replica<W> {
         Ok(ReplicaCompared { leaves: tree.leaves().to_vec(), complete_until, ..Default::default() })
     }
 
-    /// What another replica lacks in these leaves, and which of its digests nobody here has; and how far that is all, where rows have
-    /// grown since the range was compared.
+    /// The differences from the leader's digests in these leaves. Also returns the truncation key if the range has outgrown a page since
+    /// it was compared.
     pub(crate) async fn missing(
         &self,
         range: &RepairRange,
@@ -108,8 +108,8 @@ impl<W: World> Replica<W> {
         Ok(Compared { tree: Tree::new(rows, range.leaves), next, old_deletions })
     }
 
-    /// User keys and rows that are older than the range says, and where the next ones begin. Deletions that every replica has had are
-    /// left out, and go when it is time.
+    /// Reads the rows older than `range.before`, and the start of the next page. Tombstones below the closed watermark are excluded, and
+    /// purged when due.
     async fn rows_of(&self, range: &RepairRange, bytes: usize) -> Result<Rows, Refusal> {
         let is_small = self.world.buggify().fires_one_in(2, "a page that is compared ends after a few rows");
         let bytes = if is_small { 1 << 8 } else { bytes };
@@ -123,7 +123,7 @@ impl<W: World> Replica<W> {
         let floor = self.floors.of((self.placement.keyspace(), partition));
         let purged = self.floors.purged(floor, self.world.clock().now());
         let old = Stamp::time_of_wall(self.wall().micros.saturating_sub(self.floors.kept().as_micros() as u64 / 2));
-        // What retention has dropped goes like what was deleted.
+        // Cells dropped by retention are treated like deleted rows.
         let (page, mut old_deletions) = self.leave_out_dropped(partition, &range.from, (now_micros, old), page).await?;
         let (mut rows, mut gone) = (Vec::with_capacity(page.entries.len()), Vec::new());
         let mut ballots = BTreeMap::new();
@@ -146,10 +146,10 @@ impl<W: World> Replica<W> {
                 rows.push((key.slice(PREFIX_BYTES..), stored));
             }
         }
-        // Deletions of cells go behind what they hide (`cells.rs`).
+        // Cell tombstones are purged only after the cells that they hide (`cells.rs`).
         if !gone.is_empty() && !has_cells {
             let count = gone.len() as u64;
-            // A disk that takes no writes keeps them for another time.
+            // If the write fails, a later pass purges them.
             if self.remove(gone).await.is_ok() {
                 Metrics::add(&self.metrics.deletions_purged, count);
             }

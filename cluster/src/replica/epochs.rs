@@ -1,12 +1,12 @@
-//! The epochs that a node's replica answers in: never a newer one than its disk knows, so that it answers nothing older after a
-//! restart either, and never an older one than it has heard of.
+//! Epoch fencing on a replica. It never serves an epoch older than the newest it has seen. It persists an epoch before serving in it, so
+//! the fence survives a restart.
 //!
 //! ```text
-//!   request of epoch 7 ─▶ newest 8?  refused      disk knows 6?  waits until 7 is stored      else ─▶ done ─▶ newest still 7? ─▶ answer
+//!   request in epoch 7 ─▶ newest is 8?  reject     stored is 6?  wait until 7 is stored     else ─▶ execute ─▶ still 7? ─▶ reply
 //! ```
 //!
-//! The second look is for what was in progress when the newer epoch began: a new disk that is filled in epoch 8 may have missed it, so
-//! that it must not count in 7.
+//! The second check covers requests in progress during an epoch change: a replica rebuilt in epoch 8 may have missed them, so they must
+//! not count in epoch 7.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,39 +16,38 @@ use tokio::sync::Notify;
 
 use super::Refusal;
 
-/// How long a request waits for the disk to know its epoch.
+/// How long a request waits for its epoch to be persisted.
 const PATIENCE: Duration = Duration::from_millis(500);
 
 const UNCONFIRMED: &str = "it was restarted, and serves once the metadata group has confirmed its disk: a majority of voters must be reachable";
 
-/// See the module.
+/// The epoch state of a replica.
 #[derive(Debug)]
 pub(crate) struct Epochs {
-    /// The newest one that the node has heard of.
+    /// The newest epoch seen.
     newest: AtomicU64,
-    /// The newest one that its disk knows.
+    /// The newest epoch persisted.
     stored: AtomicU64,
-    /// Whether the disk takes no newer one.
+    /// Whether the last attempt to persist an epoch failed.
     has_failed: AtomicBool,
-    /// Until when, in microseconds, requests wait for the group to confirm that the disk is no old copy; 0 when it has.
+    /// The deadline in microseconds until which requests wait for the group to confirm that the disk is not a stale copy; 0 once confirmed.
     unknown_until_micros: AtomicU64,
     bell: Notify,
 }
 
 impl Epochs {
-    /// Those of a node that has heard of `newest`, and whose disk knows `stored`.
     pub(crate) fn new(newest: u64, stored: u64) -> Self {
         let (newest, stored) = (AtomicU64::new(newest), AtomicU64::new(stored));
         let (has_failed, unknown_until_micros) = (AtomicBool::new(false), AtomicU64::new(0));
         Self { newest, stored, has_failed, unknown_until_micros, bell: Notify::new() }
     }
 
-    /// Nobody knows yet whether the disk is a copy: requests wait until then for the group, and are refused afterwards.
+    /// Marks the disk as unconfirmed. Requests wait for the metadata group until `until` and are rejected afterwards.
     pub(crate) fn wait_for_group(&self, until: Instant) {
         self.unknown_until_micros.store(until.as_micros(), Ordering::Release);
     }
 
-    /// The group knows the disk.
+    /// Marks the disk as confirmed by the metadata group.
     pub(crate) fn is_known(&self) {
         self.unknown_until_micros.store(0, Ordering::Release);
         self.bell.notify_waiters();
@@ -75,12 +74,12 @@ impl Epochs {
         }
     }
 
-    /// A newer epoch: nothing older is answered from now on.
+    /// Observes an epoch, fencing off all older ones.
     pub(crate) fn hear(&self, epoch: u64) {
         self.newest.fetch_max(epoch, Ordering::AcqRel);
     }
 
-    /// The disk knows this epoch; `None` when it does not take it.
+    /// Records that an epoch was persisted; `None` if persisting failed.
     pub(crate) fn store(&self, epoch: Option<u64>) {
         match epoch {
             Some(epoch) => {
@@ -92,12 +91,12 @@ impl Epochs {
         self.bell.notify_waiters();
     }
 
-    /// The newest epoch that the disk knows.
+    /// The newest epoch persisted.
     pub(crate) fn stored(&self) -> u64 {
         self.stored.load(Ordering::Acquire)
     }
 
-    /// The epoch in which a request of `epoch` must begin again, if one has begun since.
+    /// The newer epoch in which a request from `epoch` must be retried, if there is one.
     pub(crate) fn newer_than(&self, epoch: u64) -> Option<u64> {
         let newest = self.newest.load(Ordering::Acquire);
         (newest > epoch).then_some(newest)
@@ -108,7 +107,7 @@ impl Epochs {
         self.stored() >= epoch && self.is_confirmed()
     }
 
-    /// Waits until the disk knows the epoch of a request.
+    /// Waits until `epoch` is persisted.
     pub(crate) async fn enter(&self, epoch: u64, clock: &impl Clock) -> Result<(), Refusal> {
         if self.stored() >= epoch {
             return Ok(());

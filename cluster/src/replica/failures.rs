@@ -1,13 +1,13 @@
-//! What could not be read of a replica's rows, kept until the node's log has it: the client that asked hears of it, and the
-//! operator must, too.
+//! Buffers row read failures for the node's log. The requesting client gets an error, but the operator must also learn of the
+//! failure.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-/// Different failures that are remembered; a damaged table gives one for each of its blocks at most.
+/// Maximum distinct failures remembered. A corrupt table causes at most one per block.
 const REMEMBERED_MAX: usize = 1_000;
 
-/// Each failure once, however often it is met.
+/// Deduplicated read failures.
 #[derive(Debug, Default)]
 pub(crate) struct Failures {
     kept: Mutex<Kept>,
@@ -20,7 +20,7 @@ struct Kept {
 }
 
 impl Failures {
-    /// Keeps a failure, unless it is known.
+    /// Records a failure unless it was seen before.
     pub(crate) fn note(&self, reason: &str) {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         if kept.known.len() < REMEMBERED_MAX && kept.known.insert(reason.to_string()) {
@@ -28,7 +28,7 @@ impl Failures {
         }
     }
 
-    /// Those that were noted since the last call.
+    /// Takes the failures recorded since the last call.
     pub(crate) fn take(&self) -> Vec<String> {
         std::mem::take(&mut self.kept.lock().unwrap_or_else(PoisonError::into_inner).new)
     }

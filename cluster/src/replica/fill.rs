@@ -1,7 +1,7 @@
-//! A partition read as a whole, and taken in as a whole: how a new disk is filled from those that serve.
+//! Partition streaming: a serving replica exports pages of rows, and a rebuilding replica ingests them.
 //!
 //! ```text
-//!   source   partition 7 from "k" on ─▶ rows of up to 256 KiB, deletions included, and where the next page begins
+//!   source   partition 7 from "k" on ─▶ up to 256 KiB of rows, including tombstones, and the start of the next page
 //!   target   rows that are newer than its own ─▶ one conditional batch, one sync
 //! ```
 
@@ -21,7 +21,7 @@ use crate::versioning::{Merged, ReadRow, merge, without_purged};
 const PAGE_BYTES: usize = 256 << 10;
 
 impl<W: World> Replica<W> {
-    /// A page of a partition's rows, from `from` on, and the time below which this replica has all that there are.
+    /// Reads a page of a partition starting at `from`. Also returns the watermark below which this replica has every row.
     pub(crate) async fn page_of(&self, partition: u32, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
         let partition = u16::try_from(partition).ok().filter(|number| u32::from(*number) < self.placement.partitions());
         let partition = PartitionId(partition.ok_or_else(|| Refusal::definite("there is no such partition"))?);
@@ -33,9 +33,9 @@ impl<W: World> Replica<W> {
         self.stored_page(partition, from).await
     }
 
-    /// The same for any partition, also one that has moved away.
+    /// Like `page_of`, without the admission check, so it also reads a partition that has moved away.
     pub(crate) async fn stored_page(&self, partition: PartitionId, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
-        // Before the rows are read: none goes that a later floor says to be everywhere.
+        // Read the watermark first: a later one could cover rows that this page lacks.
         let closed = self.floors.of((self.placement.keyspace(), partition)).closed;
         let is_small = self.world.buggify().fires_one_in(2, "a disk is filled with a few rows at a time");
         let limits = ScanLimits { entries: usize::MAX, bytes: if is_small { 1 } else { PAGE_BYTES } };
@@ -47,13 +47,13 @@ impl<W: World> Replica<W> {
         Ok((ReplicaPage { rows, complete_until, undecided: Vec::new() }, closed))
     }
 
-    /// Stores those of another replica's rows that are newer than what is here; returns how many.
+    /// Merges rows from another replica. Returns how many were stored.
     pub(crate) async fn take_in(&self, rows: &[(Bytes, Bytes)]) -> Result<usize, Refusal> {
         self.take(rows, false).await
     }
 
-    /// Makes this disk's part of a page what `rows` say that another replica has there. What it lacks although it has every old row
-    /// was deleted: an old disk may still hold it.
+    /// Ingests a streamed page. Local rows below `closed` that the source lacks are removed: they were deleted and their tombstones
+    /// purged, but an old disk may still hold them.
     pub(crate) async fn take_page(
         &self,
         partition: PartitionId,
@@ -101,7 +101,7 @@ impl<W: World> Replica<W> {
         Ok(())
     }
 
-    /// Deletes rows for good, each unless it was written again meanwhile.
+    /// Physically deletes rows, except those overwritten since they were read.
     pub(super) async fn remove(&self, rows: Vec<(Bytes, Sequence)>) -> Result<(), Refusal> {
         let mut batch =
             rows.iter().fold(Batch::new(), |batch, (key, at)| batch.delete(key).require(key, Expected::At(*at)));
@@ -114,14 +114,14 @@ impl<W: World> Replica<W> {
         }
         match self.db.write(batch).await {
             Ok(_) => Ok(()),
-            // A client's write came between: one by one, so that the others go all the same.
+            // A client write intervened. Retry one by one, so that the other rows are still deleted.
             Err(engine::Error::PreconditionFailed { .. }) if rows.len() > 1 => {
                 for row in rows {
                     Box::pin(self.remove(vec![row])).await?;
                 }
                 Ok(())
             }
-            // The same of that row. If it is still there, the indexes have changed.
+            // That row was overwritten. A conflict on any other key means that the index catalogue changed.
             Err(engine::Error::PreconditionFailed { key }) if rows.iter().any(|(row, _)| *row == key) => Ok(()),
             Err(engine::Error::PreconditionFailed { .. }) => Box::pin(self.remove(rows)).await,
             Err(error) => Err(Refusal::of_write(&error)),
@@ -131,7 +131,7 @@ impl<W: World> Replica<W> {
     async fn take(&self, rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
         let mut keys = BTreeSet::new();
         if let Some(again) = rows.iter().position(|(key, _)| !keys.insert(key)) {
-            // Hints may hold several versions of a key: each is merged with what the ones before it have left.
+            // Hints may hold several versions of a key. Split the batch, so that each merges with the result of the earlier ones.
             let (first, second) = rows.split_at(again);
             return Ok(Box::pin(self.take(first, fills)).await? + Box::pin(self.take(second, fills)).await?);
         }
@@ -157,7 +157,7 @@ impl<W: World> Replica<W> {
                     }
                     None => {
                         let time = incoming.row.stamp.time;
-                        // Its deletion was here, and is gone from everywhere.
+                        // The row was deleted, and its tombstone has been purged.
                         if !fills && self.floors.above(of, time).is_some_and(|floor| time < floor.closed) {
                             continue;
                         }
@@ -177,9 +177,9 @@ impl<W: World> Replica<W> {
             linger(&self.world, "clients write while a page is stored").await;
             match self.db.write(batch).await {
                 Ok(_) => return Ok(count),
-                // A client's write of one of the keys came between: somebody made progress.
+                // A concurrent client write changed one of the keys; retry.
                 Err(engine::Error::PreconditionFailed { .. }) => {}
-                // Documents with many values have many entries.
+                // Documents with many indexed values produce many entries.
                 Err(engine::Error::BatchTooLarge { .. }) if rows.len() > 1 => {
                     let (first, second) = rows.split_at(rows.len() / 2);
                     return Ok(Box::pin(self.take(first, fills)).await? + Box::pin(self.take(second, fills)).await?);

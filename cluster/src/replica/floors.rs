@@ -1,15 +1,15 @@
-//! How deletions leave the disk without what they deleted coming back.
+//! Tombstone GC watermarks (floors): purging tombstones without resurrecting deleted data.
 //!
 //! ```text
-//!   promised   no client's write with an older stamp is taken any more         its deadline has long passed
-//!   closed     below this all replicas hold the same, and each has said so     a row that is missing here was deleted
-//!                                                                              ─▶ what comes below it from anywhere is dropped
-//!   purged     so long after `closed` that no request can still have read the old value: deletions below it go
+//!   promised   client writes with older stamps are rejected                  their deadlines have long passed
+//!   closed     all replicas have confirmed identical data below this         a row that is missing here was deleted
+//!                                                                            ─▶ older rows from any source are dropped
+//!   purged     trails `closed` until no request can still hold the old value; tombstones below it are removed
 //! ```
 //!
-//! A deletion is a row, so that it wins against what an absent replica still has. It may go when no such replica is left, and nothing
-//! from the past is let in: a frame that was long on its way, a disk that was restored from a backup. Written down for each partition
-//! (`system/0/floor/...`) before anybody hears of it. The waits are in monotonic time, and add up across restarts (`system/0/gc`).
+//! A tombstone is a row, so it supersedes the value on a replica that was down. It can be purged once every replica has it and stale rows
+//! (from delayed messages or restored disks) are rejected. Each partition's watermarks are persisted (`system/0/floor/...`) before they
+//! are reported. Waiting periods use monotonic time and accumulate across restarts (`system/0/gc`).
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -27,26 +27,26 @@ use super::gc_clock::GcClock;
 use super::{Refusal, system_key};
 use crate::ring::PartitionId;
 
-/// What the names of the records begin with, and what lies behind them.
+/// The key prefix of watermark records, and the end of that prefix's range.
 const NAME: &[u8] = b"floor/";
 const BEHIND: &[u8] = b"floor0";
 
 /// The name of the record of [`Waits`].
 const WAITS: &[u8] = b"gc";
 
-/// How long deletions are kept at least, unless a node is told otherwise.
+/// The default GC grace period.
 const KEPT: Duration = Duration::from_secs(3_600);
 
-/// Of one partition, in hybrid time.
+/// The GC watermarks of one partition, in hybrid time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Floor {
     pub(crate) promised: u64,
     pub(crate) closed: u64,
-    /// Deletions below this go.
+    /// Tombstones below this may be purged.
     due: u64,
-    /// Those below this go next: what `closed` was at that time. It rises while keys are deleted all the time, and waits for none of it.
+    /// The next `due`: a past value of `closed`, and its time. Later increases do not restart the wait, so steady deletes cannot stall GC.
     next: (u64, Instant),
-    /// How long that has waited before the node was started.
+    /// How long `next` had waited before the node started.
     waited: Duration,
 }
 
@@ -54,12 +54,12 @@ pub(crate) struct Floor {
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Waits {
     clock: Option<GcClock>,
-    /// Of a keyspace and partition: the next time below which tombstones go, and how long it has waited.
+    /// For each keyspace and partition: the next purge watermark, and how long it has waited.
     floors: Vec<((u32, PartitionId), u64, Duration)>,
 }
 
 impl Floor {
-    /// As if it had been closed just now.
+    /// A loaded floor, treated as if it had just been closed.
     fn stored(promised: u64, closed: u64, now: Instant) -> Self {
         Self { promised, closed, due: 0, next: (closed, now), waited: Duration::ZERO }
     }
@@ -74,21 +74,21 @@ impl Floor {
 
     fn raised(self, promised: u64, closed: u64, kept: Duration, now: Instant) -> Self {
         let due = self.due(kept, now);
-        // One that is on its way arrives before the next one sets out.
+        // A pending watermark must become due before the next one starts waiting.
         let sets_out = due == self.next.0 && closed > self.closed;
         let (next, waited) = if sets_out { ((closed, now), Duration::ZERO) } else { (self.next, self.waited) };
         Self { promised: promised.max(closed).max(self.promised), closed: closed.max(self.closed), due, next, waited }
     }
 }
 
-/// Those of all partitions of a node.
+/// The GC watermarks of all partitions on a node.
 #[derive(Debug)]
 pub(crate) struct Floors {
     of: Mutex<BTreeMap<(u32, PartitionId), Floor>>,
-    /// No stamp from this one on is below any of them.
+    /// An upper bound of all watermarks.
     highest: AtomicU64,
     kept_micros: AtomicU64,
-    /// With the moment at which it was last advanced.
+    /// The GC clock, and when it was last advanced.
     clock: Mutex<Option<(GcClock, Instant)>>,
 }
 
@@ -100,7 +100,7 @@ impl Default for Floors {
 }
 
 impl Floors {
-    /// Reads what was written down.
+    /// Loads the persisted watermarks.
     pub(crate) async fn load<W: World>(db: &Db<W>, now: Instant) -> Result<Self, Refusal> {
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
@@ -126,7 +126,7 @@ impl Floors {
         }
     }
 
-    /// A floor is recorded until its tombstones have had time to go.
+    /// The waits to persist. A floor is included until its tombstones have had time to be purged.
     fn waits(&self, now: Instant) -> Waits {
         let all = self.of.lock().unwrap_or_else(PoisonError::into_inner);
         let floors = all.iter().map(|(of, floor)| (*of, floor.next.0, floor.waited(now)));
@@ -167,13 +167,13 @@ impl Floors {
         self.highest.fetch_max(floor.promised.max(floor.closed), Ordering::AcqRel);
     }
 
-    /// That of a partition, for a row with this time.
+    /// The floor of a partition; `None` if `time` is above all watermarks.
     pub(crate) fn above(&self, of: (u32, PartitionId), time: u64) -> Option<Floor> {
-        // New writes are above all of them: nobody waits for the lock.
+        // New writes are above all watermarks, so they skip the lock.
         (time < self.highest.load(Ordering::Acquire)).then(|| self.of(of))
     }
 
-    /// That of a partition.
+    /// The floor of a partition.
     pub(crate) fn of(&self, of: (u32, PartitionId)) -> Floor {
         self.of.lock().unwrap_or_else(PoisonError::into_inner).get(&of).copied().unwrap_or_default()
     }
@@ -183,7 +183,7 @@ impl Floors {
         self.of.lock().unwrap_or_else(PoisonError::into_inner).range(from..).next().map(|(of, _)| *of)
     }
 
-    /// How long deletions are kept at least.
+    /// The GC grace period.
     pub(crate) fn kept(&self) -> Duration {
         Duration::from_micros(self.kept_micros.load(Ordering::Acquire))
     }
@@ -192,12 +192,12 @@ impl Floors {
         self.kept_micros.store(u64::try_from(kept.as_micros()).unwrap_or(u64::MAX), Ordering::Release);
     }
 
-    /// The hybrid time below which deletions of a partition go now.
+    /// The hybrid time below which a partition's tombstones may be purged now.
     pub(crate) fn purged(&self, floor: Floor, now: Instant) -> u64 {
         floor.due(self.kept(), now)
     }
 
-    /// Raises a partition's floor, on the disk first.
+    /// Raises a partition's floor, persisting it first.
     pub(crate) async fn raise<W: World>(
         &self,
         db: &Db<W>,
@@ -224,13 +224,13 @@ impl Floors {
             .collect()
     }
 
-    /// Forgets what was written down of a keyspace that is no more, in the batch that deletes its rows.
+    /// Deletes the watermarks of a removed keyspace, in the batch that deletes its rows.
     pub(crate) fn forget_keyspace(keyspace: u32, batch: Batch) -> Batch {
         let first = |keyspace: u32| system_key(&[NAME, &keyspace.to_be_bytes()].concat());
         batch.delete_range(first(keyspace), Some(&first(keyspace + 1)))
     }
 
-    /// Forgets that of a partition whose rows go, in the same batch.
+    /// Deletes a partition's watermarks, in the batch that deletes its rows.
     pub(crate) fn forget(&self, of: (u32, PartitionId), batch: Batch) -> Batch {
         self.of.lock().unwrap_or_else(PoisonError::into_inner).remove(&of);
         batch.delete(name(of))

@@ -1,9 +1,9 @@
-//! The time by which a replica removes data from its disk: tombstone GC, and the age limits of cells.
+//! The clock that a replica uses for removing data: tombstone GC and the age limits of cells.
 //!
 //! ```text
-//!   wall clock   ──────╱‾‾‾‾‾‾╲──────        a jump that is taken back removes nothing
+//!   wall clock   ──────╱‾‾‾‾‾‾╲──────        a temporary jump removes nothing
 //!   GC clock     ────────────────────
-//!   wall clock   ──────╱‾‾‾‾‾‾‾‾‾‾‾‾‾        one that lasts is followed after one to two grace periods of uptime
+//!   wall clock   ──────╱‾‾‾‾‾‾‾‾‾‾‾‾‾        a lasting jump is followed after one to two grace periods of uptime
 //!   GC clock     ──────────────╱‾‾‾‾‾
 //! ```
 //!
@@ -14,12 +14,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// See the module. All values are microseconds.
+/// A clock that ignores temporary wall clock jumps. All values are microseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct GcClock {
-    /// Since 1970.
+    /// The current GC time, since 1970.
     pub(super) trusted: u64,
-    /// What it will be once the wall clock has stayed this far ahead for a grace period.
+    /// The next `trusted`, adopted once the wall clock has stayed this far ahead for a grace period.
     candidate: u64,
     waited: u64,
 }
@@ -30,7 +30,7 @@ impl GcClock {
         Self { trusted: wall, candidate: wall, waited: 0 }
     }
 
-    /// After `elapsed` of monotonic time, when the wall clock says `wall`.
+    /// Advances by `elapsed` of monotonic time, given the wall clock reading `wall`.
     pub(super) fn advanced(self, elapsed: Duration, wall: u64, grace: Duration) -> Self {
         let elapsed = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
         let [trusted, candidate] = [self.trusted, self.candidate].map(|time| time.saturating_add(elapsed).min(wall));

@@ -19,7 +19,7 @@ pub(crate) const INVENTORY: u32 = u32::MAX;
 /// Keyspace ids from here on hold index entries and promises.
 const KEYSPACES_END: u32 = 1 << 29;
 
-/// A page ends after so many ranges, or so much time.
+/// A page ends at this many ranges or after this much time.
 const PAGE_RANGES: usize = 2_048;
 const PAGE_TIME: Duration = Duration::from_millis(200);
 

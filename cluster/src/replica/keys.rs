@@ -1,4 +1,4 @@
-//! The engine's keys: keyspace, partition, user key, in big-endian order, so that they sort the way people think.
+//! The engine key layout: keyspace, partition, user key. The numbers are big-endian, so byte order matches numeric order.
 //!
 //! ```text
 //!   0            4           6
@@ -16,7 +16,7 @@ use crate::ring::{DATA_KEYSPACE, PartitionId};
 /// Bytes before the user key.
 pub(crate) const PREFIX_BYTES: usize = 6;
 
-/// What the node keeps about itself.
+/// The keyspace of node-local system records.
 pub(crate) const SYSTEM_KEYSPACE: u32 = 0;
 
 /// The engine key of a user key.
@@ -28,7 +28,7 @@ pub(crate) fn engine_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> B
     bytes.freeze()
 }
 
-/// The engine keys of a partition whose user keys are from `from` on, and before `until` unless that is empty.
+/// The engine key range of a partition's user keys from `from` (inclusive) to `until` (exclusive; empty for no end).
 pub(crate) fn keys_of(
     keyspace: u32,
     partition: PartitionId,
@@ -43,7 +43,7 @@ pub(crate) fn keys_of(
     (Bound::Included(engine_key(keyspace, partition, from)), Bound::Excluded(end))
 }
 
-/// An engine key for people: `data/23/user key`, with bytes that are not printable escaped.
+/// Formats an engine key as `data/23/user key`, escaping non-printable bytes.
 pub fn readable_key(key: &[u8]) -> String {
     let escape = |bytes: &[u8]| bytes.escape_ascii().to_string();
     let Some((prefix, user_key)) = key.split_at_checked(PREFIX_BYTES) else { return escape(key) };

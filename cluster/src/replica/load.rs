@@ -1,15 +1,15 @@
-//! What a replica takes on: as many bytes as it may hold, and as many writes as its disk can do in time.
+//! Admission control on a replica: limits request memory, and sheds writes that the disk cannot complete in time.
 //!
 //! ```text
-//!   writes come ──▶ the oldest in progress is young                   ──▶ all are taken
-//!                   it is old: in progress / stored a second = how long a write waits now
-//!                              longer than it may?                    ──▶ as many are taken as are stored, and fewer, until it is not
-//!                   it was old a moment ago, and half as many wait as may  ──▶ the same: what comes in 100 ms may be a second's work
+//!   a write arrives ──▶ the oldest write in progress is recent             ──▶ admit all
+//!                       it is late: queueing delay = writes in progress / writes stored per second
+//!                                   above the target?                      ──▶ admit at or below the completion rate until it drops
+//!                       it was late recently, delay over half the target   ──▶ the same: 100 ms of arrivals can be a second of work
 //! ```
 //!
-//! Which writes are taken is in their stamps, the same for every replica: what one has room for the others take as well, so that a
-//! quorum has it. Without that each of three would do half of the work for writes that fail. A disk that is slow without a queue, as one
-//! is whose syncs take 100 ms, is known by writes that began when no other was in progress, and given more time.
+//! Admission is decided by a hash of the write's stamp, so all replicas shed the same writes and the admitted ones reach a quorum.
+//! Otherwise each of three replicas would spend half its work on writes that fail. A disk that is slow without queueing, such as one with
+//! 100 ms syncs, is detected from writes that start on an idle disk and is allowed more time.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,29 +21,29 @@ use super::Refusal;
 use crate::rpc::{Slot, Slots};
 use crate::versioning::Stamp;
 
-/// Requests in progress, and what the rows in them measure.
+/// Limits on the requests in progress and on the size of their rows.
 const REQUESTS_MAX: usize = 16_384;
 const BYTES_MAX: usize = 32 << 20;
 
-/// Nothing is refused while no write is older than this.
+/// A write in progress for longer than this is late and triggers load shedding.
 const YOUNG: Duration = Duration::from_millis(100);
 
-/// How long a write may wait: a client's time is mostly a second.
+/// The target queueing delay. Client timeouts are typically one second.
 const PATIENCE: Duration = Duration::from_millis(200);
 
-/// For so long after a write was old it is the number of writes in progress that counts, not only their age.
+/// For this long after a late write, queue length also triggers shedding.
 const WATCHED: Duration = Duration::from_secs(1);
 
-/// Fewer writes in progress are no queue.
+/// Up to this many writes in progress do not count as a queue.
 const QUEUE_LEAST: usize = 8;
 
-/// Rates are those of the last half second, more or less.
+/// The approximate averaging window for rates.
 const MEMORY: Duration = Duration::from_millis(500);
 
-/// The quickest write is that of the last ten to twenty seconds in which some began alone.
+/// The minimum latency is taken over one to two such windows of writes that started on an idle disk.
 const QUICKEST_KEPT: Duration = Duration::from_secs(10);
 
-/// All writes, and the fewest that are ever taken, by which it is seen that the disk is quicker again.
+/// The scale of the admitted share, and its minimum, which lets the replica notice when the disk recovers.
 const ALL: u64 = 1 << 10;
 const LEAST: u64 = ALL / 64;
 
@@ -54,7 +54,7 @@ pub(crate) struct Load {
     share: Arc<Mutex<Share>>,
 }
 
-/// What is known of the disk, and of who wants it.
+/// Measurements of disk throughput and demand.
 #[derive(Debug, Default)]
 struct Share {
     asked: Rate,
@@ -62,18 +62,18 @@ struct Share {
     /// When the writes in progress began, the oldest first.
     began: VecDeque<Instant>,
     quickest: Quickest,
-    /// When the oldest was old last.
+    /// When a write was last seen to be late.
     late_at: Option<Instant>,
 }
 
-/// Events a second.
+/// Events per second.
 #[derive(Debug, Default)]
 struct Rate {
     at: Instant,
     a_second: f64,
 }
 
-/// The quickest of two periods, of which one still goes on.
+/// The minimum latency in the current and previous windows.
 #[derive(Debug, Default)]
 struct Quickest {
     since: Instant,
@@ -81,12 +81,12 @@ struct Quickest {
     before: Option<Duration>,
 }
 
-/// A write that was taken on.
+/// An admitted write.
 #[derive(Debug)]
 pub(crate) struct Taken {
     share: Arc<Mutex<Share>>,
     began: Instant,
-    /// No other was in progress when it began: it waits for the disk alone.
+    /// Whether it started on an idle disk, so that its latency includes no queueing.
     is_alone: bool,
     is_done: bool,
 }
@@ -98,18 +98,18 @@ impl Default for Load {
 }
 
 impl Load {
-    /// Room for a request with so many bytes, unless there is too much already.
+    /// Reserves a slot and `bytes` of memory for a request, or rejects it.
     pub(crate) fn hold(&self, bytes: usize) -> Result<Slot, Refusal> {
         let full = || Refusal::definite("it has as many requests in progress as it may: wait and try again");
         self.slots.take_with(bytes).ok_or_else(full)
     }
 
-    /// What the requests in progress hold.
+    /// The bytes held by requests in progress.
     pub(crate) fn bytes(&self) -> usize {
         self.slots.bytes()
     }
 
-    /// Takes a write on, unless the disk is busy and it is not one of those that are taken.
+    /// Admits a write, unless the disk is overloaded and the write is outside the admitted share.
     pub(crate) fn take(&self, stamp: Stamp, now: Instant) -> Result<Taken, Refusal> {
         let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
         share.asked.count(now);
@@ -127,7 +127,7 @@ impl Load {
 }
 
 impl Taken {
-    /// It is stored.
+    /// Marks the write as stored.
     pub(crate) fn done(mut self, now: Instant) {
         self.is_done = true;
         let mut share = self.share.lock().unwrap_or_else(PoisonError::into_inner);
@@ -148,7 +148,7 @@ impl Drop for Taken {
 }
 
 impl Share {
-    /// How many of the writes are taken now, of [`ALL`].
+    /// The share of writes to admit now, out of [`ALL`].
     fn taken(&mut self, now: Instant) -> u64 {
         let slow = self.quickest.of_late().saturating_mul(2);
         let is_late = self.began.front().is_some_and(|oldest| now.saturating_since(*oldest) > YOUNG + slow);
@@ -192,7 +192,7 @@ impl Quickest {
     }
 }
 
-/// Where a write stands among all others: the same on every replica.
+/// A write's admission rank, identical on every replica.
 fn lot(stamp: Stamp) -> u64 {
     let mixed = (stamp.time ^ u64::from(stamp.node.0)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     mixed >> 54

@@ -1,13 +1,12 @@
-//! A replica: one node's rows, and the rule by which a new one takes the place of an old one.
+//! A replica: one node's rows, and the rule for replacing a row with a newer one.
 //!
 //! ```text
 //!   engine key   keyspace (4) │ partition (2) │ user key          so a partition is one contiguous range
 //!   write        read the row ──▶ compare stamps ──▶ put, if the row is still the one that was read
 //! ```
 //!
-//! The last step is one conditional batch of the engine: of two writes that race on one replica the newer survives,
-//! whatever their order. A row is stored again only when it is newer, so applying it twice changes nothing. Of two rows with
-//! one stamp the one with the higher bytes is the newer, on every replica.
+//! The last step is a conditional engine batch, so the newer of two racing writes survives in either order. A row is stored only if it is
+//! newer, which makes writes idempotent. Equal stamps are resolved by the greater bytes, identically on every replica.
 
 mod cells;
 mod compare;
@@ -55,34 +54,34 @@ pub(crate) use owner::{OF_GROUP, is_of_group, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
 
-/// A clock that was set back across a restart can give one stamp to two rows; the one with the higher bytes wins everywhere.
+/// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
 const TWICE: &str = "another row carries this very stamp: a clock was set back; write again";
 
-/// A value that was deleted since: it was long on its way, or a disk from the past still has it.
+/// The error for a purged value that reappears from a long-delayed message or a stale disk.
 const DELETED: &str = "the key was deleted long ago, and another replica has its old value again: delete it once more";
 
-/// Where a row comes from, which decides whether its stamp is judged.
+/// The source of a row, which determines whether its stamp is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Origin {
     /// A client's new write: refused when its stamp lies too far in the future.
     New,
-    /// Write-back or repair of a row that some replica has accepted: never judged again.
+    /// A write-back or repair of a row that another replica accepted. Its stamp is not checked again.
     Repair,
 }
 
-/// Why a replica did not do what it was asked.
+/// Why a replica rejected a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Refusal {
-    /// Whether the row may have been stored all the same.
+    /// Whether the row may have been stored anyway.
     pub(crate) may_have_applied: bool,
-    /// Whether stored rows cannot be read: of interest to the operator, whoever asked.
+    /// Whether stored data is unreadable, which is also logged for the operator.
     pub(crate) is_damage: bool,
-    /// For people.
+    /// A human-readable description.
     pub(crate) reason: String,
 }
 
 impl Origin {
-    /// The origin as messages carry it.
+    /// Converts to the wire format.
     pub(crate) fn to_wire(self) -> u32 {
         match self {
             Self::New => 1,
@@ -90,7 +89,7 @@ impl Origin {
         }
     }
 
-    /// The origin of a message; anything unknown is refused, because it would decide wrongly.
+    /// Converts from the wire format. An unknown origin is rejected, since guessing could skip or misapply the stamp check.
     pub(crate) fn from_wire(number: u32) -> Result<Self, Refusal> {
         match number {
             1 => Ok(Self::New),
@@ -122,21 +121,21 @@ pub(crate) struct Replica<W: World> {
     world: W,
     db: Db<W>,
     node: NodeId,
-    /// The number of the node's disk; 0 where the members are fixed.
+    /// The disk id; 0 with static membership.
     disk: Arc<AtomicU64>,
-    /// Whether it has become another one while the node runs: then it is not the one that the node began with.
+    /// Whether the disk id was replaced while the node was running.
     is_another: Arc<AtomicBool>,
     placement: Arc<Placement>,
     epochs: Arc<Epochs>,
-    /// When it started, if it may forget what it has stored; otherwise 0.
+    /// The start time if the node may lose unsynced writes; otherwise 0.
     life: u64,
     max_clock_offset: Duration,
     failures: Arc<Failures>,
     load: Load,
     floors: Arc<Floors>,
-    /// The newest hybrid time of a cell, or a deletion of cells, that a client has stored here.
+    /// The newest hybrid time of a cell or cell tombstone that a client has written here.
     newest_cell: Arc<AtomicU64>,
-    /// Unless it is known that its keyspace has none.
+    /// False if the keyspace is known to have no indexes.
     may_have_indexes: bool,
     index_usage: Arc<IndexUsage>,
     metrics: Arc<Metrics>,
@@ -174,22 +173,22 @@ impl<W: World> Replica<W> {
         }
     }
 
-    /// The rows of another epoch, or of another keyspace.
+    /// This replica under the placement of another epoch or keyspace.
     pub(crate) fn placed_by(&self, placement: Arc<Placement>) -> Self {
         Self { placement, ..self.clone() }
     }
 
-    /// What its indexes have cost, and how far they are.
+    /// Index usage and build progress.
     pub(crate) fn index_usage(&self) -> &IndexUsage {
         &self.index_usage
     }
 
-    /// What it has to do.
+    /// Admission control state.
     pub(crate) fn load(&self) -> &Load {
         &self.load
     }
 
-    /// Below which times deletions may go.
+    /// The tombstone GC watermarks.
     pub(crate) fn floors(&self) -> &Floors {
         &self.floors
     }
@@ -198,31 +197,30 @@ impl<W: World> Replica<W> {
         &self.db
     }
 
-    /// The disk turned out to be a copy, and is this new one from now on.
+    /// Adopts a new disk id after the disk was found to be a copy.
     pub(crate) fn becomes(&self, disk: u64) {
         self.is_another.store(true, atomic::Ordering::Release);
         self.disk.store(disk, atomic::Ordering::Release);
     }
 
-    /// Which of its rows are whose.
     pub(crate) fn placement(&self) -> &Placement {
         &self.placement
     }
 
-    /// The epochs that it answers in.
+    /// The epochs in which this replica serves.
     pub(crate) fn epochs(&self) -> &Epochs {
         &self.epochs
     }
 
-    /// Waits until it may answer in the epoch that it is placed by.
+    /// Waits until the replica may serve in the epoch of its placement.
     pub(crate) async fn enter(&self) -> Result<(), Refusal> {
         let epoch = self.placement.epoch();
         if self.epochs.is_entered(epoch) {
             return Ok(());
         }
-        // On the heap: every request would carry its size along.
+        // Boxed to keep the future of every request small.
         Box::pin(async {
-            // A single replica has no other that it could be behind.
+            // A sole replica cannot be stale relative to another.
             if self.placement.replication() > 1 {
                 self.epochs.confirmed(self.world.clock()).await?;
             }
@@ -231,12 +229,12 @@ impl<W: World> Replica<W> {
         .await
     }
 
-    /// The epoch in which a request must begin again, if one has begun since.
+    /// The newer epoch in which a request must be retried, if there is one.
     pub(crate) fn newer_epoch(&self) -> Option<u64> {
         self.epochs.newer_than(self.placement.epoch())
     }
 
-    /// Refuses, and says why, when the engine takes no writes.
+    /// Fails with the reason if the engine does not accept writes.
     pub(crate) fn takes_writes(&self) -> Result<(), Refusal> {
         self.db.check_writable().map_err(|error| match error {
             engine::Error::Poisoned { cause } => Refusal::definite(format!(
@@ -246,19 +244,18 @@ impl<W: World> Replica<W> {
         })
     }
 
-    /// Keeps a refusal that tells of damage for the node's log.
+    /// Records a refusal caused by unreadable data, for the node's log.
     pub(crate) fn note(&self, refusal: &Refusal) {
         if refusal.is_damage {
             self.failures.note(&refusal.reason);
         }
     }
 
-    /// What was kept since the last call.
+    /// Takes the failures recorded since the last call.
     pub(crate) fn take_failures(&self) -> Vec<String> {
         self.failures.take()
     }
 
-    /// What this node's wall clock says.
     pub(crate) fn wall(&self) -> WallTime {
         self.world.clock().wall()
     }
@@ -271,12 +268,12 @@ impl<W: World> Replica<W> {
         self.db.sync().await.map_err(|error| Refusal::of_write(&error))
     }
 
-    /// The time by which data may be removed from this disk (`gc_clock.rs`), in microseconds since 1970.
+    /// The GC clock (`gc_clock.rs`), in microseconds since 1970.
     pub(crate) fn gc_micros(&self) -> u64 {
         self.floors.gc_micros(self.world.clock())
     }
 
-    /// The row of a key that this node holds a replica of, or is to: what that counts for while it is being filled, whoever asks decides.
+    /// Reads a key of which this node is a current or next replica. During a rebuild, the coordinator decides whether the response counts.
     pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<ReadRow>, Refusal> {
         let key = self.own_key(key, Request::Confirm)?;
         match self.db.get(&key).await.map_err(|error| Refusal::of_read(&error))? {
@@ -291,7 +288,7 @@ impl<W: World> Replica<W> {
         self.db.explain(&key).await.map_err(|error| Refusal::of_read(&error))
     }
 
-    /// Stores `row` unless a newer one is there; returns the stamp that is there now.
+    /// Stores `row` unless a newer one exists. Returns the stamp now stored.
     pub(crate) async fn put(&self, key: &[u8], row: Bytes, origin: Origin) -> Result<Stamp, Refusal> {
         let incoming = ReadRow::decode(row).map_err(|error| Refusal::definite(error.to_string()))?;
         let stamp = incoming.row.stamp;
@@ -314,7 +311,7 @@ impl<W: World> Replica<W> {
                 (None, _) => Expected::Absent,
             };
             let new = if let Merged::Both(both) = &merged { both } else { &incoming };
-            // Judged only where it would change something: a copy of what is stored already is not refused.
+            // Check the stamp only if the row would change: a duplicate of a stored row is not rejected.
             if let Some(floor) = self.floors.above(of, stamp.time) {
                 if origin == Origin::New && stamp.time < floor.promised {
                     return Err(Refusal::definite(format!(
@@ -323,7 +320,7 @@ impl<W: World> Replica<W> {
                     )));
                 }
                 if expected == Expected::Absent && stamp.time < floor.closed {
-                    // Its deletion was here, and is gone from everywhere.
+                    // The row was deleted, and its tombstone has been purged.
                     let is_deletion = incoming.row.value.is_none();
                     return if is_deletion { Ok(stamp) } else { Err(Refusal::definite(DELETED)) };
                 }
@@ -345,19 +342,19 @@ impl<W: World> Replica<W> {
                     taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
                     return Ok(new.row.stamp);
                 }
-                // Another write of this key came between; it may be the newer one. Somebody made progress.
+                // A concurrent write changed this key and may be newer; retry.
                 Err(engine::Error::PreconditionFailed { .. }) => {}
                 Err(error) => return Err(Refusal::of_write(&error)),
             }
         }
     }
 
-    /// The newest version of a cell that a client has stored here. What deletes cells has a key of its own, and is to exceed all of them.
+    /// The newest stamp of a cell that a client has written here. A cell tombstone has its own key and must exceed it.
     pub(crate) fn newest_cell(&self) -> Stamp {
         Stamp { time: self.newest_cell.load(atomic::Ordering::Acquire), node: self.node }
     }
 
-    /// Whether a version is from further in the future of this node's clock than clocks may differ.
+    /// Whether a stamp is more than `max_clock_offset` ahead of this node's clock.
     pub(crate) fn is_too_far_ahead(&self, stamp: Stamp) -> bool {
         HybridClock::too_far_ahead(stamp, self.wall(), self.max_clock_offset)
     }
@@ -375,7 +372,7 @@ impl<W: World> Replica<W> {
         Ok(())
     }
 
-    /// The engine key of a user key, unless this disk has nothing to do with it.
+    /// The engine key of a user key. Fails if this disk may not serve the request.
     fn own_key(&self, key: &[u8], request: Request) -> Result<Bytes, Refusal> {
         crate::limits::check_key(key).map_err(|error| Refusal::definite(error.to_string()))?;
         let partition = self.placement.partition_of(key);
@@ -383,7 +380,7 @@ impl<W: World> Replica<W> {
         Ok(engine_key(self.placement.keyspace(), partition, key))
     }
 
-    /// Refuses what this disk has no say in. Of the epoch it is known already that it is the present one, and stored.
+    /// Rejects requests that this disk may not serve. The caller has checked that the epoch is current and persisted.
     fn admit(&self, partition: PartitionId, request: Request) -> Result<(), Refusal> {
         let is_another = self.is_another.load(atomic::Ordering::Acquire);
         if self.placement.new_disks().is_empty()
@@ -391,7 +388,7 @@ impl<W: World> Replica<W> {
             && !self.placement.is_moving()
             && self.placement.replicas(partition).contains(&self.node)
         {
-            // Where no disk was ever replaced, every member serves.
+            // If no disk was ever replaced, every member serves.
             return Ok(());
         }
         if self.placement.replicas(partition).is_empty() {
@@ -409,9 +406,9 @@ impl<W: World> Replica<W> {
         }
     }
 
-    /// This disk as placements name it.
+    /// This disk's identity in placements.
     fn own_disk(&self) -> Disk {
-        // A disk that no other has replaced is the one that the node began with, whatever its number.
+        // A node's original disk has number 0 in the placement, regardless of its own id.
         let known = self.placement.disk(self.node);
         let is_first = known.number == 0 && !self.is_another.load(atomic::Ordering::Acquire);
         if is_first { known } else { Disk { number: self.disk.load(atomic::Ordering::Acquire), ..known } }

@@ -1,7 +1,7 @@
-//! What a directory says of itself, beside its rows.
+//! System records that a data directory stores alongside its rows.
 //!
 //! ```text
-//!   engine key   system/0/owner   whose data it is: see `node/ownership.rs`
+//!   engine key   system/0/owner   the owner of the data: see `node/ownership.rs`
 //! ```
 
 use bytes::Bytes;
@@ -11,10 +11,10 @@ use engine::world::World;
 use super::{SYSTEM_KEYSPACE, engine_key};
 use crate::ring::PartitionId;
 
-/// How the owner of data ends whose cluster has a metadata group.
+/// The suffix of the owner record in a cluster with a metadata group.
 pub(crate) const OF_GROUP: &str = "in a cluster with a metadata group";
 
-/// The engine's key of something that is no row.
+/// The engine key of a system record.
 pub(crate) fn system_key(name: &[u8]) -> Bytes {
     engine_key(SYSTEM_KEYSPACE, PartitionId(0), name)
 }

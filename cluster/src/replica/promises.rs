@@ -1,13 +1,13 @@
-//! What a replica has promised to proposers, beside its rows: neither scans nor comparisons see it.
+//! Storage of CASPaxos promises. They are kept apart from the rows, so scans and repair do not see them.
 //!
 //! ```text
 //!   engine key   keyspace + 2^31 (4) │ partition (2) │ user key
-//!   value        epoch (8) │ time (8) │ node (2)   of the ballot, and of the row that its proposer was told of, if there was one
+//!   value        epoch (8) │ time (8) │ node (2)   of the ballot, then of the row returned to the proposer, if there was one
 //! ```
 //!
-//! A promise goes with the row that fulfils it. What is left, of proposers that have died or given up, goes when the partition is compared
-//! next: those of older epochs, those that the row has reached by another way, and those from before the partition was last settled
-//! (`floors`): no proposal from then is taken any more, and what was accepted by then is on all replicas.
+//! A promise is deleted when its row is accepted. The next repair of the partition deletes abandoned promises: those from older epochs,
+//! those that the row has reached by another path, and those below the GC watermark (`floors`). Below the watermark, proposals are
+//! rejected and all accepted rows are on all replicas.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -22,20 +22,20 @@ use crate::ring::PartitionId;
 use crate::versioning::Stamp;
 use crate::world::NodeId;
 
-/// Numbers of keyspaces are given out from below.
+/// The keyspace bit that marks promises. Real keyspace numbers are allocated from zero upwards.
 const BESIDE: u32 = 1 << 31;
 
 const BALLOT_BYTES: usize = 18;
 
-/// Promises that are looked at in one go.
+/// The page size for scanning promises.
 const PAGE: ScanLimits = ScanLimits { entries: 1_000, bytes: 1 << 20 };
 
-/// Where the promise for a key is.
+/// The engine key of a key's promise.
 pub(super) fn promise_key(keyspace: u32, partition: PartitionId, key: &[u8]) -> Bytes {
     engine_key(keyspace | BESIDE, partition, key)
 }
 
-/// Forgets all that was promised for the keys of a partition, in the batch that deletes its rows.
+/// Deletes a partition's promises, in the batch that deletes its rows.
 pub(crate) fn forget_promises(keyspace: u32, partition: PartitionId, batch: Batch) -> Batch {
     match keys_of(keyspace | BESIDE, partition, &[], &[]) {
         (Bound::Included(from), Bound::Excluded(until)) => batch.delete_range(from, Some(&until)),
@@ -43,7 +43,7 @@ pub(crate) fn forget_promises(keyspace: u32, partition: PartitionId, batch: Batc
     }
 }
 
-/// The same for a keyspace that is no more.
+/// Deletes the promises of a removed keyspace.
 pub(crate) fn forget_promises_of_keyspace(keyspace: u32, batch: Batch) -> Batch {
     let first = |keyspace: u32| engine_key(keyspace | BESIDE, PartitionId(0), &[]);
     batch.delete_range(first(keyspace), Some(&first(keyspace + 1)))
@@ -73,8 +73,8 @@ pub(super) fn read(entry: &Entry) -> Result<Promise, Refusal> {
 }
 
 impl<W: World> Replica<W> {
-    /// Drops promises that bind nobody any more, among the keys of a page whose rows have these ballots; returns how many are left that
-    /// are older than `old`.
+    /// Deletes obsolete promises in a page's key range, given the ballots of its rows. Returns how many remaining promises are older
+    /// than `old`.
     pub(super) async fn drop_promises(
         &self,
         partition: PartitionId,
@@ -92,7 +92,7 @@ impl<W: World> Replica<W> {
                 let is_reached = rows.get(&key[PREFIX_BYTES..]).is_some_and(|held| *held >= promised);
                 if promised.epoch < epoch || promised.stamp.time < closed || is_reached {
                     let batch = Batch::new().delete(&key).require(&key, Expected::At(entry.sequence));
-                    // A disk that takes no writes, or a proposer that came between: there will be another time.
+                    // On a write error or a conflict with a proposer, the next pass retries.
                     let _ = self.db.write(batch).await;
                 } else {
                     left += u64::from(promised.stamp.time < old);

@@ -28,21 +28,21 @@ const CONFLICTS_MAX: usize = 64;
 /// The possible contents of lost keys, by engine key. A key may have none.
 pub(crate) type Candidates = BTreeMap<Bytes, Vec<Bytes>>;
 
-/// What becomes of a lost key.
+/// How a lost key is replaced.
 pub(crate) enum Replacement<'a> {
-    /// Its candidate, or deleted if it has none.
+    /// With its candidate, or deleted if it has none.
     Derived,
-    /// The same, and the function may add to the batch.
+    /// Like `Derived`, and the function may add to the batch.
     DerivedWith(&'a (dyn Fn(&Bytes, Batch) -> Batch + Sync)),
-    /// Its candidates are the rows of other replicas, and are merged.
+    /// With the merge of its candidates, which are the rows of other replicas.
     Rows { partition: PartitionId, watermark: u64, keeps_siblings: bool, index_entries: &'a Candidates },
 }
 
-/// A batch that has the readable keys, and lacks the lost ones.
+/// A batch that contains the readable keys but not yet the lost ones.
 struct Draft {
     batch: Batch,
     end: Bytes,
-    /// With the value in an older table, if there is one.
+    /// The lost keys, each with its value from an older table, if any.
     lost: Vec<(Bytes, Option<Bytes>)>,
 }
 

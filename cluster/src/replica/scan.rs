@@ -1,7 +1,7 @@
-//! One replica's page of a scan: the rows of all its partitions, merged in user key order, deletions included.
+//! One replica's page of a scan: the rows of all its partitions, merged in user key order, including tombstones.
 //!
 //! ```text
-//!   partition 3   a    f k          each read up to `limit` rows deep, and no further than the page may reach by then
+//!   partition 3   a    f k          each is read up to `limit` rows, and no further than the current end of the page
 //!   partition 7     c  g   q        merged, cut at `limit`; every row before `complete_until` is in the page
 //! ```
 
@@ -18,25 +18,25 @@ use crate::replica_set::Request;
 /// Bytes after which a page ends early, so that it fits a frame.
 pub(crate) const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Rows in key order, and how far they are all of them.
+/// A page of rows in key order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ReplicaPage {
     /// User keys with encoded rows.
     pub(crate) rows: Vec<(Bytes, Bytes)>,
     /// Every row before this key is in the page; `None` when the page reaches the end of the range.
     pub(crate) complete_until: Option<Bytes>,
-    /// Places of rows that do not count as this replica's vote: others may still agree on something else.
+    /// The positions of rows that do not count as this replica's vote, because another value may still be chosen.
     pub(crate) undecided: Vec<u32>,
 }
 
 impl<W: World> Replica<W> {
-    /// Refuses while the node's disk answers no reads.
+    /// Fails if this disk cannot serve reads yet.
     pub(crate) fn answers_reads(&self) -> Result<(), Refusal> {
-        // A disk is filled as a whole.
+        // A disk is rebuilt as a whole, so checking one partition is enough.
         self.placement.held_by(self.node).next().map_or(Ok(()), |first| self.admit(first, Request::Read))
     }
 
-    /// Refuses a page that cannot be had.
+    /// Fails if the limit is invalid or the disk cannot serve reads.
     pub(super) fn check_page(&self, limit: usize) -> Result<(), Refusal> {
         if limit == 0 || limit > crate::limits::MAX_SCAN_ROWS {
             let most = crate::limits::MAX_SCAN_ROWS;
@@ -45,14 +45,14 @@ impl<W: World> Replica<W> {
         self.answers_reads()
     }
 
-    /// What the next page may measure.
+    /// The byte limit of the next page.
     pub(super) fn page_bytes(&self) -> usize {
         let is_small = self.world.buggify().fires_one_in(4, "a page of a scan ends after a few rows");
         if is_small { 1 << 9 } else { PAGE_BYTES }
     }
 
-    /// Up to `limit` rows from `from` (inclusive) to `until` (exclusive; empty for no end). Where writes are `agreed` on, the page tells
-    /// which rows are no votes.
+    /// Up to `limit` rows from `from` (inclusive) to `until` (exclusive; empty for no end). In a linearizable keyspace (`agreed`), the page
+    /// also lists the rows that do not count as votes.
     pub(crate) async fn scan(
         &self,
         from: &[u8],
@@ -125,7 +125,7 @@ impl Merged {
         }
     }
 
-    /// The page reaches no further than this key.
+    /// Truncates the page before `at`.
     pub(super) fn cut(&mut self, at: Bytes) {
         if self.complete_until.as_ref().is_none_or(|end| at < *end) {
             let beyond = self.rows.split_off(&at);

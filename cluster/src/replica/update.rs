@@ -1,7 +1,7 @@
-//! Writes to keys that keep siblings: the first replica that takes one makes the new row out of its own, in one step.
+//! Writes to keys that keep siblings: the first replica to accept one atomically derives the new row from its own.
 //!
 //! ```text
-//!   ReplicaUpdate { key, what the client knew, value } ─▶ own row ─▶ new row, stored and synced ─▶ to all other replicas, as any other
+//!   ReplicaUpdate { key, causal context, value } ─▶ local row ─▶ new row, stored and synced ─▶ replicated like any other row
 //! ```
 
 use bytes::Bytes;
@@ -13,8 +13,7 @@ use crate::replica_set::Request;
 use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Seen, Stamp};
 
 impl<W: World> Replica<W> {
-    /// Puts a value in the place of those that its client knew; returns the row as it is stored then. `time` is that of whoever
-    /// coordinates.
+    /// Replaces the siblings covered by the client's causal context, and returns the stored row. `time` is the coordinator's hybrid time.
     pub(crate) async fn update(
         &self,
         key: &[u8],
@@ -35,11 +34,11 @@ impl<W: World> Replica<W> {
         let partition = self.placement.partition_of(key);
         loop {
             let entry = self.db.get(&engine_key).await.map_err(|error| Refusal::of_read(&error))?;
-            // After the row, which may have been healed just now.
+            // Read the generation after the row, which may just have been rebuilt.
             let generation = generation::read(&self.db, partition).await.map_err(|error| Refusal::of_read(&error))?;
             let life = self.life + generation;
             let actor = Actor { node: self.node, disk: self.disk.load(std::sync::atomic::Ordering::Acquire), life };
-            // Other replicas would take a dot below the GC watermark for one that was deleted long ago.
+            // Other replicas would mistake a dot below the GC watermark for one that was deleted long ago.
             let time = time.max(self.floors.of((self.placement.keyspace(), partition)).promised);
             let held = entry.as_ref().map(|entry| self.decode(entry.value.clone())).transpose()?;
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();
@@ -55,7 +54,7 @@ impl<W: World> Replica<W> {
                     taken.done(self.world.clock().now());
                     return Ok(row.stored);
                 }
-                // Another write of this key came between: somebody made progress.
+                // A concurrent write changed this key; retry.
                 Err(engine::Error::PreconditionFailed { .. }) => {}
                 Err(error) => return Err(Refusal::of_write(&error)),
             }

@@ -1,13 +1,13 @@
-//! A replica as an acceptor: what it promises to proposers, and accepts from them, of keys whose writes are agreed on.
+//! The replica as a CASPaxos acceptor: stores promises and accepted rows for linearizable keys.
 //!
 //! ```text
-//!   ReplicaVote { key }               what is there                      ─▶ row, and whether it is a vote
-//!   ReplicaVote { key, ballot }       promise, in the engine and synced  ─▶ the same, or the ballot that is ahead
-//!   ReplicaVote { key, row }          row in, promise out: one batch     ─▶ done, or the ballot that is ahead
+//!   ReplicaVote { key }               read                                      ─▶ the row, and whether it is a vote
+//!   ReplicaVote { key, ballot }       store and sync a promise                  ─▶ the same, or the higher ballot
+//!   ReplicaVote { key, row }          put row, drop promise: one atomic batch   ─▶ accepted, or the higher ballot
 //! ```
 //!
-//! What is allowed is for `register` to say. Both are synced whatever the node's durability: an acceptor that forgets breaks what others have
-//! agreed on.
+//! `register` makes the decisions. Promises and rows are synced regardless of the node's durability setting, because an acceptor that
+//! loses state breaks consensus.
 
 use bytes::Bytes;
 use engine::world::{Clock, World};
@@ -19,17 +19,17 @@ use crate::register::{Acceptor, Ballot, Promise, Refused, Vote};
 use crate::replica_set::Request;
 use crate::versioning::{ReadRow, Stamp};
 
-/// A key's row and promise as they are in the engine.
+/// A key's stored row and promise.
 struct Found {
     row: Option<ReadRow>,
     acceptor: Acceptor,
-    /// What must still be so when something is written.
+    /// Preconditions for a subsequent write.
     row_at: Expected,
     promise_at: Expected,
 }
 
 impl<W: World> Replica<W> {
-    /// What is there, and a promise that stands against it.
+    /// Reads the row and whether it counts as a vote.
     pub(crate) async fn look(&self, key: &[u8]) -> Result<Vote, Refusal> {
         let keys = self.keys_of_vote(key, Request::Confirm)?;
         let found = self.find(&keys).await?;
@@ -59,7 +59,7 @@ impl<W: World> Replica<W> {
         }
     }
 
-    /// Accepts a row by the ballot that is its stamp, which it returns, and promises the next one to the same proposer.
+    /// Accepts a row at the ballot given by its stamp, and promises `next` to the same proposer. Returns the row's stamp.
     pub(crate) async fn accept(
         &self,
         key: &[u8],
@@ -108,7 +108,7 @@ impl<W: World> Replica<W> {
         Ok((row, promise_key(self.placement.keyspace(), partition, key)))
     }
 
-    /// Refuses what is older than any request may be: it may be about a key whose deletion is gone.
+    /// Rejects a proposal below the GC watermark: the key's tombstone may have been purged.
     fn judge_proposal(&self, key: &[u8], stamp: Stamp) -> Result<(), Refusal> {
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
         match self.floors.above(of, stamp.time) {
@@ -120,7 +120,7 @@ impl<W: World> Replica<W> {
         }
     }
 
-    /// Both as of one moment.
+    /// Reads the row and the promise from one snapshot.
     async fn find(&self, (row_key, promise_key): &(Bytes, Bytes)) -> Result<Found, Refusal> {
         let snapshot = self.db.snapshot();
         let promise = self.db.get_at(promise_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
@@ -133,8 +133,8 @@ impl<W: World> Replica<W> {
         Ok(Found { row, acceptor, row_at, promise_at })
     }
 
-    /// Whether the row of a key counted as this replica's vote at some moment; one that is not agreed on always does. A row of an older
-    /// epoch never does: repair may have spread it to a majority while another replica holds a higher ballot that does not know of it.
+    /// Whether a row counted as this replica's vote at `snapshot`. A non-linearizable row always does. A row from an older epoch never
+    /// does: repair may have spread it to a majority while another replica holds a higher ballot that did not see it.
     pub(super) async fn is_vote_at(&self, key: &[u8], row: &ReadRow, snapshot: &Snapshot) -> Result<bool, Refusal> {
         if row.agreed.is_none() {
             return Ok(true);
@@ -152,7 +152,7 @@ impl<W: World> Replica<W> {
         Vote { row: found.row, is_vote: found.acceptor.votes(self.placement.epoch()) }
     }
 
-    /// Writes both down for good; `false` when one of them has changed meanwhile.
+    /// Writes and syncs the batch. Returns `false` if the row or promise changed concurrently.
     async fn write_vote(&self, batch: Batch) -> Result<bool, Refusal> {
         match self.db.write(batch).await {
             Ok(_) => self.sync_relaxed_writes().await.map(|()| true),

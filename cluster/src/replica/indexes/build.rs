@@ -1,14 +1,14 @@
-//! How a replica gets the entries of a new index, and gets rid of those of an old one, while clients read and write.
+//! Online index builds and drops on one replica, concurrent with client reads and writes.
 //!
 //! ```text
 //!   wanted: 41, 57      catalogue: 41 built, 33 built
-//!     33 dropped        no write maintains it ─▶ its entries are deleted ─▶ it leaves the catalogue
-//!     57 building       every write maintains it ─▶ partition by partition the entries of the rows that are there ─▶ built
+//!     33 dropped        writes stop maintaining it ─▶ delete its entries ─▶ remove it from the catalogue
+//!     57 building       writes start maintaining it ─▶ backfill existing rows, partition by partition ─▶ built
 //!
-//!   one page of rows    their entries, how far it is, and the condition that none of the rows has changed: one batch
+//!   one page of rows    one batch: their entries, the build progress, and a precondition that no row has changed
 //! ```
 //!
-//! A build goes on after a restart from the last page. Rows that arrive later, also in partitions that are done, bring their entries.
+//! After a restart, a build resumes from the last page. Rows that arrive later are indexed when written, even in completed partitions.
 
 use std::ops::Bound;
 
@@ -21,24 +21,24 @@ use crate::documents::IndexOn;
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of, system_key};
 use crate::ring::PartitionId;
 
-/// Rows that get their entries in one batch, in bytes; fewer when clients keep changing them.
+/// Bytes of rows backfilled per batch. Reduced when client writes cause conflicts.
 const PAGE_BYTES: usize = 128 << 10;
 
 /// What is left to do for the indexes of a keyspace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Work {
-    /// Nothing: all that are wanted are built, and no others are there.
+    /// All wanted indexes are built, and no others remain.
     Done,
     /// More pages.
     More,
 }
 
 impl<W: World> Replica<W> {
-    /// Takes a step towards having exactly these indexes.
+    /// Performs one step of reconciling the local indexes with `wanted`.
     pub(crate) async fn keep_indexes(&self, wanted: &[(u64, IndexOn)]) -> Result<Work, Refusal> {
         let catalogue = self.catalogue().await?;
         let is_wanted = |index: &KeptIndex| wanted.iter().any(|(id, on)| *id == index.id && *on == index.on);
-        // One by one, so that a number is never there twice.
+        // Drop first, one at a time, so that an index number never appears twice.
         if let Some(old) = catalogue.indexes.iter().find(|index| !is_wanted(index)).cloned() {
             return self.drop_index(catalogue, &old).await.map(|()| Work::More);
         }
@@ -96,18 +96,18 @@ impl<W: World> Replica<W> {
         system_key(&[PROGRESS, &keyspace[..], &index.to_be_bytes()].concat())
     }
 
-    /// Gives the next rows that are here their entries.
+    /// Backfills the index for the next page of rows.
     async fn build_page(&self, catalogue: Catalogue, index: &KeptIndex) -> Result<(), Refusal> {
         let key = self.progress_key(index.id);
         let progress = self.db.get(&key).await.map_err(|error| Refusal::of_read(&error))?;
         let progress = progress.map(|entry| entry.value).unwrap_or_default();
-        // The partition, and the first user key in it that is left.
+        // The progress record: the partition and the next user key in it.
         let (first, from) = match progress.split_first_chunk::<4>() {
             Some((partition, from)) => (u32::from_be_bytes(*partition), Bytes::copy_from_slice(from)),
             None => (0, Bytes::new()),
         };
-        // Also partitions that this node has just given away: their rows are here until they are deleted, and if the partition comes back
-        // before that, nobody brings them again.
+        // Include partitions that were just handed over. Their rows remain until deleted, and would not be rewritten (and indexed) if the
+        // partition returned before then.
         let all: Vec<PartitionId> = self.placement.all().collect();
         let done = all.iter().filter(|partition| u32::from(partition.0) < first).count();
         let Some(partition) = all.iter().copied().find(|partition| u32::from(partition.0) >= first) else {
@@ -145,9 +145,9 @@ impl<W: World> Replica<W> {
             linger(&self.world, "clients write while entries of an index are added").await;
             match self.db.write(batch.put(&key, next)).await {
                 Ok(_) => return Ok(()),
-                // The keyspace was removed, or has other indexes by now.
+                // The keyspace was removed, or its indexes changed.
                 Err(engine::Error::PreconditionFailed { key }) if key == catalogue.key => return Ok(()),
-                // A client has changed one of the rows, which brought its entries: the others are tried again, fewer at a time.
+                // A client write changed and indexed one of the rows. Retry with a smaller page.
                 Err(engine::Error::PreconditionFailed { .. } | engine::Error::BatchTooLarge { .. }) => {
                     bytes = (bytes / 2).max(1);
                 }

@@ -1,7 +1,7 @@
-//! Whether the indexes of a replica are what its rows say: every entry has its row, every row its entries.
+//! Checks that a replica's indexes match its rows: every entry has its row, and every row has its entries.
 //!
 //! ```text
-//!   rows ─▶ the entries that they should have      entries ─▶ those that are there      what is in one of both only is a fault
+//!   rows ─▶ expected entries      index ─▶ actual entries      any difference is a fault
 //! ```
 
 use std::collections::BTreeSet;
@@ -13,12 +13,12 @@ use engine::world::World;
 use super::{ENTRIES, Stage, prefix};
 use crate::replica::{PREFIX_BYTES, Refusal, Replica, keys_of};
 
-/// What was found wrong, at most.
+/// Maximum faults reported.
 const FAULTS_MAX: usize = 10;
 
 impl<W: World> Replica<W> {
-    /// What is wrong with the indexes, and how many entries were looked at; `None` while one of them is being built or dropped. All
-    /// entries are held in memory: for tests and tools.
+    /// Returns the number of entries checked and the faults found, or `None` while an index is being built or dropped. For tests and
+    /// tools only: it holds all entries in memory.
     pub(crate) async fn check_indexes(&self) -> Result<Option<(usize, Vec<String>)>, Refusal> {
         let snapshot = self.db.snapshot();
         let indexes = self.catalogue_at(&snapshot).await?.indexes;

@@ -4,12 +4,12 @@
 //!   engine key   keyspace + 2^30 (4) │ partition (2) │ index (8) │ entry (documents/index.rs)        no value
 //!   catalogue    system/0/indexes/KEYSPACE   [{"id":41,"on":"address.city","stage":"built"}]
 //!
-//!   write        read the row and the catalogue ─▶ row, entries that change ─▶ one batch, if both are still what was read
+//!   write        read the row and the catalogue ─▶ row, changed entries ─▶ one batch, if neither has changed since
 //! ```
 //!
-//! Indexes are local: each replica derives the entries from its own row, so that whatever brings a row (a write, repair, a hint, filling) brings
-//! its entries. The catalogue is the replica's own, since nodes hear of a new index at different times: from the moment that it names
-//! an index every write maintains it, and only then the entries of older rows are added (`build.rs`).
+//! Indexes are local: each replica derives entries from its own rows, so client writes, repair, hints and streaming all maintain them.
+//! Each replica has its own catalogue, because nodes learn of a new index at different times. Once the catalogue lists an index, every
+//! write maintains it; only then are older rows backfilled (`build.rs`).
 
 mod build;
 mod check;
@@ -33,13 +33,13 @@ use crate::versioning::ReadRow;
 pub(crate) use build::Work;
 pub(crate) use usage::IndexUsage;
 
-/// Numbers of keyspaces are given out from below.
+/// The keyspace bit that marks index entries. Real keyspace numbers are allocated from zero upwards.
 const ENTRIES: u32 = 1 << 30;
 
-/// How far builds are, by keyspace and index.
+/// The key prefix of build progress records, by keyspace and index.
 const PROGRESS: &[u8] = b"index-progress/";
 
-/// An index as this replica has it.
+/// An entry of the local index catalogue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct KeptIndex {
     pub(crate) id: u64,
@@ -48,11 +48,11 @@ pub(crate) struct KeptIndex {
     pub(crate) stage: Stage,
 }
 
-/// How much of an index there is.
+/// The lifecycle stage of an index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Stage {
-    /// Rows from before it may lack entries.
+    /// Older rows may still lack entries.
     Building,
     /// Every row has its entries.
     Built,
@@ -60,14 +60,14 @@ pub(crate) enum Stage {
     Dropped,
 }
 
-/// The catalogue of a keyspace as it was read, and what must hold for a batch that relies on it.
+/// A keyspace's catalogue as read, with the precondition for a batch that relies on it.
 struct Catalogue {
     key: Bytes,
     indexes: Vec<KeptIndex>,
     at: Expected,
 }
 
-/// The engine key in front of the entries of an index.
+/// The engine key prefix of an index's entries in a partition.
 fn prefix(keyspace: u32, partition: PartitionId, index: u64) -> Bytes {
     engine_key(keyspace | ENTRIES, partition, &index.to_be_bytes())
 }
@@ -88,13 +88,13 @@ pub(crate) fn forget_entries_of_keyspace(keyspace: u32, batch: Batch) -> Batch {
     batch.delete_range(progress(keyspace), Some(&progress(keyspace + 1)))
 }
 
-/// Where the catalogue of a keyspace is.
+/// The engine key of a keyspace's catalogue.
 pub(crate) fn catalogue_key(keyspace: u32) -> Bytes {
     system_key(&[b"indexes/", &keyspace.to_be_bytes()[..]].concat())
 }
 
 impl<W: World> Replica<W> {
-    /// The same for a keyspace that may have indexes.
+    /// Enables secondary index maintenance.
     pub(crate) fn with_indexes(self) -> Self {
         Self { may_have_indexes: true, ..self }
     }
@@ -116,7 +116,7 @@ impl<W: World> Replica<W> {
         Ok(Catalogue { key, indexes, at: Expected::At(entry.sequence) })
     }
 
-    /// Adds to a batch that replaces the row `held` by `new` what changes in the indexes.
+    /// Adds the index changes to a batch that replaces the row `held` with `new`.
     pub(super) async fn with_entries(
         &self,
         batch: Batch,
@@ -127,7 +127,7 @@ impl<W: World> Replica<W> {
         if !self.may_have_indexes {
             return Ok(batch);
         }
-        // On the heap: writes of all other keyspaces would carry its size along.
+        // Boxed to keep the write future small for keyspaces without indexes.
         Box::pin(self.with_changed_entries(batch, key, held, new)).await
     }
 

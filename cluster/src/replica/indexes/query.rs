@@ -1,8 +1,8 @@
-//! A page of what a query finds by an index of this replica.
+//! Reads a page of an index query from this replica's local index.
 //!
 //! ```text
 //!   partition 3   London/ada  London/eve        the entries of all partitions, merged and cut at `limit`
-//!   partition 7   London/bob  London/zoe   ─▶   ada bob eve ─▶ their rows, as of the same moment
+//!   partition 7   London/bob  London/zoe   ─▶   ada bob eve ─▶ their rows, from the same snapshot
 //! ```
 
 use std::ops::Bound;
@@ -27,7 +27,7 @@ impl<W: World> Replica<W> {
     ) -> Result<ReplicaPage, Refusal> {
         self.check_page(limit)?;
         let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
-        // As of the same moment: before it was built, and after it was dropped, it lacks entries.
+        // Use the same snapshot: an index is incomplete before it is built and after it is dropped.
         let catalogue = self.catalogue_at(&snapshot).await?;
         let not_yet = || Refusal::definite("the index is still being built here: wait, or ask with a lower level");
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
@@ -63,7 +63,7 @@ impl<W: World> Replica<W> {
             let row = self.db.get_at(&row_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
             let Some(stored) = row.map(|row| row.value) else { continue };
             let row = self.decode(stored)?;
-            // It may have an entry for another of its values too.
+            // The document may also have an entry for another of its values.
             if !row.row.value.as_ref().is_some_and(|document| query.finds(&entry, document)) {
                 continue;
             }

@@ -1,26 +1,26 @@
-//! What each index has cost and given since the node was started: a report of it tells which ones are worth their price.
+//! Per-index usage and write overhead since the node started, which show whether an index is worth keeping.
 //!
-//! Counted when a batch is made: one that is made again, because a client came between, counts twice.
+//! Writes are counted when their batch is built, so a batch retried after a conflict counts twice.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// By the numbers of the indexes.
+/// Usage by index number.
 #[derive(Debug, Default)]
 pub(crate) struct IndexUsage(Mutex<BTreeMap<u64, Usage>>);
 
-/// Of one index, on one node.
+/// The usage of one index on one node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Usage {
     /// Pages that queries have read.
     pub(crate) pages: u64,
-    /// Writes of rows while it was there, and their bytes.
+    /// Row writes while the index existed, and their bytes.
     pub(crate) rows: u64,
     pub(crate) row_bytes: u64,
     /// Entries that they added or deleted, and their bytes.
     pub(crate) entries: u64,
     pub(crate) entry_bytes: u64,
-    /// Partitions whose older rows have entries, of how many; `None` until it is known.
+    /// Partitions backfilled, and the total; `None` until known.
     pub(crate) built: Option<(usize, usize)>,
 }
 
