@@ -1,10 +1,10 @@
-//! What a replica may promise and accept, from what it has promised and holds.
+//! The CASPaxos acceptor: decides what a replica may promise and accept, given its last promise and its row.
 //!
 //! ```text
 //!   promised 4, 9@n1   prepare 4, 7@n2 ─▶ refused: 9@n1 is ahead      accept 4, 9@n1 ─▶ stored, and the promise is kept
 //!                      prepare 4, 12@n2 ▶ promised                    accept 4, 9@n1 ─▶ refused: 12@n2 is ahead
 //!
-//!   holds 4, 5@n3, promised 4, 9@n1, and 4, 7@n2 comes by repair: it is held, but is no vote, since n1 was told of 5@n3
+//!   holds 4, 5@n3, promised 4, 9@n1, then repair delivers 4, 7@n2: stored, but not a vote, because n1 was sent 5@n3
 //! ```
 
 use super::Ballot;
@@ -14,29 +14,29 @@ use crate::versioning::Stamp;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Promise {
     pub(crate) ballot: Ballot,
-    /// The ballot of the row that the proposer was told of; of several proposers who may still come the lowest.
+    /// The ballot of the row returned to the proposer; the lowest one if several proposers are outstanding.
     pub(crate) told: Option<Ballot>,
 }
 
-/// What a replica knows of a key when it is asked.
+/// A replica's acceptor state for one key.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Acceptor {
-    /// The highest one, in whichever epoch.
+    /// The highest promise in any epoch.
     pub(crate) promised: Option<Promise>,
     /// The ballot of its row.
     pub(crate) held: Option<Ballot>,
 }
 
-/// Another proposer is ahead: its stamp must be exceeded.
+/// A higher ballot exists. The proposer must exceed this stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Refused(pub(crate) Stamp);
 
 impl Acceptor {
-    /// The promise to accept nothing below this ballot. No ballot is promised twice: a node whose clock was set back might give it to
+    /// Promises to accept nothing below `ballot`. No ballot is promised twice, because a node whose clock stepped back might reuse it for
     /// another value.
     pub(crate) fn prepare(self, ballot: Ballot) -> Result<Promise, Refused> {
         let promised = self.promised.map(|promise| promise.ballot).filter(|promised| *promised >= ballot);
-        // Stamps rise with each write of a key, also from one epoch to the next: versions and floors go by them.
+        // A key's stamps must increase across epochs too: versions and GC watermarks depend on it.
         let held = self.held.map(|held| held.stamp).filter(|held| *held >= ballot.stamp);
         if let Some(ahead) = promised.map(|promised| promised.stamp).max(held) {
             return Err(Refused(ahead));
@@ -45,7 +45,7 @@ impl Acceptor {
         Ok(Promise { ballot, told })
     }
 
-    /// Whether it may accept a row by this ballot, and promise the `next` one to the same proposer; `false` when it has done so already.
+    /// Checks that a row may be accepted at `ballot`, with a promise of `next` to the same proposer. Returns `false` if already done.
     pub(crate) fn accept(self, ballot: Ballot, next: Option<Ballot>) -> Result<bool, Refused> {
         let promised = self.promised.map(|promise| promise.ballot);
         if self.held == Some(ballot) && self.votes(ballot.epoch) && (next.is_none() || promised == next) {
@@ -55,12 +55,12 @@ impl Acceptor {
         ahead.map_or(Ok(true), |ahead| Err(Refused(ahead.stamp)))
     }
 
-    /// Whether what it holds is its vote in this epoch: whoever may still propose something higher knows of it.
+    /// Whether the stored row counts as a vote in this epoch: every outstanding higher proposer has seen it.
     pub(crate) fn votes(self, epoch: u64) -> bool {
         self.outstanding(epoch).is_none_or(|promise| promise.told == self.held)
     }
 
-    /// A promise that its row has not reached.
+    /// The promise of this epoch, if it is above the stored row's ballot.
     fn outstanding(self, epoch: u64) -> Option<Promise> {
         self.promised.filter(|promise| promise.ballot.epoch == epoch && Some(promise.ballot) > self.held)
     }

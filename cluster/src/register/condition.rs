@@ -1,4 +1,4 @@
-//! What must hold of a key for a change to be made.
+//! The precondition of a compare-and-set.
 //!
 //! ```text
 //!   Absent            it has no value: never written, or deleted       Version(7@n1)   nothing was written since that version
@@ -10,14 +10,14 @@ use bytes::Bytes;
 use crate::versioning::{ReadRow, Stamp};
 use crate::wire;
 
-/// See the module.
+/// The condition under which a write or delete is applied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Condition {
     /// The key has no value.
     Absent,
-    /// This is its version, as a read or write told it.
+    /// The key has this version, as returned by a read or write.
     Version(Stamp),
-    /// This is its value.
+    /// The key has this value.
     Value(Bytes),
 }
 
@@ -38,7 +38,7 @@ impl Condition {
         }
     }
 
-    /// That of a message; `None` when it makes no sense.
+    /// Converts from the wire format; `None` if malformed.
     pub(crate) fn from_wire(condition: wire::ChangeCondition) -> Option<Self> {
         match (condition.version, condition.value) {
             (None, None) => Some(Self::Absent),

@@ -1,20 +1,20 @@
-//! Keys whose writes are agreed on: each behaves like one register with compare-and-set, whatever clocks say (CASPaxos, Rystsov 2018).
+//! Linearizable registers: each key supports compare-and-set, regardless of clock skew (CASPaxos, Rystsov 2018).
 //!
 //! ```text
 //!   proposer                                            acceptors: the key's replicas
-//!   prepare  ballot 4, 9@n1 ───────────────────────────▶ a promise to take nothing lower, written down ─▶ their rows
+//!   prepare  ballot 4, 9@n1 ───────────────────────────▶ persist a promise to accept nothing lower ─▶ return their rows
 //!   newest row of a majority ─▶ does the condition hold? the new value
 //!   accept   ballot 4, 9@n1 with the new row ──────────▶ stored, unless a higher ballot was promised since
 //! ```
 //!
-//! A ballot is an epoch, and the stamp of the row that is proposed. Nothing of one epoch counts in another: whoever proposes in a newer one
-//! has heard of a majority that answers no older one.
+//! A ballot is an epoch plus the stamp of the proposed row. Promises and votes count only within their epoch: a proposer in a newer epoch
+//! has heard from a majority that rejects older ones.
 //!
-//! Rows spread by hints, repair and filling as any others do, also below a promise: replicas end up equal. But a row is no vote while a
-//! proposer may come who was told of another one. A value is chosen when a majority votes for it by one ballot of the present epoch; then a
-//! read may return it at once. Otherwise the reader proposes what is there.
+//! Hinted handoff, repair and streaming copy these rows like any others, even below a promise, so replicas converge. Such a row is not a
+//! vote while an outstanding proposer has seen a different one. A value is chosen when a majority votes for it under one ballot of the
+//! current epoch. A read returns a chosen value immediately; otherwise it re-proposes the newest row.
 //!
-//! These are pure decisions. `replica/vote.rs` keeps promises and rows, `coordinator/agree.rs` sends and waits.
+//! This module does no I/O. `replica/vote.rs` persists promises and rows; `coordinator/agree.rs` exchanges the messages.
 
 mod acceptor;
 mod condition;
@@ -28,7 +28,7 @@ pub(crate) use acceptor::{Acceptor, Promise, Refused};
 pub use condition::Condition;
 pub(crate) use proposer::{Decision, Ended, Proposer, Standing, Tally, Vote, Wanted};
 
-/// What proposals are ordered by.
+/// A CASPaxos ballot, ordered by epoch and then stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Ballot {
     pub(crate) epoch: u64,
@@ -36,7 +36,7 @@ pub(crate) struct Ballot {
 }
 
 impl Ballot {
-    /// The one that a row was accepted by.
+    /// The ballot under which a row was accepted.
     pub(crate) fn of(row: &ReadRow) -> Self {
         Self { epoch: row.epoch(), stamp: row.row.stamp }
     }

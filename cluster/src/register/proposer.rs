@@ -1,11 +1,11 @@
-//! What a proposer makes of the replicas' answers: who has agreed, what is there, and what to propose.
+//! The CASPaxos proposer: counts the replicas' votes, finds the current value and decides what to propose.
 //!
 //! ```text
-//!   votes ─▶ Tally: enough? not any more?            newest row, chosen or not ─▶ Proposer::decide ─▶ a row to be accepted, or the answer
+//!   votes ─▶ Tally: quorum reached, or impossible?     newest row, chosen or not ─▶ Proposer::decide ─▶ a row to propose, or the result
 //! ```
 //!
-//! A proposer whose row some replica may have taken goes on with care: is its write among those that the newest row tells of, it was made;
-//! is it not, it never will be once a higher ballot was accepted; and where that cannot be told, its outcome is unknown.
+//! If a replica may have accepted an earlier attempt, the proposer checks the newest row's history before retrying. A write listed there
+//! was applied. An unlisted write never will be, once a higher ballot is accepted. If the history is too short, the outcome is unknown.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,39 +16,39 @@ use crate::replica_set::Configuration;
 use crate::versioning::{Agreed, ReadRow, Row, Stamp, covers};
 use crate::world::NodeId;
 
-/// What is wanted of a key.
+/// The requested operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Wanted {
-    /// To know what it holds.
+    /// Read the current value.
     Read,
-    /// This value, or none, if the condition holds.
+    /// Write this value, or delete if `None`, provided the condition holds.
     Change(Option<Bytes>, Option<Condition>),
 }
 
-/// What a replica says that it holds.
+/// The row that a replica reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Vote {
     pub(crate) row: Option<ReadRow>,
-    /// Whether it counts as a vote: not while a proposer may come who was told of another row.
+    /// False while an outstanding proposer has seen a different row.
     pub(crate) is_vote: bool,
 }
 
-/// Who is for something, and who is not.
+/// Counts granted and refused votes.
 #[derive(Debug)]
 pub(crate) struct Tally<'c> {
     configuration: &'c Configuration,
-    /// Of each set of replicas that counts.
+    /// The votes required in each replica set of the configuration.
     required: usize,
     given: BTreeSet<NodeId>,
     refused: BTreeSet<NodeId>,
 }
 
-/// How a tally stands.
+/// The state of a tally.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Standing {
     Enough,
     Open,
-    /// Whatever the others say.
+    /// A quorum is no longer possible.
     InVain,
 }
 
@@ -57,7 +57,7 @@ impl<'c> Tally<'c> {
         Self { configuration, required, given: BTreeSet::new(), refused: BTreeSet::new() }
     }
 
-    /// A replica's answer; its first one counts.
+    /// Records a replica's first response. Later ones are ignored.
     pub(crate) fn note(&mut self, node: NodeId, is_given: bool) {
         if !self.given.contains(&node) && !self.refused.contains(&node) {
             if is_given { &mut self.given } else { &mut self.refused }.insert(node);
@@ -80,29 +80,29 @@ impl<'c> Tally<'c> {
 #[derive(Debug)]
 pub(crate) struct Proposer {
     pub(crate) wanted: Wanted,
-    /// The stamps of new rows that some replica may have taken.
+    /// The stamps of proposed rows that a replica may have accepted.
     sent: Vec<Stamp>,
 }
 
-/// What a request came to.
+/// The result of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Ended {
-    /// The key holds this.
+    /// The row that was read.
     Holds(Option<ReadRow>),
-    /// The change was made, with this version.
+    /// The change was applied with this version.
     Made(Stamp),
-    /// The condition does not hold: the key has this.
+    /// The condition failed against this row.
     Differs(Option<ReadRow>),
 }
 
-/// What is to be done after a majority has promised.
+/// The next action after a majority has promised.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Decision {
-    /// Have this row accepted; then that is the answer.
+    /// Propose this row, and return the result once it is accepted.
     Propose(ReadRow, Ended),
-    /// Nothing is to be changed.
+    /// Return the result without proposing.
     Answer(Ended),
-    /// Nobody can tell whether an earlier ballot made the change.
+    /// It is unknown whether an earlier ballot applied the change.
     Unclear,
 }
 
@@ -116,12 +116,12 @@ impl Proposer {
         !self.sent.is_empty()
     }
 
-    /// Whether what is there may be the answer: a read, and whoever waits for a key to be free, should be in nobody's way.
+    /// Whether to read before preparing. Reads and put-if-absent polls should not preempt other proposers.
     pub(crate) fn looks_first(&self) -> bool {
         matches!(self.wanted, Wanted::Read | Wanted::Change(_, Some(Condition::Absent)))
     }
 
-    /// The answer where nothing need be proposed, when this is chosen.
+    /// The result if the chosen `row` settles the request without a proposal.
     pub(crate) fn seen(&self, row: Option<ReadRow>) -> Option<Ended> {
         match &self.wanted {
             Wanted::Read => Some(Ended::Holds(row)),
@@ -136,7 +136,7 @@ impl Proposer {
         rows.reduce(|newest, row| if covers(newest, row) { newest } else { row })
     }
 
-    /// What replicas hold, as far as these have said: the newest row, and whether it is chosen; `None` while others may still make it so.
+    /// The newest reported row and whether it is chosen; `None` while further responses could change that.
     pub(crate) fn look(
         votes: &BTreeMap<NodeId, Option<Vote>>,
         (configuration, required): (&Configuration, usize),
@@ -156,18 +156,18 @@ impl Proposer {
         }
     }
 
-    /// What to do now that a majority has promised `ballot`, and these were the newest row and whether it is chosen.
+    /// Decides the next action after a majority has promised `ballot`.
     pub(crate) fn decide(&mut self, ballot: Ballot, newest: Option<ReadRow>, is_chosen: bool) -> Decision {
         let mut made = None;
         for version in &self.sent {
-            // A row with a lower stamp does not build on it, and will win over it.
+            // A row with a lower stamp cannot include this attempt, which would supersede it.
             match newest.as_ref().filter(|row| row.row.stamp >= *version).map(|row| includes(row, *version)) {
                 Some(Some(true)) => made = Some(*version),
                 Some(None) => return Decision::Unclear,
                 Some(Some(false)) | None => {}
             }
         }
-        // Whatever is told must be chosen, or others might not see it.
+        // Only a chosen row may be returned, or later reads might miss it.
         let tell = |row: ReadRow, ended| match is_chosen {
             true => Decision::Answer(ended),
             false => Decision::Propose(carry(&row, ballot), ended),
@@ -191,7 +191,7 @@ impl Proposer {
     }
 }
 
-/// Whether a replica votes for a row. That there is none needs no votes: nothing can have been chosen.
+/// Whether a replica votes for `newest`. An absent row needs no valid vote, since nothing can have been chosen.
 fn is_for(vote: &Vote, newest: Option<&ReadRow>, epoch: u64) -> bool {
     match (newest, &vote.row) {
         (None, None) => true,
@@ -204,7 +204,7 @@ fn includes(row: &ReadRow, version: Stamp) -> Option<bool> {
     row.agreed.as_ref().map_or(Some(false), |agreed| agreed.includes(version))
 }
 
-/// The same write by another ballot.
+/// Re-proposes the same write under `ballot`.
 fn carry(row: &ReadRow, ballot: Ballot) -> ReadRow {
     let agreed = match &row.agreed {
         Some(agreed) => agreed.carried_into(ballot.epoch),

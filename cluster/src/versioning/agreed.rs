@@ -1,32 +1,32 @@
-//! What a row tells of how it was agreed on, where writes of a key are (`register`): the epoch of its ballot, which write it is, and which
-//! ones came before.
+//! CASPaxos metadata in the row of a linearizable register (`register`): the ballot's epoch, the version of the write, and the versions
+//! of its recent predecessors.
 //!
 //! ```text
 //!   put "a"                    ballot 4, 7@n1      version 7@n1
-//!   read, which carries it on  ballot 5, 9@n2      version 7@n1: the same write, by another ballot
+//!   read that re-proposes it   ballot 5, 9@n2      version 7@n1: the same write under another ballot
 //!   put "b"                    ballot 5, 12@n1     version 12@n1, after 7@n1
 //! ```
 //!
-//! The stamp of such a row is that of its ballot. Ballots begin with the epoch: a proposal of an older one that arrives late loses, whatever
-//! its stamp. A proposer that was interrupted finds in `earlier` whether its write is among those that others have built on.
+//! The row's stamp is that of its ballot. Ballots are ordered by epoch first, so a late proposal from an older epoch loses regardless of
+//! its stamp. An interrupted proposer checks `earlier` to learn whether later writes built on its own.
 
 use prost::Message;
 
 use super::{MalformedRow, ReadRow, Stamp};
 use crate::world::NodeId;
 
-/// Earlier writes that a row tells of: so many, and no older ones than this, in hybrid time (ten seconds).
+/// Limits on the predecessors that a row records: their number, and their age in hybrid time (ten seconds).
 const EARLIER_MAX: usize = 8;
 const EARLIER_TIME: u64 = 10_000_000 << 12;
 
-/// See the module.
+/// The CASPaxos metadata of a row.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Agreed {
-    /// In which it was proposed.
+    /// The epoch in which the row was proposed.
     pub(crate) epoch: u64,
-    /// What its writer was told.
+    /// The version returned to the writer.
     pub(crate) version: Stamp,
-    /// The versions that came before it, the newest first: all of them from the time `since` on.
+    /// All preceding versions from the time `since` on, newest first.
     earlier: Vec<Stamp>,
     since: u64,
 }
@@ -48,7 +48,7 @@ pub(super) struct StoredAgreed {
 }
 
 impl Agreed {
-    /// That of a new write in the place of `before`.
+    /// The metadata of a new write that replaces `before`.
     pub(crate) fn after(before: Option<&ReadRow>, epoch: u64, version: Stamp) -> Self {
         let known = before.and_then(|row| row.agreed.as_deref());
         let mut since = version.time.saturating_sub(EARLIER_TIME).max(known.map_or(0, |known| known.since));
@@ -62,12 +62,12 @@ impl Agreed {
         Self { epoch, version, earlier, since }
     }
 
-    /// The same write by a ballot of another epoch.
+    /// The same write, re-proposed in `epoch`.
     pub(crate) fn carried_into(&self, epoch: u64) -> Self {
         Self { epoch, ..self.clone() }
     }
 
-    /// Whether a write is this one, or among those that came before; `None` when that is too long ago.
+    /// Whether `version` is this write or a predecessor; `None` if it is older than the recorded history.
     pub(crate) fn includes(&self, version: Stamp) -> Option<bool> {
         let is_among = self.version == version || self.earlier.contains(&version);
         (is_among || version.time > self.since).then_some(is_among)

@@ -1,15 +1,14 @@
-//! Whether this node's clock is in step with its peers', as far as their answers tell.
+//! Detects clock skew between this node and its peers from the timestamps in their responses.
 //!
 //! ```text
-//!   question sent ─────────────▶ peer reads its wall clock ─────────────▶ answer received
+//!   request sent ──────────────▶ peer reads its wall clock ─────────────▶ response received
 //!        ╰──────────────────────── round trip ────────────────────────────────╯
-//!   peer's clock - own clock at the answer  =  offset, wrong by at most the round trip
+//!   peer's clock - local clock on receipt  =  offset, with an error of at most the round trip
 //! ```
 //!
-//! A node whose clock differs from a majority of its peers by more than half of `max_clock_offset` stops coordinating writes:
-//! a fast clock's stamps would win against everybody's, a slow one's would lose to everybody's. What was heard longer ago
-//! than ten seconds counts no more, nor what was heard before the wall clock jumped. It does not set clocks, and it cannot tell who is
-//! right: the majority is.
+//! A node whose clock differs from a majority of its peers by more than half of `max_clock_offset` stops coordinating writes, because its
+//! stamps would always win (fast clock) or always lose (slow clock). Samples expire after ten seconds and when the wall clock jumps.
+//! This module never sets a clock, and it assumes that the majority is right.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,32 +17,32 @@ use engine::world::{Instant, WallTime};
 
 use crate::world::NodeId;
 
-/// How long an answer says something about a clock.
+/// How long a clock sample stays valid.
 const FRESH: Duration = Duration::from_secs(10);
 
-/// What is known of the peers' clocks.
+/// Clock offset samples of the peers.
 #[derive(Debug)]
 pub(crate) struct ClockWatch {
     peers: usize,
     tolerated_micros: u64,
-    /// When it was heard, and whether it was out of step for certain.
+    /// The time of each peer's last sample, and whether it proved excessive skew.
     heard: BTreeMap<NodeId, (Instant, bool)>,
-    /// How far each clock was ahead of ours then, in microseconds.
+    /// How far each peer's clock was ahead of ours in that sample, in microseconds.
     ahead: BTreeMap<NodeId, i64>,
-    /// What the wall clock said when the monotonic one was 0, at the last look; `None` before the first.
+    /// Wall clock minus monotonic clock at the last check; `None` before the first.
     beginning_micros: Option<u64>,
-    /// What most clocks said then, by what was known last.
+    /// The same difference for the majority's clock, as last estimated.
     most_began_micros: Option<u64>,
 }
 
-/// What is known of a node's clock.
+/// The state of this node's clock relative to its peers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// With those that agree it is a majority of all.
+    /// This node and the peers that agree with it form a majority.
     InStep,
-    /// A majority of the others differs.
+    /// A majority of the peers disagrees.
     OutOfStep,
-    /// Too few were heard.
+    /// There are too few recent samples.
     Unknown,
 }
 
@@ -55,13 +54,13 @@ impl ClockWatch {
         Self { peers, tolerated_micros, heard, ahead, beginning_micros: None, most_began_micros: None }
     }
 
-    /// A watch over another number of peers. Until they are heard, time goes on as most clocks had it.
+    /// Resets the samples for a new peer count. The last estimate of the majority's clock applies until new samples arrive.
     pub(crate) fn with_peers(&self, peers: usize) -> Self {
         Self { peers, heard: BTreeMap::new(), ahead: BTreeMap::new(), ..*self }
     }
 
-    /// A peer's clock said `theirs`, in an answer that arrived `now`, when ours said `ours`, to a question that was sent
-    /// `round_trip` before. Returns whether they differ for certain by more than `max_clock_offset`.
+    /// Records a sample: the peer's clock read `theirs` in a response received at `now`, when ours read `ours`. Returns whether the offset
+    /// exceeds `max_clock_offset` even after subtracting `round_trip`.
     pub(crate) fn hear(
         &mut self,
         peer: NodeId,
@@ -76,12 +75,12 @@ impl ClockWatch {
         certain > self.tolerated_micros.saturating_mul(2)
     }
 
-    /// Notes how far apart two clocks are, for [`Self::as_most_say`].
+    /// Records the signed offset of a peer, for [`Self::as_most_say`].
     pub(crate) fn compare(&mut self, peer: NodeId, theirs: WallTime, ours: WallTime) {
         self.ahead.insert(peer, theirs.micros.wrapping_sub(ours.micros).cast_signed());
     }
 
-    /// What those who were heard lately make of our clock, which says `wall`.
+    /// Classifies the local clock, which reads `wall`, against the recent samples.
     pub(crate) fn standing(&mut self, now: Instant, wall: WallTime) -> Standing {
         let beginning = wall.micros.saturating_sub(now.as_micros());
         let before = self.beginning_micros.replace(beginning).unwrap_or(beginning);
@@ -98,8 +97,8 @@ impl ClockWatch {
         }
     }
 
-    /// What our clock, which says `wall`, would say if it went as most do. Right after it was set nobody has been heard: then time has gone on
-    /// as before. Where nothing was ever known, it is what our clock says.
+    /// Estimates the majority's wall time, given the local reading `wall`. Without enough samples, such as just after a clock jump, it
+    /// extrapolates the last estimate. Without any estimate it returns `wall`.
     pub(crate) fn as_most_say(&mut self, now: Instant, wall: WallTime) -> WallTime {
         let most = match self.standing(now, wall) {
             Standing::InStep => wall,

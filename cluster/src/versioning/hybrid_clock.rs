@@ -1,12 +1,12 @@
-//! The hybrid logical clock of one node: close to its wall clock, and never behind what it must exceed.
+//! A node's hybrid logical clock (HLC). It tracks the wall clock and always exceeds the versions that a write must supersede.
 //!
 //! ```text
 //!   new stamp = the highest of   wall clock │ last own stamp + 1 │ the key's known version + 1 │ the client's token + 1
-//!               and refused when that lies more than max_clock_offset beyond the wall clock
+//!               rejected if that is more than max_clock_offset ahead of the wall clock
 //! ```
 //!
-//! It does not learn from unrelated traffic, and a version from the far future is refused rather than followed: one node
-//! with a fast clock must not drag the whole cluster forward. When more than 4,096 stamps fall into one microsecond, the
+//! The clock does not advance on unrelated traffic and rejects versions from the far future, so one fast clock cannot drag the whole
+//! cluster forward. When more than 4,096 stamps fall into one microsecond, the
 //! counter carries into the time.
 
 use std::time::Duration;
@@ -16,7 +16,7 @@ use engine::world::WallTime;
 use super::Stamp;
 use crate::world::NodeId;
 
-/// A stamp that would lie too far in the future of this node's clock. Nothing was changed; wait, or set the clocks.
+/// The next stamp would be too far ahead of this node's clock. Nothing was changed; wait, or synchronize the clocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "a stamp above {floor} would be more than max_clock_offset ({max_offset:?}) ahead of this node's clock: wait, or set \
@@ -39,8 +39,8 @@ pub struct HybridClock {
 }
 
 impl HybridClock {
-    /// The clock of `node`. Nothing is kept across restarts: should the wall clock have been set back meanwhile, a stamp may
-    /// come twice, for keys that this node holds no replica of. Replicas tell such rows apart by their bytes.
+    /// Creates the clock of `node`. It is not persisted: if the wall clock steps back across a restart, a stamp may be reused for a key of
+    /// which this node holds no replica. Replicas break such ties by the row bytes.
     pub fn new(node: NodeId, max_offset: Duration) -> Self {
         Self { node, max_offset, last: 0 }
     }
@@ -63,8 +63,8 @@ impl HybridClock {
         Ok(stamp)
     }
 
-    /// Whether a new stamp lies further in the future of `wall` than clocks may differ. Such a stamp would win against
-    /// every write of the other nodes until their clocks reach it.
+    /// Whether a new stamp is more than `max_offset` ahead of `wall`. Such a stamp would supersede all writes from other nodes until their
+    /// clocks catch up.
     pub fn too_far_ahead(stamp: Stamp, wall: WallTime, max_offset: Duration) -> bool {
         let offset = u64::try_from(max_offset.as_micros()).unwrap_or(u64::MAX);
         stamp.wall_micros() > wall.micros.saturating_add(offset)

@@ -1,18 +1,17 @@
-//! Rows as state that merges: replicas that got the same rows hold the same, in whatever order these came, and however often.
+//! Row merging. It is commutative, associative and idempotent, so replicas that receive the same rows converge.
 //!
 //! ```text
-//!   merge(5@n1 "a", 7@n2 "b") = 7@n2 "b"        the newer stamp; of two rows with one stamp, which a clock that was set back can
-//!   merge(7@n2 "b", 7@n2 "c") = 7@n2 "c"        make, the one with the higher bytes
+//!   merge(5@n1 "a", 7@n2 "b") = 7@n2 "b"        the newer stamp wins
+//!   merge(7@n2 "b", 7@n2 "c") = 7@n2 "c"        equal stamps (possible after a clock steps back): the greater bytes win
 //! ```
 //!
-//! Of a key that keeps siblings both are merged into a third row (`siblings.rs`). Where writes are agreed on the newer epoch wins first
-//! (`agreed.rs`).
+//! Rows with siblings merge into a new row (`siblings.rs`). Rows of linearizable registers are ordered by epoch first (`agreed.rs`).
 //!
-//! Rows are forwarded and stored as the bytes that they came in: a newer version may have put in more than this one reads.
+//! Rows are forwarded and stored as their original bytes, which preserves fields added by newer versions.
 
 use super::ReadRow;
 
-/// Whether `row` makes `other` superfluous: it is the same, or newer.
+/// Whether `row` equals or supersedes `other`.
 pub(crate) fn covers(row: &ReadRow, other: &ReadRow) -> bool {
     match (&row.siblings, &other.siblings) {
         (Some(_), Some(_)) => matches!(merge(Some(row), other, 0), Merged::Held),
@@ -20,14 +19,14 @@ pub(crate) fn covers(row: &ReadRow, other: &ReadRow) -> bool {
     }
 }
 
-/// What a replica holds when another row arrives.
+/// The result of merging an incoming row into the stored one.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Merged {
-    /// What it held.
+    /// The stored row wins.
     Held,
-    /// What has come.
+    /// The incoming row wins.
     Incoming,
-    /// What is made of both.
+    /// A new row that combines both.
     Both(ReadRow),
 }
 
@@ -38,7 +37,7 @@ pub(crate) fn without_purged(row: &ReadRow, complete: Option<&ReadRow>, closed: 
     (kept != *siblings).then(|| ReadRow::of_siblings(kept))
 }
 
-/// Brings two rows together. Of siblings those that are older than `closed` are known, or were replaced.
+/// Merges two rows. Incoming siblings older than the GC watermark `closed` are ignored: they are already stored or were replaced.
 pub(crate) fn merge(held: Option<&ReadRow>, incoming: &ReadRow, closed: u64) -> Merged {
     let Some(held) = held else { return Merged::Incoming };
     if let (Some(own), Some(other)) = (&held.siblings, &incoming.siblings) {

@@ -1,4 +1,4 @@
-//! Versions: which of two writes to one key is the newer, without anyone asking anyone.
+//! Row versioning: orders the writes to a key without coordination.
 //!
 //! Every mutation of a row carries one [`Stamp`] from a hybrid logical clock ([`HybridClock`], Kulkarni et al. 2014), made
 //! by the node that coordinates it. In a last-write-wins keyspace the highest stamp wins, everywhere, always: replicas that
@@ -6,14 +6,14 @@
 //!
 //! ```text
 //!   stamp    63          12 11     0          row     stamp, cells
-//!            wall micros   │ counter │ + node         a value is one cell; a deletion is a row without cells,
-//!            52 bits         12 bits   16 bits        never an engine tombstone, so that it can win against a write
+//!            wall micros   │ counter │ + node         a value is one cell; a tombstone is a row without cells,
+//!            52 bits         12 bits   16 bits        not an engine tombstone, so that its stamp can supersede a write
 //! ```
 //!
-//! Where a keyspace keeps `siblings`, a row has all values that were written without knowing of each other ([`siblings`]).
+//! In a `siblings` keyspace, a row holds all concurrent values ([`siblings`]).
 //!
-//! What last-write-wins does not do: detect that two writes were concurrent (one of them silently loses), or survive skewed clocks
-//! (a slow node's later write loses to a fast node's earlier one). Scenarios show both.
+//! Last-write-wins does not detect concurrent writes (one is silently lost) and does not tolerate clock skew (a later write from a slow
+//! clock loses to an earlier write from a fast one). Scenarios demonstrate both.
 
 mod agreed;
 mod clock_watch;

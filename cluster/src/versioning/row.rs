@@ -1,7 +1,7 @@
-//! The row: what a replica stores under a key, stamped.
+//! A row: the stamped value that a replica stores under a key.
 //!
 //! Rows are protobuf messages, so that later data models (documents, wide columns) add cells and fields without a new
-//! format. A plain value is the one cell with the empty name; a deletion has no cells and keeps its stamp.
+//! format. A plain value is a single cell with an empty name; a tombstone has a stamp and no cells.
 
 use bytes::Bytes;
 use prost::Message;
@@ -16,11 +16,11 @@ use crate::world::NodeId;
 pub struct Row {
     /// The mutation's version.
     pub stamp: Stamp,
-    /// The value; `None` is a deletion.
+    /// The value; `None` for a tombstone.
     pub value: Option<Bytes>,
 }
 
-/// Bytes in the engine, or in a message, that are not a row.
+/// Stored or received bytes that do not decode as a row.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not a row: {0}")]
 pub struct MalformedRow(pub String);
@@ -33,10 +33,10 @@ struct StoredRow {
     node: u32,
     #[prost(message, repeated, tag = "3")]
     cells: Vec<StoredCell>,
-    /// Instead of cells, where several values may stand beside each other.
+    /// Replaces `cells` in keyspaces that keep siblings.
     #[prost(message, optional, tag = "4")]
     siblings: Option<StoredSiblings>,
-    /// Where writes are agreed on.
+    /// Set in linearizable keyspaces.
     #[prost(message, optional, tag = "5")]
     agreed: Option<StoredAgreed>,
 }
@@ -61,7 +61,7 @@ impl Row {
         StoredRow { time, node, cells, siblings: None, agreed: None }
     }
 
-    /// Reads [`Row::encode`]'s bytes; the value shares their memory. Of several values the newest is read.
+    /// Decodes the output of [`Row::encode`] without copying the value. If there are siblings, returns the newest.
     pub fn decode(bytes: Bytes) -> Result<Self, MalformedRow> {
         let stored = StoredRow::decode(bytes).map_err(|error| MalformedRow(error.to_string()))?;
         Self::read(stored).map(|(row, _)| row)
@@ -84,15 +84,15 @@ impl Row {
     }
 }
 
-/// A row with the bytes that it was read from. They go to other replicas as they are: a newer version of the program may have put
-/// in more than this one reads, and whoever makes the row anew strips that.
+/// A decoded row with its original bytes. Replicas forward those bytes unchanged, because re-encoding would strip fields added by
+/// newer versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ReadRow {
     pub(crate) row: Row,
     pub(crate) stored: Bytes,
-    /// All values, where a key may have several.
+    /// Set in keyspaces that keep siblings.
     pub(crate) siblings: Option<Box<Siblings>>,
-    /// How it came about, where writes are agreed on.
+    /// Set in linearizable keyspaces.
     pub(crate) agreed: Option<Box<Agreed>>,
 }
 
@@ -110,12 +110,12 @@ impl ReadRow {
         Self { stored: Bytes::from(stored.encode_to_vec()), row, siblings: None, agreed: Some(Box::new(agreed)) }
     }
 
-    /// In which epoch it was agreed on; 0 where nothing is.
+    /// The epoch of the row's ballot; 0 outside linearizable keyspaces.
     pub(crate) fn epoch(&self) -> u64 {
         self.agreed.as_ref().map_or(0, |agreed| agreed.epoch)
     }
 
-    /// The version that clients know it by.
+    /// The version visible to clients.
     pub(crate) fn version(&self) -> Stamp {
         self.agreed.as_ref().map_or(self.row.stamp, |agreed| agreed.version)
     }

@@ -1,16 +1,16 @@
-//! Values that were written without knowing of each other, all kept: what last-write-wins would lose.
+//! Siblings: concurrent values of a key, which last-write-wins would discard.
 //!
 //! ```text
 //!   cart  {milk}                                   seen  n1:5           context of a reader: n1:5
-//!   A writes {milk, tea} knowing n1:5, through n1        n1:7
-//!   B writes {milk, rum} knowing n1:5, through n2        n1:5 n2:6
-//!   merged            {milk, tea}  {milk, rum}     seen  n1:7 n2:6      a reader gets both, and writes {milk, tea, rum} knowing them
+//!   A writes {milk, tea}, context n1:5, via n1           n1:7
+//!   B writes {milk, rum}, context n1:5, via n2           n1:5 n2:6
+//!   merged            {milk, tea}  {milk, rum}     seen  n1:7 n2:6      a reader gets both and replaces them with {milk, tea, rum}
 //! ```
 //!
-//! These are dotted version vector sets (Preguiça et al. 2010). Each value has a *dot*: the replica that first stored it, and a time that
-//! rises there. `seen` says up to which time of each replica everything is known: a dot that it covers and that is not among the values was
-//! replaced. A replica makes a dot in the same step in which it reads and writes its own row, so that its later dots know the earlier ones.
-//! Whoever may forget what it has stored, as a new disk does, or one that does not sync each write, is another replica from then on.
+//! These are dotted version vector sets (Preguiça et al. 2010). Each value has a *dot*: the replica that first stored it and a time that
+//! increases on that replica. `seen` is the version vector: a dot that it covers but that has no value was replaced. A replica creates a
+//! dot atomically with the read-modify-write of its own row, so its later dots cover its earlier ones. A replica that may have lost
+//! writes (a new disk, or a restart without synced writes) becomes a new actor.
 
 use std::collections::BTreeMap;
 
@@ -20,24 +20,24 @@ use prost::Message;
 use super::{MalformedRow, Stamp};
 use crate::world::NodeId;
 
-/// The longest value that has siblings. A row holds one of each replica at least, and must fit a message.
+/// Maximum size of one sibling. A row with one sibling per replica must fit in a message.
 pub(crate) const VALUE_BYTES_MAX: usize = 1 << 20;
 
-/// What the values of a key may measure, and how many there may be, when another one comes that knows none of them.
+/// Limits on the total size and the number of the siblings that a new write leaves in place.
 const KEPT_BYTES_MAX: usize = 1 << 20;
 const KEPT_MAX: usize = 100;
 
-/// A replica that makes dots.
+/// The identity under which a replica creates dots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Actor {
     pub(crate) node: NodeId,
-    /// The number of its disk.
+    /// The disk id.
     pub(crate) disk: u64,
     /// Changes whenever it may have forgotten its own dots: at each start without synced writes, and when it deletes the partition.
     pub(crate) life: u64,
 }
 
-/// Up to which time of each replica everything is known.
+/// A version vector: the latest time observed from each actor.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Seen(BTreeMap<Actor, u64>);
 
@@ -48,7 +48,7 @@ pub(crate) struct Siblings {
     values: BTreeMap<(Actor, u64), Bytes>,
 }
 
-/// Too many values know nothing of each other.
+/// The key has too many siblings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "the key has {0} values already that were written without knowing of each other: read it, and write with its context"
@@ -100,7 +100,7 @@ impl Seen {
         }
     }
 
-    /// What a client hands back with its next write.
+    /// Encodes the causal context that a client sends with its next write.
     pub(crate) fn encode(&self) -> Bytes {
         let seen = self.0.iter().map(|(actor, time)| StoredDot::new((*actor, *time), Bytes::new())).collect();
         Bytes::from(StoredSiblings { seen, values: Vec::new() }.encode_to_vec())
@@ -113,7 +113,7 @@ impl Seen {
 }
 
 impl Siblings {
-    /// Puts a value in the place of all that its writer knew, or with none deletes those.
+    /// Replaces the siblings covered by `knowing` with `value`, or deletes them if it is `None`.
     pub(crate) fn update(
         &mut self,
         knowing: &Seen,
@@ -121,7 +121,7 @@ impl Siblings {
         (actor, time): (Actor, u64),
     ) -> Result<(), TooMany> {
         if value.is_some() && self.values.get(&(actor, time)) == value.as_ref() {
-            // It has been taken already, and its answer was lost.
+            // A retry of an update whose reply was lost.
             return Ok(());
         }
         self.values.retain(|dot, _| !knowing.covers(*dot));
@@ -137,8 +137,7 @@ impl Siblings {
         Ok(())
     }
 
-    /// What somebody knows who knows both. Of the other's values those with an older time than `closed` are old news: all that there
-    /// was of that time is here, or was replaced.
+    /// Merges two sibling sets. Values of `other` older than the GC watermark `closed` are ignored: they are already here or were replaced.
     pub(crate) fn merge(&self, other: &Self, closed: u64) -> Self {
         let mut merged = self.clone();
         merged.values.retain(|dot, _| other.values.contains_key(dot) || !other.seen.covers(*dot));
@@ -172,7 +171,7 @@ impl Siblings {
         values.into_iter().map(|(_, value)| value.clone()).collect()
     }
 
-    /// That of the last write.
+    /// The stamp of the latest write.
     pub(crate) fn stamp(&self) -> Stamp {
         let last = self.seen.0.iter().map(|(actor, time)| Stamp { time: *time, node: actor.node }).max();
         last.unwrap_or(Stamp { time: 0, node: NodeId(0) })

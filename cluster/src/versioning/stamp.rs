@@ -1,5 +1,5 @@
-//! The version of a row: hybrid logical time, and the node that gave it out. Comparing two stamps is comparing two numbers;
-//! no stamp is ever given out twice.
+//! A row version (stamp): a hybrid logical clock timestamp and the node that issued it. Stamps are totally ordered, and a running node
+//! never issues the same one twice.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,7 +8,7 @@ use crate::world::NodeId;
 
 const COUNTER_BITS: u32 = 12;
 
-/// A version. Ordered by time, then counter, then node: two nodes never give out equal stamps.
+/// A version, ordered by time, counter and node. Stamps from different nodes are never equal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stamp {
     /// 52 bits of microseconds since 1970 (good until 2112), then 12 bits of counter.
@@ -34,7 +34,7 @@ impl Stamp {
     }
 }
 
-/// Text that no stamp is written as.
+/// The text is not a valid stamp.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a version: it looks like 1790000000.123456+2@n3")]
 pub struct NotAStamp(String);
@@ -42,7 +42,7 @@ pub struct NotAStamp(String);
 impl FromStr for Stamp {
     type Err = NotAStamp;
 
-    /// Reads what `Display` writes.
+    /// Parses the `Display` format.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let read = || {
             let (time, node) = text.split_once("@n")?;
