@@ -1,18 +1,17 @@
-//! Hints: what a node has missed, kept by whoever coordinated the write until the node is there again. They count for no level: a
-//! client was answered by the replicas that have the row.
+//! Hinted handoff storage. The coordinator records the writes that a node missed until that node is back. Hints never count toward a
+//! consistency level.
 //!
 //! ```text
-//!   write of k at quorum ─▶ n1 stored, n2 stored ─▶ ok       n3 says nothing ─▶ hint "n3 lacks k"
-//!   n3 answers again ─▶ rows of up to 256 KiB ─▶ stored ─▶ these hints go
+//!   write of k at quorum ─▶ n1 stored, n2 stored ─▶ ok       no response from n3 ─▶ hint "n3 lacks k"
+//!   n3 is back ─▶ replay in batches of up to 256 KiB ─▶ stored ─▶ delete those hints
 //!
-//!   engine key   system/0/hint/ │ node (2) │ number (8)      value   keyspace, key, and the row where the coordinator has no replica
-//!                                                                 or fewer than a majority had it
+//!   engine key   system/0/hint/ │ node (2) │ number (8)      value   keyspace, key, and the row if the coordinator has no replica
+//!                                                                    or fewer than a majority stored it
 //! ```
 //!
-//! What a hint does not say is read when it is given: of a key that was written often only the newest row travels. A node that is away
-//! for long has room for so many bytes with each other one; of what is beyond only the partitions are remembered, and their replicas
-//! are compared first when the node is back. Hints are written in groups and without waiting: whatever a power failure takes is found
-//! by `repair`.
+//! A hint without a row is replayed from the local replica, so only the newest row of a frequently written key is sent. Each node has a
+//! byte quota per target. Beyond it only the affected partitions are recorded, and they are repaired first when the target returns.
+//! Hints are written asynchronously in batches; `repair` covers any lost in a power failure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -31,13 +30,13 @@ use crate::world::NodeId;
 
 const NAME: &[u8] = b"hint/";
 
-/// What is kept for one node: keys of a million writes, or rows of many thousand.
+/// The default quota per target node: the keys of a million writes, or many thousands of rows.
 const ROOM_BYTES: u64 = 128 << 20;
 
-/// What waits to be written down, for all nodes together.
+/// The limit on buffered hints not yet written, across all targets.
 const WAITING_BYTES_MAX: u64 = 8 << 20;
 
-/// What a hint measures beside its key and its row.
+/// The bytes charged per hint in addition to its key and row.
 const OVERHEAD_BYTES: u64 = 32;
 
 /// One write that a node has missed.
@@ -47,10 +46,10 @@ pub(crate) struct Hint {
     pub(crate) keyspace: u32,
     #[prost(bytes = "bytes", tag = "2")]
     pub(crate) key: Bytes,
-    /// Missing where the coordinator has a replica itself, and so has a majority.
+    /// Absent if both the coordinator's own replica and a majority have the row.
     #[prost(bytes = "bytes", optional, tag = "3")]
     pub(crate) row: Option<Bytes>,
-    /// How often it is still to be passed on to all who hold the partition: not at all where a majority had it.
+    /// How many more times to forward the row to all replicas of the partition; 0 if a majority stored it.
     #[prost(uint32, tag = "4")]
     pub(crate) passes: u32,
 }
@@ -58,7 +57,7 @@ pub(crate) struct Hint {
 /// A partition, and its keyspace.
 pub(crate) type Of = (u32, PartitionId);
 
-/// The first hints for a node.
+/// A batch of the oldest hints for a node.
 pub(crate) struct Page {
     pub(crate) hints: Vec<Hint>,
     last: u64,
@@ -78,15 +77,15 @@ struct Queues {
     of: BTreeMap<NodeId, Queue>,
     waiting: Vec<(NodeId, PartitionId, Hint)>,
     waiting_bytes: u64,
-    /// The number of the last one that was written down.
+    /// The sequence number of the last hint written.
     last: u64,
 }
 
-/// What is known of the hints for one node.
+/// Hint accounting for one target node.
 #[derive(Debug, Default)]
 struct Queue {
     bytes: u64,
-    /// Partitions of which it has missed more than there was room for.
+    /// Partitions for which hints were dropped.
     beyond: BTreeSet<Of>,
     /// Whether `bytes` may include hints that a corrupt block destroyed.
     is_overcounted: bool,
@@ -109,12 +108,12 @@ impl Hints {
         self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Keeps at most so many bytes for each node.
+    /// Sets the quota per target node.
     pub(crate) fn keep_within(&self, bytes: u64) {
         self.room_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// `node` has missed a write. Returns whether there was room to say which.
+    /// Buffers a hint for `node`. Returns false if a limit was reached and only the partition was recorded.
     pub(crate) fn note(&self, node: NodeId, partition: PartitionId, hint: Hint) -> bool {
         let mut queues = self.lock();
         let bytes = hint.bytes();
@@ -132,19 +131,19 @@ impl Hints {
         true
     }
 
-    /// Waits until there is something to write down.
+    /// Waits until there are buffered hints to write.
     pub(crate) async fn rung(&self) {
         self.bell.notified().await;
     }
 
-    /// The nodes that have missed something, and what is kept for them.
+    /// The nodes that have missed writes, with the bytes of hints held for each.
     pub(crate) fn nodes(&self) -> Vec<(NodeId, u64)> {
         let queues = self.lock();
         let missed = queues.of.iter().filter(|(_, queue)| queue.bytes > 0 || !queue.beyond.is_empty());
         missed.map(|(node, queue)| (*node, queue.bytes)).collect()
     }
 
-    /// Finds what was written down before the node started.
+    /// Rebuilds the accounting from the stored hints at startup.
     pub(crate) async fn load<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
         let mut from = Bound::Included(system_key(NAME));
         let until = Bound::Excluded(system_key(b"hint0"));
@@ -164,7 +163,7 @@ impl Hints {
         }
     }
 
-    /// Writes down what has been noted.
+    /// Writes the buffered hints.
     pub(crate) async fn store<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
         let (waiting, first) = {
             let mut queues = self.lock();
@@ -191,14 +190,14 @@ impl Hints {
         stored
     }
 
-    /// The oldest hints for a node, up to so many bytes.
+    /// Reads the oldest hints for a node, up to `bytes`.
     pub(crate) async fn page<W: World>(&self, db: &Db<W>, node: NodeId, bytes: usize) -> Result<Page, engine::Error> {
         let keys = (Bound::Included(name(node, 0)), Bound::Excluded(name(node, u64::MAX)));
         let found = db.scan(keys, ScanLimits { entries: usize::MAX, bytes }, &db.snapshot()).await?;
         let mut page = Page { hints: Vec::new(), last: 0, bytes: 0 };
         for (name, entry) in found.entries {
             page.last = read_name(&name).map_or(page.last, |(_, number)| number);
-            // What cannot be read is found by `repair`.
+            // Skip undecodable hints; `repair` covers them.
             if let Ok(hint) = Hint::decode(entry.value) {
                 page.bytes += hint.bytes();
                 page.hints.push(hint);
@@ -219,7 +218,7 @@ impl Hints {
         self.lock().of.values_mut().for_each(|queue| queue.is_overcounted = queue.bytes > 0);
     }
 
-    /// The node has what these hints say, or needs it no more.
+    /// Deletes a page of hints that were delivered or are no longer needed.
     pub(crate) async fn forget<W: World>(&self, db: &Db<W>, node: NodeId, page: &Page) -> Result<(), engine::Error> {
         db.write(Batch::new().delete_range(name(node, 0), Some(&name(node, page.last + 1)))).await?;
         let mut queues = self.lock();
@@ -228,12 +227,12 @@ impl Hints {
         Ok(())
     }
 
-    /// The partitions of which a node has missed more than was kept.
+    /// The partitions for which hints to `node` were dropped.
     pub(crate) fn beyond(&self, node: NodeId) -> BTreeSet<Of> {
         self.lock().of.get(&node).map(|queue| queue.beyond.clone()).unwrap_or_default()
     }
 
-    /// The node knows it.
+    /// Clears the overflowed partitions that `node` has been notified of.
     pub(crate) fn forget_beyond(&self, node: NodeId, told: &BTreeSet<Of>) {
         self.lock().of.entry(node).or_default().beyond.retain(|of| !told.contains(of));
     }

@@ -1,12 +1,12 @@
-//! Who is there: each node asks one other a second, and tells what it has heard (SWIM: Das, Gupta and Motivala, DSN 2002; the protocol
-//! is that of `foca`). Only requests are guided by it: who belongs to the cluster is what the metadata group says.
+//! The failure detector. Each node probes one peer per second and gossips the results (SWIM: Das, Gupta and Motivala, DSN 2002, as
+//! implemented by `foca`). It only guides request routing; the metadata group decides membership.
 //!
 //! ```text
-//!   n1 ── ping ──▶ n3, no answer ── "ask n3" ──▶ n2 ── ping ──▶ n3, no answer     suspected ── 3 s without an objection ──▶ gone
-//!   n3 is back, or the link is: any word from it, and it is there
+//!   n1 ── ping ──▶ n3, no ack ── "probe n3" ──▶ n2 ── ping ──▶ n3, no ack     suspected ── not refuted in 3 s ──▶ down
+//!   n3 or the link recovers: any message from n3 marks it up
 //! ```
 //!
-//! A node is gone only for those who have heard of it since they started: whoever knows nothing waits, as if it were there.
+//! A node considers a peer down only if it has seen that peer up since starting. Peers of unknown state are treated as up.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -24,23 +24,23 @@ use serde::{Deserialize, Serialize};
 
 use crate::world::NodeId;
 
-/// Between two questions.
+/// The probe interval.
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// How long a node has to answer one.
+/// The probe timeout.
 const ANSWER: Duration = Duration::from_millis(500);
 
-/// How long a node that is suspected has to object.
+/// How long a suspected node has to refute the suspicion.
 const SUSPECTED: Duration = Duration::from_secs(3);
 
-/// Whoever has said something is there for so long, whatever others say.
+/// How long a direct message keeps its sender marked up, regardless of gossip.
 const HEARD: Duration = Duration::from_secs(2);
 
-/// Nodes that are not there, as far as this one knows.
+/// The nodes that this node considers down.
 #[derive(Debug, Default)]
 pub(crate) struct Gone {
     nodes: ArcSwap<BTreeSet<NodeId>>,
-    /// When those who were gone have said something.
+    /// When each node that was marked down last sent a message.
     heard: Mutex<BTreeMap<NodeId, Instant>>,
 }
 
@@ -49,7 +49,7 @@ impl Gone {
         self.nodes.load()
     }
 
-    /// Whether somebody is; quick, for it is asked of every frame.
+    /// Whether `node` is down. Must be fast: it is called for every frame.
     pub(crate) fn has(&self, node: NodeId) -> bool {
         let gone = self.nodes.load();
         !gone.is_empty() && gone.contains(&node)
@@ -64,15 +64,15 @@ impl Gone {
         }
     }
 
-    /// It has said something.
+    /// Marks `node` up after a message from it.
     pub(crate) fn is_there(&self, node: NodeId, now: Instant) {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner).insert(node, now);
         self.set(BTreeSet::clone(&self.load()), now);
     }
 }
 
-/// A node from one start to the next. The later life speaks for the node. Where a clock was set back others hold on to one that is over:
-/// the node hears that it is gone, and tries a later life, by a second, two, four and so on.
+/// A node's SWIM identity for one run; the later start time wins. If the clock stepped back, peers keep the previous identity. The node
+/// then learns that it is considered down and advances its start time by one second, then two, four and so on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Life {
     node: u16,
@@ -98,12 +98,12 @@ impl foca::Identity for Life {
     }
 }
 
-/// The protocol, as a machine without a clock: what is to be sent comes out, and when it wants to be woken.
+/// SWIM as a state machine without I/O or a clock. It outputs the messages to send and its next wakeup time.
 pub(crate) struct Swim {
     foca: Foca<Life, PostcardCodec, ChaCha8Rng, NoCustomBroadcast>,
     timers: BTreeMap<(Instant, u64), Timer<Life>>,
     last_timer: u64,
-    /// Everybody who was there since this node started.
+    /// All nodes seen up since this node started.
     known: BTreeSet<NodeId>,
 }
 
@@ -114,7 +114,7 @@ impl fmt::Debug for Swim {
 }
 
 impl Swim {
-    /// A node that starts when its clock says so.
+    /// Creates the state of a node that started at wall time `began_micros`.
     pub(crate) fn new(node: NodeId, began_micros: u64, rng: &mut Rng) -> Self {
         let config = Config {
             probe_period: PERIOD,
@@ -130,15 +130,15 @@ impl Swim {
         Self { foca, timers: BTreeMap::new(), last_timer: 0, known: BTreeSet::new() }
     }
 
-    /// Takes what another node said.
+    /// Handles a SWIM message and returns the messages to send.
     pub(crate) fn hear(&mut self, said: &[u8], now: Instant) -> Vec<(NodeId, Bytes)> {
         let mut runtime = AccumulatingRuntime::new();
-        // What makes no sense is of no interest: there will be another message.
+        // Ignore invalid messages; gossip will repeat the information.
         let _ = self.foca.handle_data(said, &mut runtime);
         self.done(runtime, now)
     }
 
-    /// Says hello to those members that are not known to be there, and forgets who is none.
+    /// Announces this node to members not known to be up, and forgets nodes that are no longer members.
     pub(crate) fn greet(&mut self, members: &[NodeId], now: Instant) -> Vec<(NodeId, Bytes)> {
         self.known.retain(|node| members.contains(node));
         let (mut runtime, there) = (AccumulatingRuntime::new(), self.there());
@@ -149,7 +149,7 @@ impl Swim {
         self.done(runtime, now)
     }
 
-    /// When it wants to be woken.
+    /// The time of the next timer.
     pub(crate) fn wakes_at(&self) -> Option<Instant> {
         self.timers.first_key_value().map(|((at, _), _)| *at)
     }
@@ -164,7 +164,7 @@ impl Swim {
         send
     }
 
-    /// Those who were there and are no more.
+    /// The nodes that were up earlier and are now down.
     pub(crate) fn gone(&mut self) -> BTreeSet<NodeId> {
         let there = self.there();
         self.known.extend(&there);

@@ -1,7 +1,7 @@
-//! What each partition's last comparison came to: when its replicas were last proven equal, and what that took.
+//! The result of each partition's last repair: when its replicas were last verified to be in sync, and the cost.
 //!
-//! It is written down (`system/0/repaired/...`) now and then, so that a node that restarts goes on with the partition that has waited
-//! longest. Nothing depends on it being the latest.
+//! Results are persisted periodically (`system/0/repaired/...`), so that a restarted node resumes with the least recently repaired
+//! partition. Correctness does not depend on them being current.
 
 use std::collections::BTreeMap;
 
@@ -9,25 +9,25 @@ use serde::{Deserialize, Serialize};
 
 use crate::ring::PartitionId;
 
-/// One comparison of a partition's replicas, from its first row to its last.
+/// One repair pass over a whole partition.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Pass {
     /// When it ended, in microseconds since 1970.
     pub(crate) ended_micros: u64,
-    /// Up to when all writes were proven to be on all replicas, if they ever were; 0 for never.
+    /// All writes before this time are known to be on all replicas; 0 if never verified.
     pub(crate) equal_micros: u64,
     /// Rows that the leader has.
     pub(crate) rows: u64,
-    /// What it would have sent to all others without comparing.
+    /// The bytes that a full copy to all other replicas would have sent.
     pub(crate) naive_bytes: u64,
-    /// What was sent, both ways.
+    /// The bytes actually sent, in both directions.
     pub(crate) sent_bytes: u64,
-    /// Rows that some replica lacked, counted once for each.
+    /// Rows repaired, counted once per replica.
     pub(crate) healed_rows: u64,
-    /// Deletions that may go when all replicas have had them, which the next pass sees to.
+    /// Tombstones old enough to purge once all replicas have them, which the next pass ensures.
     pub(crate) old_deletions: u64,
-    /// Why nothing was proven; empty when all replicas are equal.
+    /// Why the pass could not verify the replicas; empty if they are all in sync.
     pub(crate) obstacle: String,
 }
 

@@ -1,8 +1,8 @@
-//! The rows of a range as one replica has them, with their digests summed up in leaves, and those in a root.
+//! A two-level Merkle tree over one replica's rows in a key range.
 //!
 //! ```text
-//!   root 8f3a ── leaf 0   k1 k7 k9          a row belongs to the leaf that its key's hash says, on every replica
-//!             ├─ leaf 1   k2 k3             the sum of a leaf depends on its rows, not on their order
+//!   root 8f3a ── leaf 0   k1 k7 k9          the key's hash selects the leaf, identically on every replica
+//!             ├─ leaf 1   k2 k3             a leaf is the sum of its row digests, so row order does not matter
 //!             ╰─ leaf 2   k4 k5 k8
 //! ```
 
@@ -13,19 +13,19 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::versioning::{MalformedRow, Merged, ReadRow, merge};
 
-/// Rows in a leaf: of one that differs all digests are sent, and of a page all leaves.
+/// Target rows per leaf. It trades off the digests sent per differing leaf against the leaves sent per differing page.
 const ROWS_IN_LEAF: usize = 32;
 
 /// Most leaves that a tree may have.
 pub(crate) const LEAVES_MAX: u32 = 4_096;
 
-/// How many leaves suit so many rows: a power of two.
+/// The leaf count for `rows` rows, a power of two.
 pub(crate) fn leaves_for(rows: usize) -> u32 {
     let leaves = (rows / ROWS_IN_LEAF).clamp(1, LEAVES_MAX as usize / 2).next_power_of_two();
     leaves as u32
 }
 
-/// See the module.
+/// A Merkle tree and its rows.
 #[derive(Debug, Clone)]
 pub(crate) struct Tree {
     leaves: Vec<u64>,
@@ -39,17 +39,17 @@ struct Held {
     digest: u64,
 }
 
-/// What two replicas have to tell each other about some leaves.
+/// The differences between two replicas within some leaves.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Missing {
-    /// Rows that the asker does not have.
+    /// Rows that the requester lacks.
     pub(crate) rows: Vec<(Bytes, Bytes)>,
-    /// Those of the asker's digests, by their places, that nobody here has.
+    /// The positions of the requester's digests that this replica lacks.
     pub(crate) lacks: Vec<u32>,
 }
 
 impl Tree {
-    /// That of these user keys and encoded rows.
+    /// Builds a tree from user keys and encoded rows.
     pub(crate) fn new(rows: impl IntoIterator<Item = (Bytes, Bytes)>, leaves: u32) -> Self {
         assert!(leaves.is_power_of_two() && leaves <= LEAVES_MAX, "{leaves} leaves");
         let mut tree = Self { leaves: vec![0; leaves as usize], rows: BTreeMap::new() };
@@ -59,7 +59,7 @@ impl Tree {
 
     fn put(&mut self, key: Bytes, row: Bytes) {
         let hash = xxh3_64(&key);
-        // The first bits are those of the partition, the same for all.
+        // Use the low bits: the high bits select the partition and are the same for all keys.
         let leaf = hash as u32 & (self.leaves.len() as u32 - 1);
         let held = Held { leaf, digest: xxh3_64_with_seed(&row, hash), row };
         let sum = &mut self.leaves[leaf as usize];
@@ -69,13 +69,13 @@ impl Tree {
         }
     }
 
-    /// Two replicas that have the same rows have the same root, and others do not.
+    /// The root hash. Equal roots indicate equal rows.
     pub(crate) fn root(&self) -> u64 {
         let bytes: Vec<u8> = self.leaves.iter().flat_map(|sum| sum.to_le_bytes()).collect();
         xxh3_64(&bytes)
     }
 
-    /// The sums, for whoever has another root.
+    /// The leaf sums, which are sent when the roots differ.
     pub(crate) fn leaves(&self) -> &[u64] {
         &self.leaves
     }
@@ -85,12 +85,12 @@ impl Tree {
         self.rows.len()
     }
 
-    /// What keys and rows measure.
+    /// The total size of the keys and rows.
     pub(crate) fn bytes(&self) -> usize {
         self.rows.iter().map(|(key, held)| key.len() + held.row.len()).sum()
     }
 
-    /// Leaves out what lies behind this key.
+    /// Removes all rows from `until` on.
     pub(crate) fn cut(&mut self, until: &[u8]) {
         for held in self.rows.split_off(until).into_values() {
             let sum = &mut self.leaves[held.leaf as usize];
@@ -98,7 +98,7 @@ impl Tree {
         }
     }
 
-    /// The leaves in which another replica has something else.
+    /// The leaves that differ from another replica's.
     pub(crate) fn differing(&self, others: &[u64]) -> BTreeSet<u32> {
         let differs = |leaf: &u32| others.get(*leaf as usize) != self.leaves.get(*leaf as usize);
         (0..self.leaves.len() as u32).filter(differs).collect()
@@ -109,7 +109,7 @@ impl Tree {
         self.rows.iter().filter(|(_, held)| leaves.contains(&held.leaf)).map(|(key, held)| (key, held.digest))
     }
 
-    /// Compares these leaves with the digests that another replica has in them. Rows are given up to so many bytes, and one always.
+    /// Compares these leaves with another replica's row digests. Returns up to `bytes_max` of differing rows; the first always fits.
     pub(crate) fn missing(&self, leaves: &BTreeSet<u32>, digests: &[u64], bytes_max: usize) -> Missing {
         let theirs: BTreeSet<u64> = digests.iter().copied().collect();
         let mut own = BTreeSet::new();
@@ -125,7 +125,7 @@ impl Tree {
         Missing { rows, lacks }
     }
 
-    /// Takes another replica's row in, if it is newer; returns whether.
+    /// Merges in another replica's row. Returns whether the tree changed.
     pub(crate) fn take(&mut self, key: &Bytes, row: &Bytes) -> Result<bool, MalformedRow> {
         let incoming = ReadRow::decode(row.clone())?;
         let held = self.rows.get(key).map(|held| ReadRow::decode(held.row.clone())).transpose()?;
