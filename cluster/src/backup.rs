@@ -1,17 +1,17 @@
-//! Backups of a node's whole directory: its rows, and what its cluster agrees on. A directory of the embedded database has only rows.
+//! Backup and restore of a node's data directory: its rows and the cluster metadata. An embedded database has only rows.
 //!
 //! ```text
 //!   data/n1/                      backups/n1/
 //!     table-... wal-...             backup-00000000000000000007.log   table-...
 //!     metadata/                     metadata/
-//!       table-... wal-...             backup-00000000000000000007.log   table-...        the same number: they belong together
+//!       table-... wal-...             backup-00000000000000000007.log   table-...        both parts share one backup number
 //! ```
 //!
-//! The rows' backup is written last, and the restored directory becomes one of data last: a crash on the way leaves both parts, or
-//! nothing that counts. Without the metadata rows mean little: keyspaces are numbers in front of their keys. What is restored is marked,
-//! so that its node comes back as one that knows its cluster and has another disk (`metadata/participant/restored.rs`).
+//! The rows are committed last in both backup and restore, so a crash leaves either both parts or nothing valid. The metadata is needed
+//! to interpret the rows, whose keys are prefixed with keyspace numbers. A restored directory is marked so that its node starts with its
+//! old cluster identity and a new disk id (`metadata/participant/restored.rs`).
 //!
-//! Earlier versions backed up the rows alone. Such backups are listed and restored like any other.
+//! Backups made by earlier versions contain only rows. They can still be listed and restored.
 //!
 //! A backup of a whole cluster also has a [`Manifest`]; `client/backups.rs` drives it.
 
@@ -36,24 +36,24 @@ use crate::replica::is_of_group;
 /// A backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Backup {
-    /// The rows.
+    /// The backup of the rows.
     #[serde(flatten)]
     pub rows: parts::Backup,
-    /// What the cluster agrees on, unless the directory had none or an earlier version made the backup.
+    /// The backup of the cluster metadata. `None` if the directory had none or an earlier version made the backup.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metadata: Option<parts::Backup>,
 }
 
-/// A backup in a list, with what is wrong with its files, if anything is.
+/// An entry in a backup listing.
 #[derive(Debug, Clone)]
 pub struct Listed {
-    /// Its number.
+    /// The backup number.
     pub number: u32,
     /// The backup, or why it cannot be restored.
     pub backup: Result<Backup, Error>,
 }
 
-/// What making a backup did.
+/// The result of creating a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Made {
     /// For the rows.
@@ -67,13 +67,13 @@ pub struct Made {
 /// A restored directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restored {
-    /// What is in it.
+    /// The backup that was restored.
     pub backup: Backup,
-    /// Whether its node belonged to a cluster of which the backup knows nothing: an earlier version made it.
+    /// Whether the node belonged to a cluster but the backup, made by an earlier version, has no metadata.
     pub lacks_metadata: bool,
 }
 
-/// Backs up a directory that nobody has open.
+/// Backs up a directory that no process has open.
 ///
 /// # Errors
 ///
@@ -104,14 +104,14 @@ async fn backup_with_metadata<W: World>(
     made
 }
 
-/// The rows and metadata of a node, both fixed before either is copied.
+/// Checkpoints of a node's rows and metadata, both taken before either is copied.
 pub(crate) struct NodeCheckpoint<W: World> {
     rows: Checkpoint<W>,
     metadata: Option<Checkpoint<W>>,
 }
 
 impl<W: World> NodeCheckpoint<W> {
-    /// Fixes the metadata after the rows, so that it knows all their keyspaces.
+    /// Checkpoints the metadata after the rows, so that it includes all their keyspaces.
     pub(crate) async fn of(rows: Checkpoint<W>, metadata: Option<&Db<W>>) -> Result<Self, Error> {
         let metadata = match metadata {
             Some(db) => Some(Checkpoint::of(db).await?),
@@ -146,13 +146,13 @@ impl<W: World> NodeCheckpoint<W> {
     }
 }
 
-/// Opens a directory to copy it: nothing is merged on the way.
+/// Opens a directory for copying, with compaction disabled.
 async fn open<W: World>(world: W, directory: &Path) -> Result<Db<W>, Error> {
     let options = Options { create_if_missing: false, compaction_jobs: 0, ..Options::default() };
     Ok(Db::open(world, directory, options).await?.0)
 }
 
-/// The backups in a folder, the oldest first; with `verify` every byte of them is read. An incomplete cluster backup is listed with
+/// Lists the backups in a directory, oldest first. `verify` reads every byte. An incomplete cluster backup is listed with
 /// the error `NotThis`; its [`Manifest`] has the reason.
 ///
 /// # Errors
@@ -186,7 +186,7 @@ async fn list_part<W: World>(world: &W, backups: &Path, verify: bool) -> Result<
     Ok(part)
 }
 
-/// Nothing, where no folder of backups is.
+/// Treats a missing backup directory as empty.
 fn absent<T: Default>(error: Error) -> Result<T, Error> {
     match error {
         Error::NotThis { .. } => Ok(T::default()),
@@ -195,20 +195,20 @@ fn absent<T: Default>(error: Error) -> Result<T, Error> {
     }
 }
 
-/// Removes a backup, and the tables that no other one names.
+/// Removes a backup and the tables that no other backup references.
 ///
 /// # Errors
 ///
 /// Those of [`parts::remove`].
 pub async fn remove<W: World>(world: &W, backups: &Path, number: u32) -> Result<Removed, Error> {
     let rows = parts::remove(world.disk(), backups, number).await?;
-    // Where a crash leaves only this part, the next backup of its number takes its place.
+    // If a crash leaves only the metadata part, the next backup with this number overwrites it.
     let metadata = parts::remove(world.disk(), &backups.join(FOLDER), number).await.or_else(absent)?;
     Manifest::remove(world.disk(), backups, number).await?;
     Ok(Removed { tables: rows.tables + metadata.tables, bytes: rows.bytes + metadata.bytes })
 }
 
-/// Makes the data directory `directory` of backup `number`, of the latest without. The directory must be missing or empty.
+/// Restores backup `number` (default: the latest) into `directory`, which must be missing or empty.
 ///
 /// # Errors
 ///
@@ -258,7 +258,7 @@ async fn restore_metadata<W: World>(
     number: u32,
     directory: &Path,
 ) -> Result<Option<parts::Backup>, Error> {
-    // Looked at as a whole before anything is made: a folder cannot be taken back.
+    // Verify before creating anything: creating a directory cannot be undone.
     let found = match parts::verify(world.disk(), backups, Some(number)).await {
         Ok(found) => found,
         Err(error) => return absent(error),

@@ -1,26 +1,26 @@
-//! `node.yaml`: what one node is told before it starts. The only place that reads YAML.
+//! Parses and validates `node.yaml`, the startup configuration of a node. No other module of this library reads YAML.
 //!
 //! ```yaml
-//! node: n1                      # who this is; also its part of every version stamp
-//! data: ./data/n1               # its directory, its alone
-//! listen: 127.0.0.1:7101        # where it listens, in a cluster founded by `stormglass cluster init`
+//! node: n1                      # node id; also part of every version stamp
+//! data: ./data/n1               # data directory, exclusive to this node
+//! listen: 127.0.0.1:7101        # listen address, for a cluster bootstrapped by `stormglass cluster init`
 //!
-//! # or, for a cluster that never changes, instead of listen:
-//! nodes:                        # every member and where it listens
+//! # or, instead of listen, a static member list:
+//! nodes:                        # every member and its listen address
 //!   n1: 127.0.0.1:7101
 //!   n2: 127.0.0.1:7102
 //!   n3: 127.0.0.1:7103
 //! replication: 3                # N: replicas of each key, on distinct nodes        (default 3, or all when fewer)
-//! partitions: 64                # equal arcs of the ring, a power of two; for ever  (default 64)
+//! partitions: 64                # equal ring ranges, a power of two; immutable      (default 64)
 //!
 //! # in both:
 //! durability: always            # always | interval 10ms | none                     (default always)
-//! wal_segment_bytes: 64MiB      # the log goes on in a new file at about this length (default 64MiB, at least 1024)
+//! wal_segment_bytes: 64MiB      # approximate size of a WAL segment                 (default 64MiB, at least 1024)
 //! memory_bytes: 256MiB          # memtables, cached blocks, filters and indexes together   (default 256MiB)
-//! memtable_bytes: 64MiB         # a memtable of this size is written to a table            (default 64MiB, at least 4096)
+//! memtable_bytes: 64MiB         # memtable flush threshold                                 (default 64MiB, at least 4096)
 //! compaction: leveled           # leveled | tiered | lazy-leveled                          (default leveled)
-//! max_clock_offset: 500ms       # a new version further in the future is refused    (default 500ms)
-//! request_timeout: 1s           # for requests that bring no timeout of their own   (default 1s)
+//! max_clock_offset: 500ms       # new versions further in the future are rejected   (default 500ms)
+//! request_timeout: 1s           # for requests that specify no timeout              (default 1s)
 //! ```
 
 use std::collections::BTreeMap;
@@ -36,45 +36,45 @@ use crate::ring::{Placement, PlacementError};
 use crate::text::{without_mark, yaml_fault};
 use crate::world::NodeId;
 
-/// The shortest file that a log may be cut into: below it, a file would hold hardly more than its own beginning.
+/// Minimum WAL segment size. A smaller segment would hold little more than its header.
 pub const WAL_SEGMENT_BYTES_MIN: u64 = 1024;
 
-/// The smallest memtable that makes sense.
+/// Minimum memtable size.
 pub const MEMTABLE_BYTES_MIN: usize = 4096;
 
 /// A validated `node.yaml`.
 #[derive(Debug, Clone)]
 pub struct NodeConfig {
-    /// Who this node is.
+    /// This node's id.
     pub node: NodeId,
     /// Its data directory.
     pub data: PathBuf,
-    /// Whether the cluster's members change, as its metadata group says; `nodes`, `replication` and `partitions` mean nothing
-    /// then, except where this node listens.
+    /// Whether membership comes from the metadata group. If so, `replication` and `partitions` are ignored and `nodes` only supplies this
+    /// node's listen address.
     pub is_in_group: bool,
     /// Every member, and the `host:port` where it listens.
     pub nodes: BTreeMap<NodeId, String>,
-    /// N.
+    /// The replication factor, N.
     pub replication: usize,
-    /// Arcs of the ring, a power of two.
+    /// The number of ring partitions, a power of two.
     pub partitions: u32,
     /// When a write is acknowledged.
     pub durability: Durability,
-    /// Length at which the log goes on in a new file, in bytes; at least [`WAL_SEGMENT_BYTES_MIN`].
+    /// WAL segment size in bytes; at least [`WAL_SEGMENT_BYTES_MIN`].
     pub wal_segment_bytes: u64,
     /// The engine's memory, in bytes.
     pub memory_bytes: usize,
-    /// Size at which a memtable is written to a table, in bytes; at least [`MEMTABLE_BYTES_MIN`].
+    /// Memtable flush threshold in bytes; at least [`MEMTABLE_BYTES_MIN`].
     pub memtable_bytes: usize,
     /// How tables are compacted.
     pub compaction: Strategy,
-    /// How far a new version may lie in the future of this node's clock.
+    /// How far a new version may be ahead of this node's clock.
     pub max_clock_offset: Duration,
-    /// Timeout of requests that bring none of their own.
+    /// Timeout for requests that specify none.
     pub request_timeout: Duration,
 }
 
-/// A `node.yaml` that cannot be used; says where and why.
+/// An invalid `node.yaml`, with the location and the reason.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{file}{}: {reason}", .line.map(|line| format!(":{line}")).unwrap_or_default())]
 pub struct ConfigError {
@@ -120,7 +120,7 @@ struct RawConfig {
     request_timeout: Option<String>,
 }
 
-/// A number, or text that is one: `3`, `"3"`, `64MiB`.
+/// A number or a quantity string: `3`, `"3"`, `64MiB`.
 #[derive(Debug, Clone, Copy, Deserialize)]
 struct Size(#[serde(deserialize_with = "engine::quantity::deserialize_bytes")] u64);
 
@@ -130,7 +130,7 @@ impl Size {
     }
 }
 
-/// Names and addresses, of which no name may stand twice.
+/// Node names and addresses. Deserialization rejects duplicate names.
 #[derive(Debug)]
 struct Members(BTreeMap<String, String>);
 
@@ -258,19 +258,19 @@ impl NodeConfig {
         Ok(config)
     }
 
-    /// The placement that these members, replication and partitions give.
+    /// Computes the placement from the configured members, replication factor and partition count.
     pub fn placement(&self) -> Result<Placement, PlacementError> {
         let members: Vec<NodeId> = self.nodes.keys().copied().collect();
         Placement::new(1, &members, self.replication, self.partitions)
     }
 
-    /// What all nodes of a cluster must agree on: members, replication and partitions. Nodes that differ refuse each other.
+    /// The settings that must match on all nodes: members, replication and partitions. Nodes with different fingerprints reject each other.
     pub fn fingerprint(&self) -> String {
         let members: Vec<String> = self.nodes.keys().map(ToString::to_string).collect();
         format!("{} replication {} partitions {}", members.join(" "), self.replication, self.partitions)
     }
 
-    /// How the engine is opened.
+    /// The options for opening the storage engine.
     pub fn engine_options(&self) -> Options {
         Options {
             durability: self.durability,
@@ -312,7 +312,7 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
         humantime::parse_duration(text).map_err(|error| format!("`{text}` is not a duration such as 10ms: {error}"))
     };
     let duration = match number.parse::<f64>() {
-        // The library knows no decimals.
+        // `humantime` does not parse decimals.
         Ok(number) if text.contains('.') && number < 1e9 => read(&format!("1{letters}"))?.mul_f64(number),
         _ => read(text)?,
     };
@@ -338,7 +338,7 @@ fn with_nearest_key(message: &str) -> String {
     format!("unknown key `{unknown}`; did you mean `{}`? Valid keys: {}", nearest.unwrap_or(&"node"), KEYS.join(", "))
 }
 
-/// The line on which a key stands, for errors that are found after parsing.
+/// Finds the line of a key, for errors detected after parsing.
 fn line_of(text: &str, key: &str) -> Option<usize> {
     let names_it =
         |line: &str| line.trim_start().strip_prefix(key).is_some_and(|rest| rest.trim_start().starts_with(':'));

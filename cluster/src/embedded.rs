@@ -1,7 +1,7 @@
 //! The engine used directly, without a server: `stormglass put --data DIR`.
 //!
-//! The directory is claimed for embedded use the first time, as a node claims its own: neither opens the other's by mistake.
-//! Keys keep the node's layout (keyspace, partition 0), values are stored as they are, without a stamp.
+//! The first open marks the directory as embedded, just as a node marks its own, so neither opens the other's data by mistake.
+//! Keys use the node's layout (keyspace, partition 0). Values are stored raw, without a stamp.
 
 use std::ops::Bound;
 use std::path::Path;
@@ -31,7 +31,7 @@ impl<W: World> Embedded<W> {
         Ok(Self { db })
     }
 
-    /// The engine below.
+    /// The underlying storage engine.
     pub fn db(&self) -> &Db<W> {
         &self.db
     }
@@ -46,7 +46,7 @@ impl<W: World> Embedded<W> {
         self.db.put(own_key(key), value).await.map(|_| ())
     }
 
-    /// Stores a value that counts as deleted from `expires` on.
+    /// Stores a value that expires at `expires`.
     pub async fn put_until(&self, key: &[u8], value: Bytes, expires: WallTime) -> Result<(), engine::Error> {
         self.db.write(Batch::new().put_until(own_key(key), value, expires)).await.map(|_| ())
     }
@@ -70,8 +70,8 @@ impl<W: World> Embedded<W> {
         Ok((rows.collect(), page.next.map(|next| next.slice(PREFIX_BYTES..))))
     }
 
-    /// Up to `limit` keys with values from `from` to `until` (exclusive; empty for no end), the last one first. The next
-    /// page is the one until the last key of this one.
+    /// Scans in reverse: up to `limit` keys with values from `from` to `until` (exclusive; empty for no end). For the next page, pass the
+    /// last key returned as `until`.
     pub async fn scan_back(
         &self,
         from: &[u8],
@@ -88,7 +88,7 @@ impl<W: World> Embedded<W> {
         Ok(rows)
     }
 
-    /// Makes everything durable and lets go of the directory.
+    /// Makes all writes durable and releases the directory.
     pub async fn close(&self) -> Result<(), engine::Error> {
         self.db.close().await
     }
@@ -103,7 +103,7 @@ fn own_range(from: &[u8], until: &[u8]) -> (Bound<Bytes>, Bound<Bytes>) {
     (Bound::Included(own_key(from)), Bound::Excluded(end))
 }
 
-/// The engine's key of a user's key in a partition; the directory of an embedded database has only partition 0.
+/// The engine key for a user key in a partition. An embedded database uses only partition 0.
 pub fn key_in_partition(partition: u16, key: &[u8]) -> Bytes {
     engine_key(DATA_KEYSPACE, PartitionId(partition), key)
 }

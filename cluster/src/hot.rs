@@ -1,11 +1,11 @@
-//! Which keys and partitions are asked for most, in little memory whatever their number.
+//! Tracks hot keys and partitions in bounded memory with the Space-Saving algorithm.
 //!
 //! ```text
-//!   one request in sixteen ─▶ counted: has its key a counter? one more │ no, and all are taken: it takes over the lowest, and its count
-//!   a minute, and the one before it ─▶ the highest counters
+//!   sample 1 request in 16 ─▶ increment the key's counter │ if it has none and all are in use: evict the lowest, inherit its count
+//!   current and previous minute ─▶ the highest counters
 //! ```
 //!
-//! A key that really makes up more than 1/256 of the requests has a counter, and its count is too high by at most the lowest one (Metwally
+//! Any key with more than 1/256 of the requests has a counter, which overestimates by at most the lowest count (Metwally
 //! and others, "Efficient Computation of Frequent and Top-k Elements in Data Streams", ICDT 2005).
 
 use std::collections::BTreeMap;
@@ -18,16 +18,16 @@ use engine::world::Instant;
 
 use crate::ring::PartitionId;
 
-/// Counters for keys, and as many for partitions.
+/// The number of counters for keys, and separately for partitions.
 const COUNTERS: usize = 256;
 
-/// Of so many requests one is counted.
+/// The sampling interval: one request in this many is counted.
 pub(crate) const COUNTED_ONE_IN: u64 = 16;
 
-/// Longer keys count for their partition alone.
+/// Longer keys are counted only toward their partition.
 const KEY_BYTES_MAX: usize = 1_024;
 
-/// A period of counting.
+/// Length of a counting window.
 const PERIOD: Duration = Duration::from_secs(60);
 
 /// Requests of one key or partition.
@@ -35,7 +35,7 @@ const PERIOD: Duration = Duration::from_secs(60);
 pub(crate) struct Count {
     pub(crate) reads: u64,
     pub(crate) writes: u64,
-    /// What was there when this one took the counter over: the count is too high by at most this.
+    /// The count inherited on eviction, which bounds the overestimate.
     pub(crate) uncertain: u64,
 }
 
@@ -45,7 +45,7 @@ impl Count {
     }
 }
 
-/// Counters for the most frequent of something.
+/// Space-Saving counters for the most frequent items.
 #[derive(Debug)]
 struct Counters<K>(BTreeMap<K, Count>);
 
@@ -67,7 +67,7 @@ impl<K: Ord + Clone> Counters<K> {
     }
 }
 
-/// One minute.
+/// One counting window.
 #[derive(Debug)]
 pub(crate) struct Minute {
     since: Instant,
@@ -76,17 +76,17 @@ pub(crate) struct Minute {
     all: u64,
 }
 
-/// What was asked for in the last one to two minutes, as far as it was counted.
+/// Sampled request counts for the last one to two minutes.
 #[derive(Debug, Default)]
 pub(crate) struct Hottest {
     pub(crate) keys: BTreeMap<(u32, Bytes), Count>,
     pub(crate) partitions: BTreeMap<(u32, PartitionId), Count>,
-    /// Requests that were counted.
+    /// The number of sampled requests.
     pub(crate) counted: u64,
     pub(crate) period: Duration,
 }
 
-/// Counts what clients ask of one node.
+/// Samples the client requests of one node.
 #[derive(Debug, Default)]
 pub(crate) struct Hot {
     requests: AtomicU64,
@@ -94,7 +94,7 @@ pub(crate) struct Hot {
 }
 
 impl Hot {
-    /// Whether the next request is one of those that are counted: no pattern of clients meets them all, or none.
+    /// Whether to sample the next request. Hashing the request number avoids aliasing with periodic client patterns.
     pub(crate) fn is_counted(&self) -> bool {
         let number = self.requests.fetch_add(1, Ordering::Relaxed);
         number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 60 == 0
@@ -106,7 +106,7 @@ impl Hot {
         minute.all += 1;
         minute.partitions.count((keyspace, partition), is_write);
         if key.len() <= KEY_BYTES_MAX {
-            // A key shares the memory of the frame that it came in.
+            // Copy the key, or it would keep its whole network frame alive.
             minute.keys.count((keyspace, Bytes::copy_from_slice(key)), is_write);
         }
     }
@@ -131,7 +131,7 @@ fn add(sum: &mut Count, count: &Count) {
     sum.uncertain += count.uncertain;
 }
 
-/// The minute that is going on; older ones than the one before it go.
+/// Returns the current window, rotating if it has ended. Only the previous window is retained.
 fn present(minutes: &mut [Option<Minute>; 2], now: Instant) -> &mut Minute {
     let age = minutes[0].as_ref().map(|minute| now.saturating_since(minute.since));
     if age.is_none_or(|age| age >= PERIOD) {

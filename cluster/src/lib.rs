@@ -1,35 +1,35 @@
-//! Replication: a Dynamo-style cluster over the storage engine, generic over the world it runs in.
+//! A Dynamo-style replicated cluster on top of the storage engine, generic over the I/O abstraction (the world).
 //!
-//! The rooms, from the outside in:
+//! Modules, from the outside in:
 //!
 //! ```text
-//!   bin/stormglass   the production program: wires the real world
-//!   node             one node wired out of everything below; client: the other end of its wire
-//!   coordinator      asks replicas, decides, reports          replica   one node's rows: newest stamp wins
-//!   outcome          levels, failures, reports: what may be said of a request
-//!   ring             key -> token -> partition -> nodes       versioning  stamps and rows
-//!   replica_set      the rules by which disks take the place of others       transfer   how a new disk is filled
-//!   repair           how replicas that have come apart are made equal       hints    what a node that is away has missed
-//!   documents        JSON that is changed in part, found by its values, held against a schema
-//!   cells            wide columns: rows of families, with versions by time
-//!   register         keys whose writes are agreed on: compare-and-set, by CASPaxos
-//!   metadata         members, placement, keyspaces: what all agree on            presence which nodes answer at all
-//!   raft             a group that agrees on a log, as a pure machine
-//!   rpc              matching, deduplication                  wire      the messages
-//!   embedded         the engine without a cluster             world     the seam's fourth side: the network
-//!   healing          how the range of a corrupt block is rebuilt;  maintenance: online compaction and scrubbing
-//!   backup           a node's rows and metadata, copied together      restore   loads a backup into a running cluster
-//!   config, text, limits, metrics, status, hot (what is asked for most)
+//!   bin/stormglass   the production binary, with real I/O
+//!   client           client library                           node        wires the modules below into one node
+//!   coordinator      quorum reads and writes                  replica     local row storage; the newest stamp wins
+//!   outcome          consistency levels, failures, consistency reports
+//!   ring             key -> token -> partition -> nodes       versioning  HLC timestamps (stamps) and rows
+//!   replica_set      replica set reconfiguration rules        transfer    streaming to rebuild a replica
+//!   repair           anti-entropy repair with Merkle trees    hints       hinted handoff
+//!   documents        JSON documents: patches, secondary indexes, schema validation
+//!   cells            wide columns: rows, column families, timestamped versions
+//!   register         linearizable registers with compare-and-set (CASPaxos)
+//!   metadata         members, placement and keyspaces         presence    failure detector (SWIM)
+//!   raft             Raft as a pure state machine
+//!   rpc              reply matching, deduplication            wire        message formats
+//!   embedded         the engine without a cluster             world       adds the network to the I/O abstraction
+//!   healing          rebuilds the range of a corrupt block    maintenance online compaction and scrubbing
+//!   backup           backs up a node's rows and metadata      restore     loads a backup into a running cluster
+//!   config, text, limits, metrics, status, hot (hot keys and partitions)
 //! ```
 //!
-//! The path of one write: `client` → `wire` → `node` (first copy?) → `coordinator` stamps it and asks all N replicas of the
-//! key's partition → `replica` on each: read, compare stamps, one conditional batch → engine: log, sync, memtable → W
-//! acknowledgements → `ClientReply` with its report.
+//! The path of one write: `client` → `wire` → `node` (drops duplicates) → `coordinator` stamps it and sends it to all N replicas of the
+//! key's partition → `replica` on each: read, compare stamps, one conditional batch → engine: WAL, sync, memtable → W
+//! acknowledgements → `ClientReply` with a consistency report.
 //!
-//! The path of one read: the same way to all N replicas → the newest of R answers → written back until max(majority,
-//! N - R + 1) replicas hold it → `ClientReply` → replicas that answered late with something older are repaired.
+//! The path of one read: the same route to all N replicas → the newest of R responses → written back until max(majority,
+//! N - R + 1) replicas hold it → `ClientReply` → read repair of replicas that responded late with a stale version.
 //!
-//! What is absent: no clock, file, socket, thread or entropy outside `world/real`; no knowledge of the simulator.
+//! Only `world/real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
 
 #![warn(missing_docs, unreachable_pub)]
 

@@ -1,4 +1,4 @@
-//! How large things may be, in one place, so that every door refuses the same.
+//! Size limits, defined once so that every API front end enforces the same ones.
 //!
 //! A key or value that passes these checks also fits the engine's own limits (with the row's header and the key's
 //! prefix) and one network frame.
@@ -9,10 +9,10 @@ pub const MAX_KEY_BYTES: usize = 32 * 1024;
 /// Longest value, in bytes.
 pub const MAX_VALUE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Most rows that one page of a scan may ask for.
+/// Maximum number of rows in one scan page.
 pub const MAX_SCAN_ROWS: usize = 1_000;
 
-/// Longest time a request may ask a coordinator to keep trying, in microseconds.
+/// Maximum request timeout, in microseconds.
 pub const MAX_TIMEOUT_MICROS: u64 = 60_000_000;
 
 /// Why a key or value was refused before anything was sent or written.

@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a node is asked to do.
+/// A maintenance task for a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -14,7 +14,7 @@ pub enum MaintenanceTask {
     Compact,
     /// Checks every table block, and rebuilds the corrupt ones from other replicas.
     Scrub,
-    /// The same, but does without replicas that cannot be read. Acknowledged writes may be lost.
+    /// Like `Scrub`, but skips replicas that cannot be read. Acknowledged writes may be lost.
     ScrubAcceptingLoss,
 }
 
@@ -22,9 +22,9 @@ pub enum MaintenanceTask {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MaintenanceReport {
-    /// The size of tables and log before the task.
+    /// The size of the tables and WAL before the task.
     pub bytes_before: u64,
-    /// The same after it.
+    /// Their size after the task.
     pub bytes_after: u64,
     /// Corrupt blocks that were removed while it ran.
     pub blocks_healed: u64,

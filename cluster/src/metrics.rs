@@ -1,5 +1,5 @@
-//! What a node counts. Counters only rise; a reader takes differences. They are shown by `stormglass status` and summed into
-//! the laboratory's reports.
+//! Per-node counters. They are monotonic, so readers compute deltas. `stormglass status` shows them, and the simulator sums them in
+//! its reports.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -17,7 +17,7 @@ macro_rules! counters {
                 vec![$((stringify!($name), self.$name.load(Ordering::Relaxed)),)+]
             }
 
-            /// Every counter with its name and what it counts.
+            /// Every counter with its name and description.
             pub fn described(&self) -> Vec<(&'static str, &'static str, u64)> {
                 vec![$((stringify!($name), concat!($($doc),+).trim_ascii(), self.$name.load(Ordering::Relaxed)),)+]
             }

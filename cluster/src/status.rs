@@ -1,5 +1,5 @@
-//! What a node says of itself when asked: facts by name, in a fixed order, so that newer nodes can say more and older clients
-//! still show it.
+//! A node's status as an ordered list of name-value pairs. Newer nodes can add entries, and older clients can still display
+//! them.
 
 use engine::world::World;
 use engine::{Db, Durability};
@@ -14,7 +14,7 @@ pub(crate) fn data_bytes(engine: &engine::Statistics) -> u64 {
     engine.table_bytes() + engine.memtable_bytes
 }
 
-/// The facts of `stormglass status`, in the order in which they are shown.
+/// The entries of `stormglass status`, in display order.
 pub(crate) fn facts<W: World>(config: &NodeConfig, placement: &Placement, db: &Db<W>, metrics: &Metrics) -> Vec<Fact> {
     let mut facts = Vec::new();
     let mut say = |name: &str, value: String| facts.push(Fact { name: name.to_string(), value });

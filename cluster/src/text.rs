@@ -1,15 +1,15 @@
-//! Text files as people save them: with a byte-order mark or without, with any line ends, and sometimes in an encoding that is
-//! not UTF-8. The configuration of a node, scenarios and everything else in YAML is read through here.
+//! Decodes user-edited text files: handles byte-order marks and any line ending, and diagnoses encodings other than UTF-8. Node
+//! configuration, scenarios and all other YAML files are read through this module.
 
-/// The text of a file's bytes, without its mark.
+/// Decodes a file as UTF-8 and strips the byte-order mark.
 ///
 /// # Errors
 ///
-/// The encoding that it is in instead of UTF-8, where that can be told, and what to do.
+/// The file is not UTF-8. The message names the encoding, if it can be detected, and the fix.
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     let is_utf_16 = match bytes.as_slice() {
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => true,
-        // Without a mark, every second byte of plain text is 0.
+        // In UTF-16 without a BOM, every second byte of ASCII text is 0.
         [a, 0, b, 0, ..] | [0, a, 0, b, ..] => *a != 0 && *b != 0,
         _ => false,
     };
@@ -24,12 +24,12 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     Ok(without_mark(&text).to_string())
 }
 
-/// A text without the byte-order mark that some editors put before it.
+/// Strips a leading byte-order mark.
 pub fn without_mark(text: &str) -> &str {
     text.strip_prefix('\u{feff}').unwrap_or(text)
 }
 
-/// What YAML says of a text, in words that tell what to change, and the line.
+/// Converts a YAML error into a line number and an actionable message.
 pub fn yaml_fault(text: &str, error: &serde_yaml::Error) -> (Option<usize>, String) {
     let line = error.location().map(|location| location.line());
     let is_indented = |line: &&str| line.trim_start_matches(' ').starts_with('\t') && !line.trim().is_empty();
@@ -39,7 +39,7 @@ pub fn yaml_fault(text: &str, error: &serde_yaml::Error) -> (Option<usize>, Stri
         let what = "this line has a no-break space, as text from a web page has: write an ordinary one";
         return (Some(index + 1), what.to_string());
     }
-    // YAML names the place where it gave up, which may be the line behind the tab.
+    // The parser reports where it gave up, which may be the line after the tab.
     match near.filter(|(_, line)| is_indented(line)).last() {
         Some((index, _))
             if ["tab", "cannot start any token", "expected"].iter().any(|words| message.contains(words)) =>
