@@ -1,5 +1,5 @@
-//! Whether a table that was read from outside is one: each document must be what its name says, or something would stop later, in the middle
-//! of a request.
+//! Validates a metadata table read from disk or the network. Each document must parse as the type that its name implies;
+//! otherwise a later lookup would panic in the middle of a request.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,6 @@ use crate::replica_set::NewDisk;
 use crate::ring::Handover;
 use crate::world::NodeId;
 
-/// Refuses a table with a document that is not what its name says.
 pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
     fn is<T: serde::de::DeserializeOwned>(document: &[u8]) -> Result<(), String> {
         serde_json::from_slice::<T>(document).map(drop).map_err(|error| error.to_string())

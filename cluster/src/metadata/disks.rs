@@ -1,16 +1,16 @@
-//! Disks that take the place of others of the same node: the replica sets' only changes so far.
+//! Disk replacement: a node returns with a new disk, which is rebuilt before it serves reads.
 //!
 //! ```text
-//!   member/n1          {"disk":12,...}                      who is meant by messages of the group
-//!   placement-disk/n1  {"disk":12,"instead_of":7}           12 is being filled, and answers no reads: reads count on 7 still
-//!                      {"disk":12,"instead_of":0}           12 was filled, and serves
+//!   member/n1          {"disk":12,...}                      the disk that Raft messages are addressed to
+//!   placement-disk/n1  {"disk":12,"instead_of":7}           12 is rebuilding and serves no reads: read quorums still count 7
+//!                      {"disk":12,"instead_of":0}           12 is rebuilt and serves
 //! ```
 //!
-//! `start/n1` says how often the disk of n1 was started: one that comes back with a count that was there before is a copy of what it was
-//! then, and takes the place of itself like any new disk.
+//! `start/n1` holds the incarnation number of n1's disk. A disk that reports a number already used is a stale copy, and is
+//! rebuilt like any new disk.
 //!
-//! Each step begins an epoch, for the replica sets of all partitions at once: a node's disk holds a part of most of them. A disk
-//! that comes back while its place is not taken yet serves again: it has all that it ever acknowledged.
+//! Each transition starts one epoch for all partitions, because a disk holds replicas of most of them. An old disk that returns
+//! before the rebuild ends serves again: it still has every write that it acknowledged.
 
 use std::collections::BTreeMap;
 
@@ -24,48 +24,48 @@ use super::table::Table;
 use crate::replica_set::NewDisk;
 use crate::world::NodeId;
 
-/// How often a node's disk was started.
+/// The latest incarnation of a node's disk.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Started {
     disk: u64,
     starts: u64,
-    /// A number that the process drew which told of it.
+    /// Random id of the process that reported it.
     by: u64,
 }
 
 impl Started {
-    /// Whether the disk was started as often before, by another process.
+    /// Whether another process has already reported this incarnation of the disk, or a later one.
     pub(crate) fn is_later(&self, disk: u64, starts: u64, by: u64) -> bool {
         self.disk == disk && self.starts >= starts && self.by != by
     }
 }
 
-/// The name of the document of a node's new disk begins like this.
+/// Name prefix of the replacement disk documents.
 const NAME: &str = "placement-disk/";
 
-/// The disks of nodes that have had others before.
+/// The current disk of each node whose disk was ever replaced.
 pub(super) fn new_disks(table: &Table) -> BTreeMap<NodeId, NewDisk> {
     let disks = table.scan(NAME, "").map(|(name, _)| name);
     disks.filter_map(|name| Some((node_of(name)?, table.get(name)?))).collect()
 }
 
-/// The node that a document is about, when it is about a new disk.
+/// Parses the node id from the name of a replacement disk document.
 pub(super) fn node_of(document: &str) -> Option<NodeId> {
     document.strip_prefix(NAME)?.parse().ok()
 }
 
-/// The disk of a node that was restored from a backup, or is empty, in a cluster that was restored as a whole.
+/// A node's disk, restored from a backup or empty, during a whole-cluster restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct RestoredDisk {
     pub(super) disk: u64,
-    /// The newest version of the messages that its node speaks.
+    /// The highest protocol version that the node supports.
     pub(super) speaks: u32,
-    /// Whether it had all that its place demands when it was backed up.
+    /// Whether the disk held all its replicas at backup time.
     pub(super) is_filled: bool,
 }
 
 impl Metadata {
-    /// These disks take the places of those that were backed up: they serve as they are, or are filled from the others.
+    /// Replaces the backed-up disks with these. Complete ones serve at once; the rest are rebuilt from other replicas.
     pub(super) fn know_restored(&mut self, disks: &BTreeMap<NodeId, RestoredDisk>) {
         let holders = self.plan().map_or_else(Vec::new, |plan| plan.nodes.clone());
         for (node, RestoredDisk { disk, speaks, is_filled }) in disks {
@@ -78,7 +78,6 @@ impl Metadata {
         }
     }
 
-    /// A node has another disk than the one that was known.
     pub(super) fn replace_disk(
         &mut self,
         node: NodeId,
@@ -93,7 +92,7 @@ impl Metadata {
         self.check_build(node, speaks)?;
         self.table.put(format!("member/{node}"), &Member { disk, speaks, ..member });
         if self.plan().is_none_or(|plan| !plan.nodes.contains(&node)) {
-            // It may be a pending source, or get partitions later, and answers only with the disk that the placement names.
+            // The node may be a pending source or receive partitions later, and it only answers with the disk named in the placement.
             if self.handover().is_some() {
                 self.begin_epoch(node, NewDisk { disk, instead_of: 0 })?;
             }
@@ -109,7 +108,7 @@ impl Metadata {
         Ok(Done::Filling(node))
     }
 
-    /// A disk was started. A copy of what it was before its last start has been counted already.
+    /// Records a new incarnation. Rejects a stale copy of the disk, whose incarnation number is already used.
     pub(super) fn disk_started(
         &mut self,
         node: NodeId,
@@ -121,7 +120,7 @@ impl Metadata {
         if member.disk != disk {
             return Err(Refused::OtherDisk(node));
         }
-        // Its program may have been replaced.
+        // The node may run a different build now.
         if speaks != 0 && speaks != member.speaks {
             self.table.put(format!("member/{node}"), &Member { speaks, ..member });
         }
@@ -137,7 +136,7 @@ impl Metadata {
         Ok(Done::Started(node, starts))
     }
 
-    /// A new disk holds all that its place demands, as of this epoch.
+    /// Ends the rebuild of a new disk, which holds all its replicas as of `epoch`.
     pub(super) fn disk_filled(
         &mut self,
         node: NodeId,
@@ -154,7 +153,7 @@ impl Metadata {
         Ok(Done::Filled(node))
     }
 
-    /// Gives up the old disk of a node. Below cluster version 3 its new disk serves at once, with what it has.
+    /// Abandons a node's old disk. Below cluster version 3, the new disk serves at once with the data it has.
     pub(super) fn accept_loss(&mut self, node: NodeId) -> Result<Done, Refused> {
         if self.handover().is_some() {
             self.member(node)?;
@@ -166,7 +165,7 @@ impl Metadata {
         Ok(Done::LossAccepted(node))
     }
 
-    /// The node has left, and its disks with it.
+    /// Deletes the disk records of a removed node.
     pub(super) fn forget_disks(&mut self, node: NodeId) {
         self.table.remove(&format!("{NAME}{node}"));
         self.table.remove(&format!("start/{node}"));

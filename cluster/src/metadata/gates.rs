@@ -1,18 +1,18 @@
-//! What may be used only once every node knows it.
+//! Feature gates: features that become usable only once every node supports them.
 //!
 //! ```text
-//!   keyspace create carts --conflict siblings ─▶ do all nodes speak version 2? ─▶ gate/siblings, open for ever
-//!                                                n1 speaks 1 ─▶ refused: upgrade it first
+//!   keyspace create carts --conflict siblings ─▶ all nodes support protocol 2 ─▶ gate/siblings opens permanently
+//!                                                n1 supports only 1 ─▶ rejected: upgrade it first
 //! ```
 
 use super::outcome::{Done, Refused};
 use super::state::Metadata;
 
-/// Each gate, and the version of the messages that every node must speak.
+/// Each gate and the protocol version that every node must support.
 const GATES: [(&str, u32); 4] = [("siblings", 2), ("linearizable", 3), ("documents", 4), ("wide", 4)];
 
 impl Metadata {
-    /// Opens a gate, if all nodes can.
+    /// Opens a gate if every node supports the feature.
     pub(super) fn open_gate(&mut self, index: u64, name: &str) -> Result<Done, Refused> {
         let (_, needs) =
             GATES.iter().find(|(gate, _)| *gate == name).ok_or_else(|| Refused::NoSuchGate(name.to_string()))?;
@@ -26,7 +26,7 @@ impl Metadata {
         Ok(Done::GateOpen(name.to_string()))
     }
 
-    /// The same for whatever needs it, unless it is open.
+    /// Opens a gate unless it is already open.
     pub(super) fn pass_gate(&mut self, index: u64, name: &str) -> Result<(), Refused> {
         if self.table.has(&format!("gate/{name}")) { Ok(()) } else { self.open_gate(index, name).map(drop) }
     }

@@ -1,14 +1,14 @@
-//! The metadata group as its node uses it: a task that runs the member, and a handle for everybody else.
+//! The node's interface to the metadata Raft group: a task that runs the local member, and a shared handle.
 //!
 //! ```text
-//!   frames, questions ─▶ inbox ─▶ participant ─▶ view: placement, members, leader          for whoever routes requests
+//!   frames, requests ─▶ inbox ─▶ participant ─▶ view: placement, members, leader            used for request routing
 //!
-//!   a client's request ─▶ this node leads? ask the participant : send it to the leader ─▶ no answer, no leader? once more,
-//!                                                                                          with the same number
+//!   client request ─▶ local leader? handle it here : forward to the leader ─▶ no reply or no leader? retry with the
+//!                                                                             same sequence number
 //! ```
 //!
-//! A change is made once however often it is asked for. When the time is up and somebody may have taken it, the answer is
-//! `unknown`.
+//! A change is applied at most once, however often it is retried. If the request times out after a leader may have accepted it,
+//! the outcome is `unknown`.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -40,21 +40,21 @@ use crate::rpc::Exchanges;
 use crate::wire::{self, Body, GroupMessage, MetadataAsk, MetadataReply};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// Events that wait for the participant; messages beyond them are lost, questions refused.
+/// Capacity of the participant's inbox. When it is full, messages are dropped and requests rejected.
 const INBOX_EVENTS_MAX: usize = 4_096;
 
-/// How long another node's answer is waited for, at least, before somebody is asked again; else a third of the time there is.
+/// Minimum timeout of a forwarded request. Each attempt waits for this or a third of the total timeout, whichever is longer.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-/// Between two questions when there is no leader.
+/// Delay between retries, for example while there is no leader.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// What everybody may look at.
+/// A published snapshot of the local member's state.
 #[derive(Debug, Clone)]
 pub struct View {
-    /// Its part in the group.
+    /// The member's Raft status.
     pub status: GroupStatus,
-    /// A number that is the same for the same metadata after the same entry.
+    /// Hash of the metadata; equal on all members at the same applied index.
     pub hash: u64,
 }
 
@@ -64,29 +64,28 @@ struct Shared<W: ClusterWorld> {
     node: NodeId,
     inbox: mpsc::Sender<Event>,
     view: ArcSwap<View>,
-    /// Who holds what, as far as this node knows; never an older one than before.
+    /// The newest known placement. Its epoch never decreases.
     placement: ArcSwap<Placement>,
-    /// Rings when that has changed, for everybody who waits for it.
+    /// Wakes all waiters when the placement changes.
     placement_bell: Notify,
-    /// The keyspaces as this node knows them.
     keyspaces: ArcSwap<Keyspaces>,
-    /// Rings when they have changed, for the one who waits for it.
+    /// Notified when the keyspaces change.
     keyspaces_bell: Notify,
-    /// Whether a newer placement is being asked for.
+    /// Whether a request for a newer placement is in flight.
     is_learning: AtomicBool,
     exchanges: Exchanges<MetadataReply>,
-    /// Whether a file names the nodes of the cluster, and why there is none yet.
+    /// Whether a configuration file lists the cluster's nodes. `waits_for` says why there is no cluster yet.
     has_file: AtomicBool,
     waits_for: ArcSwapOption<String>,
-    /// Where this node listens now, and where the group has it, when it has moved.
+    /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
-    /// How often this node's disk was started.
+    /// Incarnation number of this node's disk.
     starts: AtomicU64,
-    /// Whether it was restored from a backup, and no cluster had taken it in when it was started.
+    /// Whether the node started from a restored backup that had not rejoined a cluster yet.
     is_restored: bool,
 }
 
-/// A handle to the group. Clones are the same member.
+/// A handle to the metadata group. Clones share one member.
 pub struct Group<W: ClusterWorld> {
     shared: Arc<Shared<W>>,
 }
@@ -98,16 +97,16 @@ impl<W: ClusterWorld> Clone for Group<W> {
 }
 
 impl<W: ClusterWorld> Group<W> {
-    /// Starts this node's member with what is on its disk. A disk that has nothing takes part in `founding`, if there is one,
-    /// and else waits until a cluster asks for it.
+    /// Starts this node's member from its disk. An empty disk bootstraps from `founding` if that is given, and otherwise waits
+    /// until a cluster adds it.
     ///
-    /// Whoever has lost its disk must be started without a founding: it may have voted.
+    /// A node that lost its disk must start without `founding`, because it may already have voted.
     pub async fn start(world: W, node: NodeId, data: &Path, founding: Option<&Founding>) -> Result<Self, OpenError> {
         let (store, mut found) = Store::open(world.clone(), data).await?;
         let db = store.db().clone();
         let (starts, is_restored) = (found.starts, found.restored.is_some());
         if is_restored {
-            // Its log may disagree with those of the others. Its term and its vote do no harm.
+            // A restored log may conflict with those of other members. The term and vote are safe to keep.
             found.stored = Stored { hard_state: found.stored.hard_state, ..Stored::default() };
         }
         let restored = found.restored.map(|disk| Restored::new(node, disk, &found.metadata, found.applied));
@@ -151,17 +150,17 @@ impl<W: ClusterWorld> Group<W> {
         Ok(Self { shared })
     }
 
-    /// What this node knows now.
+    /// The latest published state.
     pub fn view(&self) -> Arc<View> {
         self.shared.view.load_full()
     }
 
-    /// Where this node keeps what the group has agreed on.
+    /// The storage engine that holds the metadata.
     pub(crate) fn db(&self) -> &Db<W> {
         &self.shared.db
     }
 
-    /// Who holds what, as far as this node knows; epoch 0 while it belongs to no cluster.
+    /// The newest known placement; epoch 0 while the node belongs to no cluster.
     pub fn placement(&self) -> Arc<Placement> {
         self.shared.placement.load_full()
     }
@@ -178,12 +177,11 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    /// The keyspaces as this node knows them.
     pub(crate) fn keyspaces(&self) -> Arc<Keyspaces> {
         self.shared.keyspaces.load_full()
     }
 
-    /// Waits until the keyspaces are others than these.
+    /// Waits until the keyspaces differ from `since`.
     pub(crate) async fn keyspaces_changed(&self, since: &Arc<Keyspaces>) {
         loop {
             let mut rung = pin!(self.shared.keyspaces_bell.notified());
@@ -195,8 +193,8 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    /// A keyspace by its name, and what its values are. One that this node has not heard of yet is asked for, so that whoever has made it may use it
-    /// everywhere at once.
+    /// Looks up a keyspace and its kind. An unknown name is read from the leader, so that a client can use a keyspace on any
+    /// node right after creating it.
     pub(crate) async fn keyspace(
         &self,
         name: &str,
@@ -222,7 +220,7 @@ impl<W: ClusterWorld> Group<W> {
         Err(Failure::not_applied(FailureKind::Refused, reason))
     }
 
-    /// What the group has under a name, if there is anything.
+    /// Reads one document through the leader.
     async fn document<T: DeserializeOwned>(
         &self,
         name: &str,
@@ -237,7 +235,7 @@ impl<W: ClusterWorld> Group<W> {
         documents.remove(name).map(serde_json::from_value).transpose().map_err(unreadable)
     }
 
-    /// Asks a node that is in a newer epoch for its placement, unless somebody is asked already.
+    /// Fetches the placement from a node in a newer epoch, unless a fetch is already in flight.
     pub(crate) fn learn_placement(&self, from: NodeId) -> Option<impl Future<Output = ()> + Send + use<W>> {
         if self.shared.is_learning.swap(true, Ordering::Relaxed) {
             return None;
@@ -264,13 +262,13 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    /// A placement of this node's cluster is known: the newest one counts.
+    /// Adopts a placement of this node's cluster if it is newer than the current one.
     pub(crate) fn hear_placement(&self, placement: Placement) {
         self.shared.advance(placement);
     }
 
-    /// Brings everything to this node's disk that the group has agreed on until now, for a copy of it. Where no majority answers in
-    /// time, it is what this node knows.
+    /// Persists all metadata committed so far, before a backup copies the disk. If no quorum answers in time, persists what this
+    /// node has applied.
     pub(crate) async fn keep_agreed(&self, patience: Duration) {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + patience;
@@ -287,49 +285,49 @@ impl<W: ClusterWorld> Group<W> {
         }
     }
 
-    /// Makes everything durable and lets go of the disk.
+    /// Persists all state and closes the store.
     pub async fn close(&self) -> Result<(), engine::Error> {
         let (closed, done) = oneshot::channel();
-        // Whoever has stopped has nothing to close.
+        // A stopped member has nothing to close.
         if self.shared.inbox.send(Event::Close(closed)).await.is_err() {
             return Ok(());
         }
         done.await.unwrap_or(Ok(()))
     }
 
-    /// A message of another member. Lost when there is no room, as any message may be.
+    /// Delivers a message from another member. Drops it if the inbox is full, which Raft tolerates.
     pub fn hear(&self, from: NodeId, message: Box<GroupMessage>) {
         let _ = self.shared.inbox.try_send(Event::Message(from, message));
     }
 
-    /// A node that a message of this one was not meant for.
+    /// Delivers the identity that a node returned for a probe or a misaddressed message.
     pub fn meet(&self, from: NodeId, stranger: wire::Stranger) {
         let _ = self.shared.inbox.try_send(Event::Stranger(from, stranger));
     }
 
-    /// Founds a cluster of these nodes as soon as all of them are there, unless one of them belongs to a cluster already.
+    /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.
     pub(crate) fn found_by_file(&self, file: NodesOfFile) {
         self.shared.has_file.store(true, Ordering::Release);
         let _ = self.shared.inbox.try_send(Event::File(file));
     }
 
-    /// Where the node's file says that it listens, and where the others do.
+    /// Supplies the addresses from the configuration file, including this node's own.
     pub(crate) fn read_addresses(&self, addresses: BTreeMap<NodeId, String>) {
         let _ = self.shared.inbox.try_send(Event::Addresses(addresses));
     }
 
-    /// Where this node listens now, and where the group has it, when it has moved.
+    /// The current listen address and the one in the metadata, if the node has moved.
     pub(crate) fn moved(&self) -> Option<Arc<(String, String)>> {
         self.shared.moved.load_full()
     }
 
-    /// How often this node's disk was started, this time included.
+    /// The current incarnation number of this node's disk.
     pub(crate) fn starts(&self) -> u64 {
         self.shared.starts.load(Ordering::Acquire)
     }
 
-    /// Forgets the cluster, and is another disk from now on; returns its number. What the metadata said may be long past: it belonged to
-    /// a copy.
+    /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
+    /// may be far out of date.
     pub(crate) async fn begin_anew(&self) -> Option<u64> {
         let (done, disk) = oneshot::channel();
         self.shared.inbox.send(Event::BeginAnew(done)).await.ok()?;
@@ -338,27 +336,27 @@ impl<W: ClusterWorld> Group<W> {
         Some(disk)
     }
 
-    /// Whether this node was started with what a backup had, so that nothing on its disk says who holds what now.
+    /// Whether this node started from a restored backup, so that the placement on its disk cannot be trusted.
     pub(crate) fn is_restored(&self) -> bool {
         self.shared.is_restored
     }
 
-    /// Whether a file, or a backup, says of which nodes this one's cluster is to be.
+    /// Whether a configuration file or a backup lists the nodes of this node's cluster.
     pub(crate) fn has_file(&self) -> bool {
         self.shared.is_restored || self.shared.has_file.load(Ordering::Acquire)
     }
 
-    /// What this node waits for, while it has a file and no cluster.
+    /// Why a node with a configuration file has no cluster yet.
     pub(crate) fn waits_for(&self) -> Option<Arc<String>> {
         self.shared.waits_for.load_full()
     }
 
-    /// The answer of the leader to a question of this node; false when nobody waits for it any more.
+    /// Delivers the reply to a forwarded request. Returns false if the caller is no longer waiting.
     pub fn hear_reply(&self, exchange: u64, from: NodeId, reply: MetadataReply) -> bool {
         self.shared.exchanges.deliver(exchange, from, reply)
     }
 
-    /// Answers another node's question.
+    /// Handles a request forwarded by another node.
     pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
         let reply = match serde_json::from_slice(&ask.request) {
             Ok(request) => self.ask_here(request, (ask.client, ask.sequence), ask.since).await,
@@ -367,7 +365,7 @@ impl<W: ClusterWorld> Group<W> {
         MetadataReply { reply: json(&reply) }
     }
 
-    /// Does what a client asks for, wherever the leader is. `number` is the client's, and that of its request.
+    /// Executes a client request, forwarding it to the leader if needed. `number` is the client id and sequence number.
     pub async fn request(&self, request: Request, number: (u64, u64), timeout: Duration) -> Result<Answer, Failure> {
         let clock = self.shared.world.clock();
         let deadline = clock.now() + timeout;
@@ -391,7 +389,7 @@ impl<W: ClusterWorld> Group<W> {
             };
             let is_over = clock.now() + PAUSE >= deadline;
             let why = match reply {
-                // Whatever an earlier question has begun goes on without this node.
+                // An earlier attempt may still commit without this node.
                 Reply::Unable(why) if !is_local || is_over => {
                     let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
                     return Err(failure(FailureKind::Refused, why));
@@ -417,7 +415,7 @@ impl<W: ClusterWorld> Group<W> {
 
     async fn ask_here(&self, request: Request, (client, sequence): (u64, u64), since: u64) -> Reply {
         if request == Request::Status {
-            // Also of a member that has stopped, or waits for its disk.
+            // Works even if the member has stopped or is blocked on its disk.
             return Reply::Done(Answer::Status(Box::new(self.view().status.clone())));
         }
         let (reply, answer) = oneshot::channel();
@@ -454,7 +452,7 @@ impl<W: ClusterWorld> Group<W> {
 }
 
 impl<W: ClusterWorld> Shared<W> {
-    /// A placement is known: the newest one counts.
+    /// Adopts a placement if its epoch is newer.
     fn advance(&self, placement: Placement) {
         let placement = Arc::new(placement);
         self.placement.rcu(|known| if placement.epoch() > known.epoch() { &placement } else { known }.clone());
@@ -466,7 +464,7 @@ fn json<T: serde::Serialize>(value: &T) -> Bytes {
     serde_json::to_vec(value).expect("requests and replies are plain values").into()
 }
 
-/// What the first disk of a founder holds.
+/// The initial on-disk state of a bootstrap member.
 pub(super) fn begin(
     node: NodeId,
     founding: &Founding,
@@ -476,7 +474,7 @@ pub(super) fn begin(
     let disk = founding.members.get(&node).map_or(0, |member| member.disk);
     assert!(disk != 0, "{node} founds no cluster that it is not a member of");
     let membership: Membership = voters::founders(&founding.members);
-    // The first entry stands for the founding: whoever comes later must get it as a snapshot.
+    // Entry 1 represents the bootstrap state, so members that join later must receive it as a snapshot.
     let snapshot = Snapshot { index: 1, term: 1, membership, data: metadata.encode() };
     let stored = Stored { hard_state: HardState { term: 1, vote: None }, snapshot, entries: Vec::new() };
     Ok((Identity { cluster: founding.cluster, disk }, true, stored, (metadata, 1)))
@@ -508,7 +506,7 @@ async fn run<W: ClusterWorld>(
                 None => return,
             },
         }
-        // Everything that came meanwhile shares one sync.
+        // Drain the inbox so that all queued events share one sync.
         let mut closing = None;
         while let Ok(event) = events.try_recv() {
             match event {

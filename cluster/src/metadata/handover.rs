@@ -1,11 +1,11 @@
-//! Records pending sources when a move or a rebuild ends, and clears them when they were read or given up.
+//! Records pending sources when a move or a rebuild ends, and clears them once they are read or abandoned.
 //!
 //! ```text
 //!   PartitionsFilled { n4, unread: n1 } ─▶ n4 serves, n1 is pending ─▶ CaughtUp { n4, read: n1 } ─▶ n1 deletes its rows
 //!                                                                   ─▶ RemoveNode n1, AcceptLoss n1 ─▶ its rows are given up
 //! ```
 //!
-//! The record is part of the placement, so every change of it begins an epoch. Below cluster version 3 there is none.
+//! The record is part of the placement, so every change to it starts an epoch. It does not exist below cluster version 3.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use super::state::Metadata;
 use crate::ring::{Backlogs, Factor, Handover, KeyspaceGroup, PartitionId, Placement};
 use crate::world::NodeId;
 
-/// The name of the record. Clients of 161a69c read all names that begin with `placement`, and fail on one that they do not know.
+/// The record's name. Clients of build 161a69c read all names that start with `placement` and fail on an unknown one.
 pub(super) const HANDOVER: &str = "place-handover";
 
 /// The prefix of all documents that make up a placement.
@@ -41,7 +41,7 @@ impl Metadata {
         self.table.get(HANDOVER)
     }
 
-    /// Changes the record, if there is one; returns whether it differs now. The caller then begins an epoch.
+    /// Updates the record if it exists, and returns whether it changed. If so, the caller must start an epoch.
     pub(super) fn update_handover(&mut self, change: impl FnOnce(&mut Handover)) -> bool {
         let Some(before) = self.handover() else { return false };
         let mut handover = before.clone();
@@ -67,14 +67,14 @@ impl Metadata {
         self.placement().map(|placement| placement.groups(self.keyspaces().numbers())).unwrap_or_default()
     }
 
-    /// A step ends: the next sets take over, and their receivers have read all but `unread`.
+    /// Records the end of a step: the next sets take over, and their receivers have read every source except `unread`.
     pub(super) fn record_step(&mut self, unread: &BTreeMap<NodeId, Vec<SetSources>>) {
         self.record_backlogs(true, |placement, partition, node| {
             placement.arrives(partition, node).then(|| unread.get(&node).map_or(&[][..], Vec::as_slice))
         });
     }
 
-    /// A rebuilt disk begins to serve.
+    /// Records the backlog of a rebuilt disk that starts serving.
     pub(super) fn record_rebuild(&mut self, rebuilt: NodeId, unread: &[SetSources]) {
         self.record_backlogs(false, |_, _, node| (node == rebuilt).then_some(unread));
     }
@@ -98,7 +98,7 @@ impl Metadata {
                         }
                         None => set.backlogs().get(member).cloned().unwrap_or_default(),
                     };
-                    // A resized keyspace joins the sets of those that have its new factor already.
+                    // A resized keyspace joins the replica sets of the keyspaces that already have its new factor.
                     let merged = backlogs.entry((members.len(), partition, *member)).or_default();
                     if of_next {
                         merged
@@ -127,7 +127,7 @@ impl Metadata {
         Ok(Done::PartitionsFilled(node))
     }
 
-    /// Gives up what only the old disk of a node holds: neither hand-overs nor transfers wait for it.
+    /// Accepts the loss of data held only by a node's old disk, so that hand-overs and transfers stop waiting for it.
     pub(super) fn abandon(&mut self, node: NodeId) {
         let is_needed = self.may_block_transfers(node);
         let has_changed = self.update_handover(|handover| {
@@ -140,14 +140,14 @@ impl Metadata {
         }
     }
 
-    /// Consent to a loss lasts only as long as the transfers that it was given for. To be called after every command.
+    /// Expires accepted losses once the transfers that needed them have ended. Call after every command.
     pub(super) fn expire_abandoned(&mut self) {
         let abandoned = self.arrangement.handover.iter().flat_map(|handover| &handover.abandoned);
         let expired: Vec<NodeId> = abandoned.copied().filter(|node| !self.may_block_transfers(*node)).collect();
         expired.into_iter().for_each(|node| self.reinstate(node));
     }
 
-    /// The disk of a node counts again.
+    /// Clears a node's abandoned mark.
     pub(super) fn reinstate(&mut self, node: NodeId) {
         if self.update_handover(|handover| _ = handover.abandoned.remove(&node)) {
             self.next_epoch();
@@ -159,7 +159,7 @@ impl Metadata {
         self.member(node).is_ok_and(|member| member.is_draining || is_rebuilding || self.has_step())
     }
 
-    /// Forgets what concerned only a keyspace that was just dropped.
+    /// Removes the hand-over state that only a dropped keyspace needed.
     pub(super) fn forget_handover_of(&mut self, keyspace: u32) {
         self.look_again();
         self.set_target(keyspace, None);

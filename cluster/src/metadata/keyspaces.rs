@@ -1,13 +1,13 @@
-//! Keyspaces: what may become of them, and what requests need to know of them.
+//! Keyspace commands, and the keyspace catalog that requests use.
 //!
 //! ```text
-//!   keyspace/users  {"id":2,"replication":3,...}       requests name `users`; its keys begin with 2, for ever
-//!   removed/users   2                                  whatever begins with 2 may go
+//!   keyspace/users  {"id":2,"replication":3,...}       requests name `users`; its keys have the prefix 2
+//!   removed/users   2                                  keys with the prefix 2 may be deleted
 //!   kind/..., index/...                                see `kinds.rs`
 //! ```
 //!
-//! A number is never given to a second keyspace. A name is, once it was released: until every node has applied the removal, one of them
-//! may still accept writes for the old keyspace. `removed/users/2` keeps the number of a released or truncated keyspace.
+//! Ids are never reused. A name can be reused only after it is released, because a node that has not applied the drop may still
+//! accept writes for the old keyspace. `removed/users/2` keeps the id of a released or truncated keyspace.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ use super::table::Table;
 use crate::cells::Layout;
 use crate::ring::{DATA_KEYSPACE, is_wide, wide_keyspace};
 
-/// Every keyspace that has a name, after some entry.
+/// The catalog of named keyspaces at some log index.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Keyspaces {
     named: BTreeMap<String, Keyspace>,
@@ -32,7 +32,7 @@ pub struct Keyspaces {
     indexes: BTreeMap<String, Vec<(String, Index)>>,
     schemas: BTreeMap<String, KeyspaceSchema>,
     migrations: BTreeMap<String, Migration>,
-    /// Those of wide keyspaces, by their numbers.
+    /// Layouts of wide keyspaces, by keyspace id.
     layouts: BTreeMap<u32, Arc<Layout>>,
 }
 
@@ -69,52 +69,52 @@ impl Keyspaces {
         }
     }
 
-    /// The keyspace of this name.
+    /// Looks up a keyspace by name.
     pub fn get(&self, name: &str) -> Option<&Keyspace> {
         self.named.get(name)
     }
 
-    /// What its values are.
+    /// The keyspace's data model.
     pub fn kind(&self, name: &str) -> Kind {
         self.kinds.get(name).cloned().unwrap_or_default()
     }
 
-    /// Its indexes, by their names.
+    /// The keyspace's indexes, with their names.
     pub fn indexes(&self, name: &str) -> &[(String, Index)] {
         self.indexes.get(name).map_or(&[], |indexes| indexes)
     }
 
-    /// What its documents are held against.
+    /// The schema that the keyspace's documents are validated against.
     pub fn schema(&self, name: &str) -> Option<&KeyspaceSchema> {
         self.schemas.get(name)
     }
 
-    /// The open step of its documents.
+    /// The keyspace's open migration, if any.
     pub fn migration(&self, name: &str) -> Option<&Migration> {
         self.migrations.get(name).filter(|migration| !migration.changes.is_empty())
     }
 
-    /// How the cells of a wide keyspace are laid out.
+    /// The cell layout of a wide keyspace.
     pub(crate) fn layout(&self, number: u32) -> Option<&Arc<Layout>> {
         self.layouts.get(&number)
     }
 
-    /// Every name, in order.
+    /// All keyspace names, sorted.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.named.keys().map(String::as_str)
     }
 
-    /// The name that belongs to a number.
+    /// The name of the keyspace with this id.
     pub fn name_of(&self, id: u32) -> Option<&str> {
         self.named.iter().find(|(_, keyspace)| keyspace.id == id).map(|(name, _)| name.as_str())
     }
 
-    /// Whether the name was that of a keyspace that is no more.
+    /// Whether the name belongs to a dropped keyspace and has not been released.
     pub fn was_removed(&self, name: &str) -> bool {
         self.removed.contains_key(name)
     }
 
-    /// The numbers of keyspaces that are no more.
+    /// The ids of dropped and truncated keyspaces.
     pub fn removed(&self) -> impl Iterator<Item = u32> {
         self.removed.values().copied()
     }
@@ -123,12 +123,11 @@ impl Keyspaces {
         self.removed_ids.contains(&id)
     }
 
-    /// The number of each keyspace, and how many replicas its keys have.
+    /// The id and replication factor of each keyspace.
     pub(crate) fn numbers(&self) -> impl Iterator<Item = (u32, usize)> {
         self.named.values().map(|keyspace| (keyspace.id, keyspace.replication))
     }
 
-    /// How many replicas the keys of each keyspace have.
     pub(super) fn replications(&self) -> impl Iterator<Item = usize> {
         self.named.values().map(|keyspace| keyspace.replication)
     }
@@ -186,13 +185,13 @@ impl Metadata {
         Ok(Done::KeyspaceRemoved(name.to_string()))
     }
 
-    /// Gives a keyspace a new number: the rows of the old one go like those of a dropped keyspace.
+    /// Assigns the keyspace a new id. Rows under the old id are deleted like those of a dropped keyspace.
     pub(super) fn truncate_keyspace(&mut self, name: &str) -> Result<Done, Refused> {
         let before = self.existing(name)?;
         let (old, id) = (before.id, self.new_keyspace_id()?);
         let id = if is_wide(old) { wide_keyspace(id) } else { id };
         self.stop_resizing(old)?;
-        // An empty keyspace has nothing to copy. If it joined the next resize, each truncation would cancel that for all others.
+        // An empty keyspace has nothing to copy. If it joined the next resize, each truncation would cancel that resize for the others.
         let (target, owners) = (self.targets().get(&old).copied(), self.plan().map_or(0, |plan| plan.nodes.len()));
         let at_once = target.filter(|target| *target <= owners && !self.has_step());
         let replication = at_once.unwrap_or(before.replication);

@@ -1,9 +1,9 @@
-//! What the values of a keyspace are, the indexes of those that are documents, and the families of those that are cells.
+//! Keyspace kinds (data models), with the indexes and schemas of document keyspaces and the column families of wide ones.
 //!
 //! ```text
-//!   kind/people            "document"                                            for ever; a keyspace without one has plain values
-//!   kind/metrics           {"wide":{"families":{"readings":{"versions":3}}}}     families come and change, and never go
-//!   index/people/by-city   {"id":41,"on":"address.city","range":true}            its number is that of the entry that made it
+//!   kind/people            "document"                                            immutable; absent for key-value keyspaces
+//!   kind/metrics           {"wide":{"families":{"readings":{"versions":3}}}}     families are added or altered, never dropped
+//!   index/people/by-city   {"id":41,"on":"address.city","range":true}            the id is the log index that created it
 //!   schema/people          {"id":57,"refuses":true,"text":"{...}"}               likewise
 //! ```
 
@@ -22,45 +22,45 @@ use crate::documents::{IndexOn, MAX_SCHEMA_BYTES, Reshape};
 use crate::ring::{is_wide, wide_keyspace};
 use crate::world::ClusterWorld;
 
-/// Indexes of one keyspace: each makes every write dearer.
+/// Maximum number of indexes per keyspace. Each adds overhead to every write.
 const INDEXES_MAX: usize = 64;
 
-/// Between two looks whether this node has heard of a keyspace.
+/// Polling interval while waiting for a keyspace's metadata.
 const LOOK: Duration = Duration::from_millis(5);
 
-/// What the values of a keyspace are.
+/// The data model of a keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Kind {
-    /// Whatever their writers make of them.
+    /// Opaque values.
     #[default]
     Kv,
-    /// JSON.
+    /// JSON documents.
     Document,
-    /// Cells, in rows of families.
+    /// Wide rows of cells, grouped into column families.
     Wide(Layout),
 }
 
-/// An index of a keyspace.
+/// A secondary index.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Index {
-    /// Which of all that there ever were: the entry that made it. In a command it means nothing.
+    /// Unique id: the log index that created the index. Ignored in commands.
     #[serde(default)]
     pub id: u64,
-    /// What it is on.
+    /// The indexed path and index options.
     #[serde(flatten)]
     pub on: IndexOn,
 }
 
-/// What the documents of a keyspace are held against.
+/// The schema that a keyspace's documents are validated against.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyspaceSchema {
-    /// The entry that set it. In a command it means nothing.
+    /// The log index that set the schema. Ignored in commands.
     #[serde(default)]
     pub id: u64,
-    /// Whether a document that does not match is refused; otherwise its writer is warned.
+    /// Whether an invalid document is rejected. Otherwise the client gets a warning.
     pub refuses: bool,
-    /// The JSON Schema. It is compiled where documents are written: two builds might not agree on whether it can be.
+    /// The JSON Schema text. It is compiled on the write path, not here, because two builds might disagree on its validity.
     pub text: String,
 }
 
@@ -115,7 +115,7 @@ impl Metadata {
         Ok(done)
     }
 
-    /// Adds families to a wide keyspace, or changes what they keep.
+    /// Adds column families to a wide keyspace, or changes their retention.
     pub(super) fn alter_families(
         &mut self,
         keyspace: &str,
@@ -128,7 +128,7 @@ impl Metadata {
         layout.families.extend(families.iter().map(|(name, family)| (name.clone(), *family)));
         layout.check(self.plan().map_or(0, |plan| plan.partitions))?;
         self.table.put(format!("kind/{keyspace}"), &Kind::Wide(layout));
-        // A new epoch: whoever still drops cells by the old rules gets no new ones.
+        // Start an epoch to fence nodes that still drop cells under the old retention rules.
         if let Some(plan) = self.plan().cloned() {
             self.put_plan(&Plan { epoch: plan.epoch + 1, ..plan });
         }
@@ -172,7 +172,7 @@ impl Metadata {
         Ok(Done::IndexRemoved(keyspace.to_string(), name.to_string()))
     }
 
-    /// Forgets what only a keyspace of its kind has.
+    /// Removes a keyspace's kind, schema, migration and indexes.
     pub(super) fn forget_kind(&mut self, keyspace: &str) {
         self.table.remove(&format!("kind/{keyspace}"));
         self.table.remove(&format!("schema/{keyspace}"));
@@ -192,7 +192,7 @@ impl<W: ClusterWorld> Group<W> {
             || keyspaces.removed().any(|removed| removed == keyspace)
     }
 
-    /// Waits for that, as long as it may take.
+    /// Waits until this node can place the keyspace's keys, or until the timeout.
     pub(crate) async fn until_it_can_place(&self, keyspace: u32, clock: &impl Clock, patience: Duration) {
         let deadline = clock.now() + patience;
         while !self.can_place(keyspace) && clock.now() < deadline {

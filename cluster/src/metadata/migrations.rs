@@ -1,15 +1,15 @@
-//! Steps by which the documents of a keyspace get another shape.
+//! Online migrations of the documents in a keyspace.
 //!
 //! ```text
-//!   begin 3 ─▶ every read has the new shape, old and new writers go on, documents are rewritten ─▶ close 3
+//!   begin 3 ─▶ reads return the new shape, old and new writers keep working, documents are backfilled ─▶ close 3
 //!              pause, resume                                       undo ─▶ the same, back to the old shape ─▶ close 3
 //!
 //!   migration/people   {"id":57,"number":3,"changes":[{"move":{...}}],"is_undone":false,"is_paused":false}
 //! ```
 //!
-//! With each turn a new epoch begins, as when members change: a node that has not heard of it finds no quorum.
+//! Begin, undo and close each start an epoch, so a node that has not applied them cannot reach a quorum.
 //!
-//! One step at a time: its record stays when it is closed, without changes, so that numbers go on.
+//! Only one migration is open at a time. A closed one keeps its record, with no changes, so that numbering continues.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,41 +19,41 @@ use super::records::{Conflict, Plan};
 use super::state::Metadata;
 use crate::documents::Reshape;
 
-/// The latest step of a keyspace.
+/// The latest migration of a keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Migration {
-    /// The entry that changed it last.
+    /// The log index that last changed it.
     pub id: u64,
-    /// Which step.
+    /// Sequence number within the keyspace.
     pub number: u32,
-    /// What becomes of old documents; empty when it is closed.
+    /// The transformations applied to old documents; empty once closed.
     pub changes: Vec<Reshape>,
-    /// Whether documents get their old shape back.
+    /// Whether the migration is being rolled back.
     pub is_undone: bool,
-    /// Whether rewriting rests. Reads have the new shape all the same.
+    /// Whether the backfill is paused. Reads still return the target shape.
     pub is_paused: bool,
 }
 
-/// What may become of a step.
+/// An operation on a migration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum MigrationStep {
-    /// Begins the next one.
+    /// Starts the next migration.
     Begin {
-        /// In this order.
+        /// The transformations, in order.
         changes: Vec<Reshape>,
     },
-    /// Rests.
+    /// Pauses the backfill.
     Pause,
-    /// Goes on.
+    /// Resumes the backfill.
     Resume,
-    /// Gives documents their old shape back, or the new one again.
+    /// Reverses the direction: rolls back, or rolls forward again.
     Undo,
-    /// Reads are left as they are from now on.
+    /// Ends the migration. Reads no longer transform documents.
     Close,
 }
 
-/// What has become of a step.
+/// A state transition of a migration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
@@ -71,7 +71,7 @@ pub enum Turn {
 }
 
 impl Migration {
-    /// What makes any document one of the wanted shape.
+    /// The transformations that bring any document into the target shape.
     pub(crate) fn wanted(&self) -> Vec<Reshape> {
         match self.is_undone {
             true => self.changes.iter().rev().map(Reshape::inverse).collect(),
@@ -113,7 +113,7 @@ impl Metadata {
         };
         let number = next.number;
         self.table.put(name, &Migration { id: index, ..next });
-        // A new epoch: no node that serves documents in the shape from before finds a quorum any more.
+        // Start an epoch, so that nodes still serving the previous shape cannot reach a quorum.
         if !matches!(step, MigrationStep::Pause | MigrationStep::Resume)
             && let Some(plan) = self.plan().cloned()
         {

@@ -1,20 +1,19 @@
-//! What the whole cluster must agree on: its members, who holds which partition in which epoch, keyspaces, settings.
+//! Cluster metadata, replicated with Raft: members, partition placement by epoch, keyspaces and settings.
 //!
 //! ```text
-//!   group        a handle for the node; the task that runs its member; questions find the leader
-//!   participant  machine, disk and metadata, in the order that the machine asks for
-//!   store        what must not be forgotten, in an engine of its own      steps    writes that are larger than one batch
-//!   state        commands, and what must hold before each        table    names and documents, with a hash of them all
-//!   outcome      what became of a command, as codes
-//!   records      the words that all of them share                voters   who of the members votes
-//!   disks        how a new disk takes the place of another        moving   how partitions get to other nodes
-//!   keyspaces    how they come, change and go, and what requests need to know of them
-//!   kinds        what their values are, and indexes             check    whether a table read from outside is one
-//!   migrations   how documents get another shape                  version  the cluster version, and its commands
-//!   handover     pending sources and accepted losses              replication   changes of the replication factor
+//!   group        the node's handle, the task that runs its member, and forwarding to the leader
+//!   participant  drives Raft, storage and the state machine in the required order
+//!   store        durable state, in a separate engine        steps        writes larger than one batch
+//!   state        commands and their preconditions           table        named documents, with a hash of them all
+//!   outcome      command results, as codes                  check        validation of a loaded table
+//!   records      shared data types                          voters       choice of voters and learners
+//!   disks        disk replacement                           moving       rebalancing
+//!   keyspaces    keyspace commands and catalog              kinds        data models, indexes and schemas
+//!   migrations   document migrations                        version      the cluster version and its commands
+//!   handover     pending sources and accepted losses        replication  replication factor changes
 //! ```
 //!
-//! Consensus itself is `raft`, which knows nothing of what is agreed on.
+//! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
 
 mod check;
 mod disks;

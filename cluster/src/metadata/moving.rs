@@ -1,14 +1,14 @@
-//! Partitions on their way to other nodes, a few at a time: each step is one change of the replica sets, and ends when whoever gets
-//! something was filled.
+//! Rebalancing: partitions move to other nodes a few at a time. Each step is one replica set change, and ends when every receiver
+//! has streamed its data.
 //!
 //! ```text
-//!   balance            {"evenly":true}                                  what operators want: until every node holds its share
-//!   placement-owners   ["n1","n3",...]                                  who owns each partition, once any has moved
-//!   placement-step     {"moving":{"17":"n4"},"awaited":["n4"],...}      epoch 8: 17 is on its way; in epoch 9 n4 owns it
+//!   balance            {"evenly":true}                                  the operator's goal: every node holds its share
+//!   placement-owners   ["n1","n3",...]                                  the owner of each partition, once any has moved
+//!   placement-step     {"moving":{"17":"n4"},"awaited":["n4"],...}      epoch 8: 17 is moving; in epoch 9 n4 owns it
 //! ```
 //!
-//! The leader proposes each step by what is here, and so does the next one when it is gone. In a newer epoch every receiver
-//! reports again, at once if its replica sets are unchanged. Given up, a step leaves everything where it was.
+//! The leader derives each step from this state alone, so a new leader can continue. In a newer epoch every receiver reports
+//! again, at once if its replica sets are unchanged. An aborted step leaves ownership unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,33 +29,33 @@ pub(super) const BALANCE: &str = "balance";
 pub(super) const OWNERS: &str = "placement-owners";
 pub(super) const STEP: &str = "placement-step";
 
-/// What a node is to hold, in percent of a usual one.
+/// The default node weight, in percent.
 const WEIGHT_USUAL: u32 = 100;
 pub(super) const WEIGHT_MAX: u32 = 1_000;
 
-/// The name of a node's weight; there is none while it is usual.
+/// The name of a node's weight document, which is absent for the default weight.
 pub(super) fn weight_of(node: NodeId) -> String {
     format!("weight/{node}")
 }
 
-/// A step moves so many of all partitions at once.
+/// A step moves at most 1/`PARTS` of all partitions.
 const PARTS: usize = 8;
 
-/// Partitions that are on their way.
+/// The rebalance step in progress.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Step {
-    /// To whom.
+    /// The new owner of each moving partition.
     pub(super) moving: BTreeMap<PartitionId, NodeId>,
-    /// Who gets something. Of keyspaces that are made meanwhile everything is written to both sets, and nobody lacks anything.
+    /// Nodes that must stream data. Keyspaces created during the step need none: all their writes go to both sets.
     awaited: BTreeSet<NodeId>,
-    /// Who has all of it, in this epoch.
+    /// Nodes that have finished streaming in this epoch.
     filled: BTreeSet<NodeId>,
-    /// The sources that these could not read.
+    /// The sources that those nodes could not read.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     unread: BTreeMap<NodeId, Vec<SetSources>>,
 }
 
-/// What has changed about the placement since it was dealt.
+/// How the placement differs from the initial assignment.
 pub(super) fn arrangement(table: &Table) -> Arrangement {
     let moving = table.get(STEP).map(|step: Step| step.moving).unwrap_or_default();
     Arrangement {
@@ -67,7 +67,7 @@ pub(super) fn arrangement(table: &Table) -> Arrangement {
     }
 }
 
-/// The same, as another node tells it: the documents beside that of the plan.
+/// Builds the arrangement from another node's placement documents, excluding the plan.
 pub(super) fn told(documents: BTreeMap<String, serde_json::Value>) -> Option<Arrangement> {
     let mut arrangement = Arrangement::default();
     for (name, document) in documents {
@@ -82,38 +82,38 @@ pub(super) fn told(documents: BTreeMap<String, serde_json::Value>) -> Option<Arr
     Some(arrangement)
 }
 
-/// What a plan comes to.
+/// The projected effect of a rebalance.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Planned {
-    /// Partitions that get another owner.
+    /// Number of partitions that change owner.
     pub partitions: usize,
-    /// Of each member.
+    /// The effect on each member.
     pub nodes: BTreeMap<NodeId, PlannedNode>,
 }
 
-/// Replicas of partitions, as many as keys without a keyspace have.
+/// A node's replica counts in a rebalance, at the default replication factor.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PlannedNode {
-    /// Held now.
+    /// Replicas held now.
     pub held: usize,
-    /// Copied to the node.
+    /// Replicas streamed to the node.
     pub arrive: usize,
-    /// Given away.
+    /// Replicas that the node gives up.
     pub leave: usize,
 }
 
 impl Metadata {
-    /// The metadata that these documents tell of, for whoever has them from a node.
+    /// Builds metadata from documents fetched from a node.
     ///
     /// # Errors
     ///
-    /// A document that this build does not know, or cannot read.
+    /// A document is unknown to this build, or cannot be parsed.
     pub fn told(documents: BTreeMap<String, serde_json::Value>) -> Result<Self, Unreadable> {
         let bytes = |document: serde_json::Value| Bytes::from(document.to_string());
         Self::from_documents(documents.into_iter().map(|(name, document)| (name, bytes(document))).collect())
     }
 
-    /// What would move for this.
+    /// Projects the moves that `balance` would cause.
     pub fn planned(&self, balance: Balance) -> Planned {
         let Some(placement) = self.placement() else { return Planned::default() };
         let (moves, mut owners) = (self.next_moves(balance, true), placement.owners().to_vec());
@@ -136,7 +136,7 @@ impl Metadata {
         Planned { partitions: moves.len(), nodes }
     }
 
-    /// The next epoch begins with this plan: whoever was being filled begins anew.
+    /// Stores the plan of a new epoch. Receivers must report again in that epoch.
     pub(super) fn put_plan(&mut self, plan: &Plan) {
         if let Some(step) = self.table.get::<Step>(STEP) {
             self.table.put(STEP.to_string(), &Step { filled: BTreeSet::new(), unread: BTreeMap::new(), ..step });
@@ -144,12 +144,12 @@ impl Metadata {
         self.table.put("placement".to_string(), plan);
     }
 
-    /// What operators want to be moved.
+    /// The rebalance settings chosen by the operator.
     pub fn balance(&self) -> Balance {
         self.table.get(BALANCE).unwrap_or_default()
     }
 
-    /// Gives a node more, or less, to hold than the others have. Nothing moves before somebody asks for it.
+    /// Sets a node's weight. No data moves until a rebalance is requested.
     pub(super) fn weigh(&mut self, node: NodeId, percent: u32) -> Result<Done, Refused> {
         self.member(node)?;
         if !(1..=WEIGHT_MAX).contains(&percent) {
@@ -172,20 +172,20 @@ impl Metadata {
         Ok(Done::Balance(balance))
     }
 
-    /// What share a node is to hold, in percent of a usual one.
+    /// A node's effective weight in percent; 0 while it is draining.
     fn weight(&self, node: NodeId, member: &Member) -> u32 {
         if member.is_draining { 0 } else { self.table.get(&weight_of(node)).unwrap_or(WEIGHT_USUAL) }
     }
 
-    /// The partitions that are to move next, and to whom: all of the plan, or the beginning of it that is one step.
+    /// The next partitions to move and their new owners: the whole plan if `is_all`, otherwise one step of it.
     pub fn next_moves(&self, balance: Balance, is_all: bool) -> Vec<(PartitionId, NodeId)> {
         let (Some(plan), Some(placement)) = (self.plan(), self.placement()) else { return Vec::new() };
         let members = self.members();
-        // Who was never met cannot take anything yet.
+        // A node that has never been contacted cannot receive partitions yet.
         let is_known = |(node, member): &(&NodeId, &Member)| is_all || member.disk != 0 || plan.nodes.contains(node);
         let weights: BTreeMap<NodeId, u32> =
             members.iter().filter(is_known).map(|(node, member)| (*node, self.weight(*node, member))).collect();
-        // Keys with more replicas than usual need as many nodes.
+        // The highest replication factor sets the minimum number of nodes.
         let most = self.replications().last().copied().unwrap_or(plan.replication);
         if balance.is_paused || weights.values().filter(|weight| **weight > 0).count() < most {
             return Vec::new();
@@ -196,11 +196,11 @@ impl Metadata {
         moves(&owners, placement.zones(), (plan.replication, owners_min), &weights, balance.evenly, step)
     }
 
-    /// What the leader is to propose, if anything is to move.
+    /// The next rebalance command for the leader to propose, if any.
     pub(super) fn next_step(&self) -> Option<Command> {
         let (balance, members) = (self.balance(), self.members());
         if let Some(Step { moving, awaited, .. }) = self.table.get(STEP) {
-            // Nothing goes to whoever is leaving.
+            // Never move partitions to a draining node.
             let is_vain = moving.values().any(|to| members.get(to).is_none_or(|member| member.is_draining));
             // A resize must not keep a node from being replaced.
             let is_vain = is_vain || (moving.is_empty() && !self.may_resize());
@@ -221,7 +221,7 @@ impl Metadata {
         }
         match (to.is_empty(), balance.evenly) {
             (false, _) => Some(Command::MovePartitions { after_epoch: self.plan()?.epoch, to }),
-            // A member that was added just now is met in a moment.
+            // Wait for first contact with a newly added member.
             (true, true) if members.values().any(|member| member.disk == 0 && !member.is_draining) => None,
             // Every node holds its share.
             (true, true) => Some(Command::Balance(Balance::default())),
@@ -242,8 +242,8 @@ impl Metadata {
         self.table.put(STEP.to_string(), &Step { moving, awaited, ..Step::default() });
     }
 
-    /// Whether one of these nodes has a new disk, which must be filled before it takes more: it would wait for what leaves it, and the
-    /// step for it.
+    /// Whether any of these nodes is rebuilding a disk. The rebuild must finish before the node receives more partitions, or the
+    /// rebuild and the step would wait for each other.
     pub(super) fn is_any_filling(&self, nodes: &BTreeSet<NodeId>) -> bool {
         let Some(placement) = self.placement() else { return false };
         let is_filling =
@@ -251,7 +251,7 @@ impl Metadata {
         nodes.iter().any(is_filling)
     }
 
-    /// The nodes that must be filled when these partitions go to these owners.
+    /// The nodes that must stream data if these partitions move to these owners.
     fn arrivals(&self, to: &BTreeMap<PartitionId, NodeId>) -> Result<BTreeSet<NodeId>, Refused> {
         let before = self.plan().cloned().ok_or(Refused::NoCluster)?;
         let plan = Plan { nodes: nodes(before.nodes.iter().chain(to.values())), ..before };
@@ -287,12 +287,12 @@ impl Metadata {
         self.put_step(to.clone(), awaited);
         self.put_plan(&plan);
         self.look_again();
-        // Where nobody lacks anything, there is nothing to wait for.
+        // The step ends at once if no node needs data.
         self.end_step_when_filled(plan);
         Ok(Done::Moving(to.len()))
     }
 
-    /// A node has all that arrives there.
+    /// Records that a node has streamed all its incoming partitions.
     pub(super) fn partitions_filled(
         &mut self,
         node: NodeId,
@@ -305,7 +305,7 @@ impl Metadata {
         if plan.epoch != epoch {
             return Err(Refused::StalePlan { plan: epoch, epoch: plan.epoch });
         }
-        // A disk that is new itself is filled first: it would serve in the place of the one before, which has none of this.
+        // A replacement disk must be rebuilt first: reads still count on its predecessor, which has none of this data.
         if self.member(node)?.disk != disk || self.placement().is_some_and(|placement| placement.is_filling(node, disk))
         {
             return Err(Refused::OtherDisk(node));
@@ -329,7 +329,7 @@ impl Metadata {
         }
     }
 
-    /// Leaves everything where it is.
+    /// Aborts the current step, leaving ownership unchanged.
     pub(super) fn give_up_moving(&mut self) -> Result<Done, Refused> {
         let (plan, placement) = self.plan().cloned().zip(self.placement()).ok_or(Refused::NoCluster)?;
         self.table.get::<Step>(STEP).ok_or(Refused::NothingMoves)?;
@@ -346,7 +346,7 @@ impl Metadata {
     }
 }
 
-/// Each once, ordered.
+/// Sorts and deduplicates.
 fn nodes<'n>(nodes: impl IntoIterator<Item = &'n NodeId>) -> Vec<NodeId> {
     nodes.into_iter().copied().collect::<BTreeSet<_>>().into_iter().collect()
 }

@@ -1,11 +1,11 @@
-//! What became of a command, as codes: two builds that word it differently still come to the same table.
+//! Command results, stored as codes so that builds with different message text still compute the same table.
 //!
 //! ```text
 //!   client/...   {"sequence":9,"index":41,"refused":{"code":"no_such_node","of":"n9"}}        shown as: n9 is not a member: ...
 //!   change/...   {"at_micros":...,"epoch":1,"done":{"code":"met","of":"n4"}}                  shown as: n4 was met
 //! ```
 //!
-//! Up to [`RULES`] 1 the words themselves were kept, and they stay as they are in tables of that time: members compare these.
+//! Version 1 (see [`RULES`]) stored the message text itself. Such entries must stay unchanged, because members compare their tables.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,13 +18,13 @@ use crate::cells::LayoutError;
 use crate::ring::{PartitionId, PlacementError};
 use crate::world::NodeId;
 
-/// The cluster version up to which a leader upgrades by itself (see `version.rs`).
+/// The highest cluster version that a leader upgrades to automatically (see `version.rs`).
 pub(super) const RULES: u32 = 2;
 
-/// The version of a new cluster with an older build among its founders: all of them must come to the same table.
+/// The version of a new cluster that has an older build among its bootstrap members, which must all compute the same table.
 pub(super) const FOUNDED_RULES: u32 = 2;
 
-/// Why something was not changed.
+/// Why a command was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "code", content = "of", rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
@@ -126,7 +126,7 @@ pub enum Refused {
     TooFewNodes(usize, usize),
     #[error("`{0}` is not a level: one, quorum, local_quorum, all, or a number up to the replication")]
     BadLevel(String),
-    // Of earlier versions: now it opens by itself.
+    // Only produced by earlier versions: gates now open automatically.
     #[error("`{0}` was closed, because not every node knew it: ask again")]
     GateClosed(String),
     #[error("how versions of `{0}` are brought together is settled when it is made: make another keyspace")]
@@ -147,7 +147,7 @@ pub enum Refused {
     OtherRules { asked: u32, rules: u32 },
 }
 
-/// What a command has changed.
+/// The effect of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "code", content = "of", rename_all = "snake_case")]
 #[allow(missing_docs, reason = "each says what it is")]
@@ -210,7 +210,7 @@ pub enum Done {
     Migrated(String, u32, Turn),
     #[error("index {1} of {0} was removed")]
     IndexRemoved(String, String),
-    /// Its name, the beginning of its value, and whether there is more of it.
+    /// The setting's name, a prefix of its value, and whether the value was truncated.
     #[error("{0} is `{1}`{more}", more = if *.2 { "..." } else { "" })]
     Set(String, String, bool),
     #[error("{0} is gone")]
@@ -223,10 +223,10 @@ pub enum Done {
     Rules(u32),
 }
 
-/// What is remembered of one refusal, at most: there may be one for each of many thousand clients.
+/// Maximum stored size of one rejection. There may be one for each of many thousands of clients.
 const REFUSAL_BYTES_MAX: usize = 512;
 
-/// Why a command was refused, as it is remembered for whoever asks again.
+/// A rejection as stored, to answer retries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Reason {
@@ -239,7 +239,7 @@ impl Reason {
         if rules < 2 {
             return Self::Words(refused.to_string());
         }
-        // Most codes are short; some repeat what was asked for.
+        // Most codes are short, but some echo the request.
         let length = serde_json::to_vec(refused).map_or(0, |code| code.len());
         if length <= REFUSAL_BYTES_MAX {
             return Self::Code(refused.clone());
@@ -255,7 +255,7 @@ impl Reason {
     }
 }
 
-/// A line of history as it is stored.
+/// A stored history entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StoredChange {
     pub(super) at_micros: u64,
@@ -266,7 +266,7 @@ pub(super) struct StoredChange {
     pub(super) done: Option<Done>,
 }
 
-/// A document as it is told: a line of history says in words what it is, as it always has.
+/// Prepares a document for a reply. History entries gain the `what` text that clients expect.
 pub(super) fn told(name: &str, mut document: serde_json::Value) -> serde_json::Value {
     if name.starts_with("change/")
         && let Some(fields) = document.as_object_mut()

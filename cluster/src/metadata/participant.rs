@@ -1,14 +1,14 @@
-//! One member of the metadata group: the consensus machine, its disk, and the metadata that both agree on.
+//! One member of the metadata Raft group: it drives the Raft machine, its storage and the replicated metadata.
 //!
 //! ```text
-//!   inbox ─▶ everything that came meanwhile ─▶ machine ─▶ messages ─▶ one write, one sync ─▶ replies ─▶ apply ─▶ answers
-//!                                                 ▲                          │
-//!                                                 ╰──────── persisted ───────╯
+//!   inbox ─▶ batch of queued events ─▶ machine ─▶ messages ─▶ one write, one sync ─▶ replies ─▶ apply ─▶ client responses
+//!                                         ▲                          │
+//!                                         ╰──────── persisted ───────╯
 //! ```
 //!
-//! Nothing is said before what it promises is durable; nothing is applied before it is durable here. Messages come and go while
-//! the disk is busy; whatever they leave to be written goes with the next write, as does what was applied, together with the
-//! number of the last entry that it reflects.
+//! A reply is sent only once the state that it promises is durable, and an entry is applied only once it is durable locally.
+//! Messages are still processed while a write is in flight. Their changes go into the next write, as do the applied documents and
+//! the applied index.
 
 mod addresses;
 mod disk;
@@ -41,36 +41,36 @@ use crate::ring::Placement;
 use crate::wire::{self, GroupMessage, SPEAK_VERSION, Said};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// Between two ticks of the machine. An election begins after ten to twenty without a leader.
+/// The Raft tick interval. An election starts after 10 to 20 ticks without a leader.
 pub(super) const TICK: Duration = Duration::from_millis(100);
 
-/// Entries behind the snapshot, at which a new one is made.
+/// Number of entries after the snapshot that triggers a new one.
 const LOG_ENTRIES_MAX: u64 = 8_192;
 
-/// Entries between two comparisons of the members' states.
+/// Number of entries between comparisons of the members' state hashes.
 const COMPARED_EVERY: u64 = 1_024;
 
-/// What a member is told.
+/// An input to the member.
 pub(super) enum Event {
-    /// A message of another member.
+    /// A message from another member.
     Message(NodeId, Box<GroupMessage>),
-    /// A node that a message was not meant for.
+    /// A node's identity, returned for a probe or a misaddressed message.
     Stranger(NodeId, wire::Stranger),
-    /// This disk is a copy of an older one: it forgets what it knows, and tells its new number.
+    /// This disk is a stale copy: discard its state and return a new disk id.
     BeginAnew(oneshot::Sender<u64>),
-    /// The node has a file that names the members of its cluster.
+    /// The cluster's members, from the configuration file.
     File(NodesOfFile),
-    /// Where the node's file says that it listens, and where the others do.
+    /// The addresses from the configuration file, including this node's own.
     Addresses(BTreeMap<NodeId, String>),
-    /// Somebody asks.
+    /// A metadata request.
     Ask(Box<Ask>),
-    /// The disk is about to be copied, and is to have all that was applied.
+    /// Persist all applied state, before a backup copies the disk.
     Keep(oneshot::Sender<()>),
-    /// The node is closed.
+    /// Shut down.
     Close(oneshot::Sender<Result<(), engine::Error>>),
 }
 
-/// A question, and where the answer goes.
+/// A request and its reply channel.
 pub(super) struct Ask {
     pub(super) request: Request,
     pub(super) client: u64,
@@ -79,14 +79,14 @@ pub(super) struct Ask {
     pub(super) reply: oneshot::Sender<Reply>,
 }
 
-/// A read that waits for the machine's word, or for an entry.
+/// A read that is waiting for its read index to be confirmed or applied.
 struct Read {
     prefix: String,
     after: String,
     reply: oneshot::Sender<Reply>,
 }
 
-/// Why a member takes no part any more.
+/// Why a member has stopped.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Stopped {
     #[error("{0}")]
@@ -97,7 +97,7 @@ pub(super) enum Stopped {
     Unreadable(#[from] super::table::Unreadable),
 }
 
-/// See the module.
+/// A member of the metadata group. See the module docs.
 pub(super) struct Participant<W: ClusterWorld> {
     world: W,
     node: NodeId,
@@ -106,56 +106,56 @@ pub(super) struct Participant<W: ClusterWorld> {
     is_new: bool,
     machine: Machine,
     store: Store<W>,
-    /// What the disk is busy with.
+    /// The write in flight.
     writing: Option<Writing>,
     metadata: Metadata,
     members: BTreeMap<NodeId, Member>,
     applied: u64,
-    /// The last entry whose state was to be compared, while this node led.
+    /// The last index at which this node, as leader, proposed a state comparison.
     compared: u64,
-    /// Hashes of the metadata after the last entries.
+    /// Metadata hashes at recent log indexes.
     hashes: BTreeMap<u64, u64>,
     outputs: Outputs,
     /// Changes to be proposed together.
     proposals: Vec<(Bytes, oneshot::Sender<Reply>)>,
-    /// Changes that are in the log: their entries' terms, and who waits.
+    /// Proposed changes by log index, with the entry's term and the reply channel.
     proposed: BTreeMap<u64, (u64, oneshot::Sender<Reply>)>,
     reads: BTreeMap<u64, Read>,
     reads_begun: u64,
-    /// The entry behind which this leader asks again for what the group has not made yet.
+    /// The index that must be applied before this leader proposes another change of its own.
     asked: u64,
-    /// Members whose disks are not those that were known: what they have now.
+    /// The reported identity of members whose disk differs from the recorded one.
     strangers: BTreeMap<NodeId, Stranger>,
-    /// When each other node was last heard of, and the disk that asked for something last: the answers go there.
+    /// When each node was last heard from, and the disk of its last request, which responses are addressed to.
     heard: BTreeMap<NodeId, (Instant, u64)>,
-    /// Something was applied that the node waits for: it is written at once.
+    /// Whether an applied change must be persisted at once, because the node depends on it.
     is_urgent: bool,
-    /// Whom this node heard lead last, and when; or that it was told to lead itself.
+    /// The last leader heard from, and when. `is_called` is set by a leadership transfer to this node.
     led_by: Option<(NodeId, Instant)>,
     began: Instant,
     is_called: bool,
-    /// While it leads: since when, and why.
+    /// While this node leads: when and why it was elected.
     elected: Option<String>,
-    /// A cluster that is to be founded here, and who asks.
+    /// A pending bootstrap request.
     founding: Option<(Founding, oneshot::Sender<Reply>)>,
-    /// Who has asked this node to go on without most voters.
+    /// A pending request to recover from quorum loss.
     recovering: Option<oneshot::Sender<Reply>>,
-    /// Who has found out that this disk is a copy.
+    /// A pending request to reset this disk, which is a stale copy.
     beginning_anew: Option<oneshot::Sender<u64>>,
-    /// Who waits until the disk has all that was applied.
+    /// Callers waiting for all applied state to be persisted.
     copying: Vec<oneshot::Sender<()>>,
     addresses: Addresses,
-    /// What this node knows of a cluster that it was backed up in, until one has taken it in.
+    /// State of a node restored from a backup, until it rejoins a cluster.
     restored: Option<Restored>,
-    /// The file by which a cluster is to be founded, as long as there is none.
+    /// State of a bootstrap from the configuration file, until there is a cluster.
     by_file: Option<ByFile>,
-    /// How this node's cluster was founded by its file, for the others that it names; empty when it was not, or in another life.
+    /// The encoded bootstrap record, for the other nodes in the file. Empty unless this process bootstrapped from the file.
     founded: Bytes,
     rng: Rng,
     settings: Settings,
-    /// Entries behind the snapshot, at which a new one is made.
+    /// Number of entries after the snapshot that triggers a new one.
     log_entries_max: u64,
-    /// Entries between two comparisons of the members' states.
+    /// Number of entries between comparisons of the members' state hashes.
     compared_every: u64,
 }
 
@@ -169,7 +169,7 @@ impl<W: ClusterWorld> Participant<W> {
         store: Store<W>,
     ) -> Self {
         let rng = world.rng("elections");
-        // Both are rare where nobody makes thousands of changes. A node asks once a life, so an active site always fires.
+        // Both normally take thousands of changes. The site is evaluated once per process, so an active site always fires.
         let is_hasty =
             world.buggify().fires_one_in(1, "the metadata's log is cut early, and its states often compared");
         let (log_entries_max, compared_every) = if is_hasty { (8, 8) } else { (LOG_ENTRIES_MAX, COMPARED_EVERY) };
@@ -225,14 +225,14 @@ impl<W: ClusterWorld> Participant<W> {
         &self.metadata
     }
 
-    /// Who holds what, once the metadata knows this disk: before that it would take itself for the one before.
+    /// The placement, once the metadata records this disk. Before that, the node would mistake itself for its previous disk.
     pub(super) fn placement(&self) -> Option<Placement> {
         let is_other = |member: &Member| member.disk != 0 && member.disk != self.identity.disk;
         let is_unknown = self.restored.is_some() || self.members.get(&self.node).is_some_and(is_other);
         if is_unknown { None } else { self.metadata.placement() }
     }
 
-    /// Founds the cluster that this node was asked to be a founder of.
+    /// Handles a pending bootstrap request.
     async fn found(&mut self) -> Result<(), Stopped> {
         let Some((founding, reply)) = self.founding.take() else { return Ok(()) };
         while self.writing.is_some() {
@@ -242,7 +242,7 @@ impl<W: ClusterWorld> Participant<W> {
         let refused = match self.identity.cluster {
             0 if own == Some(self.identity.disk) => None,
             0 => Some(Reply::Refused(format!("{} is not who it was said to be: look at it again", self.node))),
-            // Another founder leads already, and was here first: the beginning comes from there.
+            // Another bootstrap member is already leader and reached this node first. It will send the initial state.
             cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
             cluster => Some(Reply::Refused(format!("{} belongs to cluster {cluster:016x} already", self.node))),
         };
@@ -265,13 +265,13 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// The members are those of the metadata now; the network must know where they listen.
+    /// Reloads the members from the metadata and passes their addresses to the network.
     fn meet_members(&mut self) {
         self.members = self.metadata.members();
         self.reach_members();
     }
 
-    /// Takes what happened; what follows from it is done by `carry_out`.
+    /// Processes an event. `carry_out` performs the resulting work.
     pub(super) fn take(&mut self, event: Event) {
         match event {
             Event::Message(from, message) => self.hear(from, *message),
@@ -286,7 +286,7 @@ impl<W: ClusterWorld> Participant<W> {
             Event::BeginAnew(done) => self.beginning_anew = Some(done),
             Event::File(file) => {
                 self.by_file = Some(ByFile::new(file));
-                // A node that is alone in its file need not wait.
+                // A node that is alone in its file can bootstrap at once.
                 self.found_by_file();
             }
             Event::Addresses(addresses) => self.read_file(addresses),
@@ -297,17 +297,17 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn hear(&mut self, from: NodeId, message: GroupMessage) {
-        // A member that only wants to know who is there says where it is; in other messages it is what the group had said.
+        // A probe carries the sender's current address. Other messages only repeat the address in the metadata.
         if !message.address.is_empty() && (message.said.is_none() || !self.members.contains_key(&from)) {
             self.hear_address(from, message.from_disk, &message.address);
         }
         if message.to_disk == self.identity.disk && message.follows != 0 && message.follows == self.identity.cluster {
-            // Most voters were gone, and whoever says this has gone on: what it knows takes the place of what is here.
+            // The sender recovered the cluster after quorum loss. Its state replaces this node's.
             (self.identity.cluster, self.is_new) = (message.cluster, true);
         }
         let is_known = message.cluster == self.identity.cluster || self.identity.cluster == 0;
         if message.to_disk != self.identity.disk || !is_known || message.said.is_none() {
-            // Whoever meant somebody else must know: above all a leader that counts on a disk that is gone.
+            // Tell the sender who is really here. Above all, a leader must learn that a disk it counts on is gone.
             let Identity { cluster, disk } = self.identity;
             let founding = if message.cluster == 0 { self.founded.clone() } else { Bytes::new() };
             let restored = self.restored.as_ref().map(Restored::to_wire);
@@ -323,8 +323,8 @@ impl<W: ClusterWorld> Participant<W> {
         }
         let now = self.world.clock().now();
         if message.is_answer() {
-            // An answer counts for the disk that the question was for. Questions of a disk that this node has not heard of
-            // are as good as any: it may be behind.
+            // A response counts only if it comes from the disk that the request was sent to. Requests from an unknown disk are
+            // accepted, because this node's metadata may be stale.
             if self.members.get(&from).is_some_and(|member| member.disk != message.from_disk) {
                 return;
             }
@@ -334,7 +334,7 @@ impl<W: ClusterWorld> Participant<W> {
         let disk = self.heard.get(&from).map_or(message.from_disk, |(_, disk)| *disk);
         self.heard.insert(from, (now, disk));
         if self.identity.cluster == 0 {
-            // Its leader has asked for this very disk: this node has a cluster now.
+            // A leader addressed this exact disk, so this node joins its cluster.
             (self.identity.cluster, self.is_new) = (message.cluster, true);
         }
         match &message.said {
@@ -361,23 +361,22 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Whether a node may be taken in: it belongs to nobody else. One of the cluster that this one went on from was away meanwhile, or
-    /// was restored from a backup of that time.
+    /// Whether a node may join: it supports the cluster version and belongs to no other cluster. A node from the cluster that this
+    /// one was recovered from may join; it was down during the recovery, or restored from an earlier backup.
     fn is_free(&self, stranger: &Stranger) -> bool {
         [0, self.identity.cluster, self.metadata.follows()].contains(&stranger.cluster)
             && self.metadata.admits_build(stranger.speaks)
     }
 
-    /// A change that the leader itself wants. Asked for again and again until it is made, so nobody waits for it.
+    /// Proposes a change on the leader's own behalf. Callers retry until it is applied, so the reply is discarded.
     fn propose_own(&mut self, command: Command) {
-        // Whatever was asked for by another leader, or another life of this one, is another client's.
+        // A fresh client id avoids collisions with proposals from other leaders and earlier incarnations.
         let (client, sequence) = (self.rng.next_u64(), 1);
         let since = self.applied;
         let (reply, _) = oneshot::channel();
         self.ask(Ask { request: Request::Change(command), client, sequence, since, reply });
     }
 
-    /// Time passes.
     pub(super) fn tick(&mut self) {
         self.found_by_file();
         self.ask_restored();
@@ -387,7 +386,7 @@ impl<W: ClusterWorld> Participant<W> {
         if !self.machine.is_leader() {
             return self.strangers.clear();
         }
-        // A member that was never met, or was met with another disk, is asked who it is.
+        // Probe members that were never contacted or that reported a different disk.
         for (node, member) in &self.members {
             if *node != self.node && (member.disk == 0 || self.strangers.contains_key(node)) {
                 let ask = GroupMessage {
@@ -407,7 +406,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.strangers.retain(|node, stranger| members.get(node).is_some_and(|member| member.disk != stranger.disk));
         let strangers = self.strangers.keys().copied().collect();
         if let Some(next) = next_membership(&self.members, &strangers, &self.machine.status()) {
-            // A change that is under way, or a leader that has just begun, is asked again at the next tick.
+            // If a change is in progress or the leader is new, retry on the next tick.
             if let Ok(outputs) = self.machine.change(next) {
                 self.outputs.and_then(outputs);
             }
@@ -429,12 +428,12 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Whether what this leader asked for last was applied, or never came into the log.
+    /// Whether this leader's last proposal of its own was applied, or never entered the log.
     fn has_heard_its_own(&self) -> bool {
         self.applied >= self.asked.min(self.machine.status().last_index)
     }
 
-    /// Takes back a member with another disk, as soon as the group has gone on without the one that was known.
+    /// Readmits a member with a new disk, once its old disk has left the Raft membership.
     fn take_back(&mut self) {
         let (last, membership) = (self.machine.status().last_index, self.machine.status().membership);
         let is_out = |node| !membership.nodes().contains(node);
@@ -448,9 +447,9 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Does everything that follows from what was taken.
+    /// Performs all work that results from the processed events.
     ///
-    /// `is_due`: what was applied is written now, and not with whatever is written next.
+    /// If `is_due`, applied state is persisted now instead of with the next write.
     pub(super) async fn carry_out(&mut self, is_due: bool) -> Result<(), Stopped> {
         self.found().await?;
         self.keep_address().await?;
@@ -469,7 +468,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.answer_reads();
         self.note_election();
         if !self.machine.is_leader() {
-            // Another leader may keep those entries, or not: whoever asked asks again, with the same number.
+            // The next leader may or may not keep these entries. Clients retry with the same sequence number.
             for (_, (_, reply)) in std::mem::take(&mut self.proposed) {
                 let _ = reply.send(Reply::Again("the leader has changed".to_string()));
             }
@@ -505,7 +504,7 @@ impl<W: ClusterWorld> Participant<W> {
             } else {
                 self.members.get(&message.to).map(|member| member.disk)
             };
-            // Who was never met cannot be meant.
+            // A member that was never contacted has no disk id to address.
             let Some(to_disk) = to_disk.filter(|disk| *disk != 0) else { continue };
             (body.to_disk, body.follows) = (to_disk, self.metadata.follows());
             if !body.is_answer() {
@@ -538,12 +537,12 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Where this node listens.
+    /// This node's address in the metadata.
     fn address(&self) -> String {
         self.members.get(&self.node).map(|member| member.address.clone()).unwrap_or_default()
     }
 
-    /// Applies what is committed, and durable here.
+    /// Applies the entries that are committed and locally durable.
     fn apply_all(&mut self) -> Result<(), Stopped> {
         while self.applied < self.machine.applicable() {
             let index = self.applied + 1;
@@ -581,7 +580,7 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Answers the reads that see all that they must.
+    /// Answers the reads whose read index has been applied.
     fn answer_reads(&mut self) {
         for ready in std::mem::take(&mut self.outputs.reads) {
             if ready.index.is_some_and(|index| index > self.applied) {

@@ -1,7 +1,7 @@
-//! The documents of the metadata, and what may be asked for: the words that operators, nodes and the disk share.
+//! The metadata's documents, commands and requests, as shared by operators, nodes and storage.
 //!
-//! Fields are only ever added, with a default: an older document is read by a newer build. A command with something that a
-//! build does not know is not skipped but stops it, for it could not agree with the others any more.
+//! Fields are only ever added, with a default, so that a newer build can read older documents. A build that cannot parse a command
+//! stops instead of skipping it, because its state would diverge.
 
 use std::collections::BTreeMap;
 
@@ -14,84 +14,84 @@ use crate::documents::IndexOn;
 use crate::ring::PartitionId;
 use crate::world::NodeId;
 
-/// A node as the cluster knows it.
+/// A cluster member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Where it listens: `host:port`.
+    /// Its address, as `host:port`.
     pub address: String,
-    /// The number that its data directory drew when it was made; 0 until the node was met.
+    /// The random id of its data directory; 0 until first contact.
     pub disk: u64,
-    /// The newest version of the messages that it speaks.
+    /// The highest protocol version that it supports.
     #[serde(default)]
     pub speaks: u32,
-    /// It is to leave, and gets nothing new.
+    /// Whether it is being drained. It receives no new partitions.
     #[serde(default)]
     pub is_draining: bool,
-    /// Nodes in one zone are likely to fail together: `eu/a` is the zone a of the data centre eu. Empty for a zone of its own.
+    /// Its failure domain: `eu/a` is zone `a` of data centre `eu`. If empty, the node is its own zone.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub zone: String,
 }
 
-/// What a new cluster begins with.
+/// The bootstrap configuration of a new cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Founding {
-    /// The number that tells it from every other cluster; not 0.
+    /// The unique cluster id; never 0.
     pub cluster: u64,
-    /// Its first members.
+    /// The initial members.
     pub members: BTreeMap<NodeId, Member>,
-    /// N.
+    /// The default replication factor (N).
     pub replication: usize,
-    /// Arcs of the ring, for ever.
+    /// The number of ring partitions. It cannot be changed later.
     pub partitions: u32,
 }
 
-/// Who holds which partition: what [`crate::ring::Placement`] is computed from.
+/// The inputs from which [`crate::ring::Placement`] is computed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
-    /// Its number. Requests of another one are refused.
+    /// The placement epoch. Requests from another epoch are rejected.
     pub epoch: u64,
-    /// N: replicas of each key.
+    /// The default replication factor (N).
     pub replication: usize,
-    /// Arcs of the ring.
+    /// The number of ring partitions.
     pub partitions: u32,
-    /// The nodes that hold them.
+    /// The nodes that own partitions.
     pub nodes: Vec<NodeId>,
 }
 
-/// How versions that do not know of each other are brought together.
+/// How concurrent versions are resolved.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Conflict {
-    /// The newest stamp wins.
+    /// Last write wins, by timestamp.
     #[default]
     Lww,
-    /// All are kept.
+    /// Concurrent versions are kept as siblings.
     Siblings,
-    /// There are none: writes of a key are agreed on.
+    /// Writes go through per-key consensus (CASPaxos), so there are no conflicts.
     Linearizable,
 }
 
 /// A keyspace and its defaults.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keyspace {
-    /// The number in front of its keys. The cluster gives it: in a command it means nothing.
+    /// The id that prefixes its keys. Assigned by the cluster; ignored in commands.
     #[serde(default)]
     pub id: u32,
-    /// N: replicas of each key.
+    /// The replication factor (N).
     pub replication: usize,
     /// See [`Conflict`].
     #[serde(default)]
     pub conflict: Conflict,
-    /// The level of writes that name none: `one`, `quorum`, `local_quorum`, `all`, or a number.
+    /// The default write consistency level: `one`, `quorum`, `local_quorum`, `all`, or a number.
     #[serde(default = "quorum")]
     pub write: String,
-    /// The level of reads that name none.
+    /// The default read consistency level.
     #[serde(default = "quorum")]
     pub read: String,
 }
 
 impl Default for Keyspace {
-    /// As those of most clusters: three replicas, of which two must answer.
+    /// Three replicas, with quorum reads and writes.
     fn default() -> Self {
         Self { id: 0, replication: 3, conflict: Conflict::Lww, write: quorum(), read: quorum() }
     }
@@ -101,242 +101,242 @@ fn quorum() -> String {
     "quorum".to_string()
 }
 
-/// A setting of the whole cluster.
+/// A cluster-wide setting.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setting {
     /// Its value.
     pub value: String,
-    /// The entry that wrote it.
+    /// The log index that wrote it.
     pub index: u64,
 }
 
-/// What operators want to be moved. What nodes hold that are leaving moves in any case, unless all of it is paused.
+/// The operator's rebalance settings. Draining nodes are always emptied, unless rebalancing is paused.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Balance {
-    /// Until every node holds its share.
+    /// Move partitions until every node holds its share.
     #[serde(default)]
     pub evenly: bool,
-    /// Nothing new begins to move.
+    /// Start no new moves.
     #[serde(default)]
     pub is_paused: bool,
 }
 
-/// One change of the metadata.
+/// An entry of the metadata history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// When it was asked for, in microseconds since 1970, by the clock of the node that led.
+    /// When it was proposed, in microseconds since the Unix epoch, by the leader's clock.
     pub at_micros: u64,
-    /// The epoch since.
+    /// The placement epoch after the change.
     pub epoch: u64,
-    /// For people.
+    /// A human-readable description.
     pub what: String,
 }
 
-/// What a setting must be for a change of it.
+/// The precondition of a compare-and-set on a setting.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ExpectedSetting {
-    /// Not there.
+    /// The setting does not exist.
     Absent,
-    /// This.
+    /// The setting has this value.
     Value(String),
-    /// Written by this entry.
+    /// The setting was last written at this log index.
     At(u64),
 }
 
-/// A change of what the cluster agrees on.
+/// A change to the metadata.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Command {
-    /// Makes a node a member. It holds nothing until a plan gives it partitions.
+    /// Adds a member. It holds no data until it is assigned partitions.
     AddNode {
-        /// Its name.
+        /// The node's id.
         node: NodeId,
-        /// Where it listens.
+        /// Its address.
         address: String,
     },
-    /// Makes a node a member that is in a zone.
+    /// Adds a member in a zone.
     AddNodeInZone {
-        /// Its name.
+        /// The node's id.
         node: NodeId,
-        /// Where it listens.
+        /// Its address.
         address: String,
         /// See [`Member::zone`].
         zone: String,
     },
-    /// Says in which zone a node is that holds nothing.
+    /// Sets the zone of a node that holds no partitions.
     SetZone {
-        /// Which.
+        /// The node.
         node: NodeId,
         /// See [`Member::zone`].
         zone: String,
     },
-    /// Begins to take a node out.
+    /// Starts draining a node.
     DrainNode {
-        /// Which.
+        /// The node.
         node: NodeId,
     },
-    /// Keeps a node that was leaving.
+    /// Cancels a drain.
     ResumeNode {
-        /// Which.
+        /// The node.
         node: NodeId,
     },
-    /// Lets go of a node that holds nothing.
+    /// Removes a node that holds no partitions.
     RemoveNode {
-        /// Which.
+        /// The node.
         node: NodeId,
     },
-    /// A node was met, or has lost its disk and is to be taken back with a new one.
+    /// Records a node's disk on first contact. Older builds also use it to readmit a node with a new disk.
     KnowDisk {
-        /// Which.
+        /// The node.
         node: NodeId,
-        /// Its disk.
+        /// Its disk id.
         disk: u64,
-        /// The one that was known; 0 for none.
+        /// The previously recorded disk id; 0 for none.
         instead_of: u64,
-        /// The newest version of the messages that it speaks.
+        /// The highest protocol version that the node supports.
         speaks: u32,
     },
-    /// A node has another disk than the one that was known: it is filled before it answers.
+    /// Replaces a node's disk. The new disk is rebuilt before it serves reads.
     ReplaceDisk {
-        /// Which.
+        /// The node.
         node: NodeId,
-        /// Its disk.
+        /// The new disk id.
         disk: u64,
-        /// The one that was known.
+        /// The previously recorded disk id.
         instead_of: u64,
-        /// The newest version of the messages that it speaks.
+        /// The highest protocol version that the node supports.
         speaks: u32,
     },
-    /// A node listens at another address than the one that was known.
+    /// Changes a node's address.
     MoveNode {
-        /// Which.
+        /// The node.
         node: NodeId,
-        /// Where the others reach it now, as `host:port`.
+        /// The new address, as `host:port`.
         address: String,
-        /// The one that was known; empty for none.
+        /// The previously recorded address; empty for none.
         instead_of: String,
     },
-    /// A disk was started, so often in all. One that was started as often before is a copy of what it was then.
+    /// Records a new incarnation of a disk. A repeated incarnation number reveals a stale copy.
     DiskStarted {
-        /// Whose.
+        /// The node.
         node: NodeId,
-        /// Which.
+        /// The disk id.
         disk: u64,
-        /// How often, this time included.
+        /// The incarnation number: how many times the disk was started, including this time.
         starts: u64,
-        /// A number that the process has drawn: what it has told already is no other start.
+        /// A random process id, which distinguishes a retry from another start.
         by: u64,
-        /// The newest version of the messages that it speaks; 0 when it does not say.
+        /// The highest protocol version that the node supports; 0 if not reported.
         #[serde(default)]
         speaks: u32,
     },
-    /// A new disk was filled.
+    /// Reports that a new disk has been rebuilt.
     DiskFilled {
-        /// Whose.
+        /// The node.
         node: NodeId,
-        /// Which.
+        /// The disk id.
         disk: u64,
-        /// The epoch in which it was.
+        /// The epoch in which the rebuild finished.
         epoch: u64,
     },
-    /// A node is to hold another share than the others.
+    /// Sets a node's weight.
     Weigh {
-        /// Which.
+        /// The node.
         node: NodeId,
-        /// Of what a usual node holds.
+        /// Its share, in percent of the default.
         percent: u32,
     },
-    /// Changes what is to move.
+    /// Changes the rebalance settings.
     Balance(Balance),
-    /// Partitions get other owners: whoever is to hold them is filled first.
+    /// Starts moving partitions. New replicas stream the data before they take over.
     MovePartitions {
-        /// The epoch that it was decided for.
+        /// The epoch that the move was planned for.
         after_epoch: u64,
         /// The new owners.
         to: BTreeMap<PartitionId, NodeId>,
     },
-    /// A node has all that is on its way to it.
+    /// Reports that a node has streamed all its incoming partitions.
     PartitionsFilled {
-        /// Which.
+        /// The node.
         node: NodeId,
-        /// Its disk.
+        /// Its disk id.
         disk: u64,
-        /// The epoch in which it was filled.
+        /// The epoch in which streaming finished.
         epoch: u64,
     },
-    /// What is on its way stays where it is.
+    /// Aborts the moves in progress.
     GiveUpMoving,
-    /// Lets a new disk serve that cannot be filled: what only the old one had is lost.
+    /// Lets a new disk serve without a complete rebuild. Data held only by the old disk is lost.
     AcceptLoss {
-        /// Whose.
+        /// The node.
         node: NodeId,
     },
-    /// Has newer rules apply to the entries behind this one: the next version.
+    /// Raises the cluster version by one for all later entries.
     Rules {
-        /// Theirs.
+        /// The new version.
         version: u32,
     },
-    /// Makes another plan of who holds what.
+    /// Replaces the placement plan.
     Place {
-        /// The epoch that it was made for.
+        /// The epoch that the plan was made for.
         after_epoch: u64,
-        /// The nodes that shall hold partitions.
+        /// The nodes that will own partitions.
         nodes: Vec<NodeId>,
-        /// N.
+        /// The default replication factor (N).
         replication: usize,
     },
-    /// Makes a keyspace.
+    /// Creates a keyspace.
     CreateKeyspace {
         /// Its name.
         name: String,
         /// Its settings.
         keyspace: Keyspace,
     },
-    /// Makes a keyspace whose values are of some kind.
+    /// Creates a keyspace with a given data model.
     CreateKeyspaceOfKind {
         /// Its name.
         name: String,
         /// Its settings.
         keyspace: Keyspace,
-        /// What its values are.
+        /// Its data model.
         kind: Kind,
     },
-    /// Adds families to a wide keyspace, or changes what they keep.
+    /// Adds column families to a wide keyspace, or changes their retention.
     AlterFamilies {
-        /// Of which keyspace.
+        /// The keyspace.
         keyspace: String,
-        /// All that is said of each; others stay as they are.
+        /// The complete settings of each listed family. Other families are unchanged.
         families: BTreeMap<String, Family>,
     },
-    /// Has every replica keep an index, of the documents that are there too.
+    /// Creates a secondary index on every replica, covering existing documents too.
     CreateIndex {
-        /// Whose documents.
+        /// The keyspace.
         keyspace: String,
-        /// Its name.
+        /// The index name.
         name: String,
-        /// What it is on.
+        /// The indexed path and index options.
         on: IndexOn,
     },
-    /// Holds the documents that are written from now on against a schema, or no more.
+    /// Sets or clears the schema that later writes are validated against.
     SetSchema {
-        /// Whose documents.
+        /// The keyspace.
         keyspace: String,
-        /// `None` to take whatever comes.
+        /// `None` disables validation.
         schema: Option<KeyspaceSchema>,
     },
-    /// Changes the shape of documents: one step, and what becomes of it.
+    /// Starts or controls a document migration.
     Migrate {
-        /// Whose documents.
+        /// The keyspace.
         keyspace: String,
-        /// What is to happen.
+        /// The operation.
         step: MigrationStep,
     },
     /// Removes an index.
     DropIndex {
-        /// Of which keyspace.
+        /// The keyspace.
         keyspace: String,
-        /// Its name.
+        /// The index name.
         name: String,
     },
     /// Changes the settings of a keyspace.
@@ -357,163 +357,163 @@ pub enum Command {
         name: String,
         /// `None` to remove it.
         value: Option<String>,
-        /// What it must be before.
+        /// A precondition on the current value.
         #[serde(default)]
         expected: Option<ExpectedSetting>,
     },
-    /// Lets nodes use something that older builds do not know.
+    /// Opens a feature gate, enabling a feature that older builds lack.
     OpenGate {
         /// Its name.
         name: String,
     },
-    /// Compares the state after an entry with that of whoever led then.
+    /// Makes each member compare its state hash with the leader's.
     Compare {
-        /// The entry.
+        /// The log index to compare at.
         index: u64,
-        /// The hash of the state after it.
+        /// The leader's state hash at that index.
         hash: u64,
     },
 }
 
-/// What is in an entry of the log.
+/// The payload of a log entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Proposal {
-    /// Who asks.
+    /// The client id.
     pub client: u64,
-    /// The number of its request: a change that is asked for twice is made once.
+    /// The client's sequence number, which deduplicates retries.
     pub sequence: u64,
-    /// The last entry that was applied where the request came in, when it did.
+    /// The applied index of the node that received the request, at that time.
     pub since: u64,
-    /// When, by the leader's clock: microseconds since 1970.
+    /// Microseconds since the Unix epoch, by the leader's clock.
     pub at_micros: u64,
-    /// What is to change.
+    /// The change.
     pub command: Command,
 }
 
-/// What may be asked of the metadata group.
+/// A request to the metadata group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Request {
     /// A change.
     Change(Command),
-    /// Documents by the beginning of their names.
+    /// Reads documents by name prefix.
     Read {
-        /// Only those that begin like this.
+        /// The name prefix.
         prefix: String,
-        /// Only those behind this name; empty for all.
+        /// Returns only names after this one; empty to start at the first.
         #[serde(default)]
         after: String,
-        /// Whether what the asked node has will do: it may be old, and costs no message.
+        /// Whether to read the node's local state, which may be stale but needs no messages.
         #[serde(default)]
         stale: bool,
     },
-    /// How the node that is asked sees the group.
+    /// Returns the receiving node's view of the group.
     Status,
-    /// Makes this node a founder, if it belongs to no cluster yet.
+    /// Bootstraps this node, if it belongs to no cluster yet.
     Found(Founding),
-    /// Has this node go on alone as the group, with what it knows: most voters are gone for good.
+    /// Forces a new single-voter group from this node's state, after permanent quorum loss.
     Recover,
-    /// Makes another voter the leader.
+    /// Transfers leadership to another voter.
     Transfer {
-        /// Which.
+        /// The new leader.
         to: NodeId,
     },
 }
 
-/// What is answered.
+/// The result of a successful request.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Answer {
-    /// The change is made, by this entry.
+    /// The change was applied.
     Changed {
-        /// Its place in the log.
+        /// Its log index.
         index: u64,
     },
-    /// Documents, as they are after this entry.
+    /// The documents that were read.
     Documents {
-        /// The last entry that was applied.
+        /// The applied index at the time of the read.
         applied: u64,
         /// By name.
         documents: BTreeMap<String, serde_json::Value>,
     },
-    /// How a node sees the group.
+    /// A node's view of the group.
     Status(Box<GroupStatus>),
-    /// The leader has been told.
+    /// The leadership transfer has started.
     Transferring,
     /// The node belongs to the cluster now.
     Founded,
 }
 
-/// How a node sees the group.
+/// A node's view of the metadata group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupStatus {
-    /// Who says it.
+    /// The reporting node.
     pub node: NodeId,
-    /// Whose group; 0 while the node belongs to none.
+    /// Its cluster id; 0 while it belongs to none.
     pub cluster: u64,
-    /// Its disk.
+    /// Its disk id.
     pub disk: u64,
-    /// The newest version of the messages that it speaks.
+    /// The highest protocol version that it supports.
     pub speaks: u32,
     /// `follower`, `pre-candidate`, `candidate` or `leader`.
     pub role: String,
     /// The latest term.
     pub term: u64,
-    /// Who leads, as far as is known.
+    /// The leader, if known.
     pub leader: Option<NodeId>,
     /// The epoch of the placement.
     pub epoch: u64,
-    /// The last entry.
+    /// The last log index.
     pub last: u64,
-    /// The last one that is committed.
+    /// The commit index.
     pub committed: u64,
-    /// The last one that is applied.
+    /// The applied index.
     pub applied: u64,
-    /// Whose votes count.
+    /// The voting members.
     pub voters: Vec<NodeId>,
-    /// Who gets the log.
+    /// The members that receive the log but do not vote.
     pub learners: Vec<NodeId>,
-    /// The disks of the members, as far as they were met.
+    /// Each member's disk id; 0 before first contact.
     pub disks: BTreeMap<NodeId, u64>,
-    /// Of a leader: up to where each member has the log.
+    /// Leader only: each member's match index.
     pub held: BTreeMap<NodeId, u64>,
-    /// Of a leader: voters that it has not heard of for a while.
+    /// Leader only: voters not heard from recently.
     pub silent: Vec<NodeId>,
-    /// Of a leader: members that are not who they were, and so are not spoken to.
+    /// Leader only: members whose identity differs from the recorded one, and that are therefore not replicated to.
     pub strangers: BTreeMap<NodeId, Stranger>,
-    /// Of a leader: when it was elected, and why there was an election.
+    /// Leader only: when and why it was elected.
     pub elected: Option<String>,
-    /// Why this node takes no part any more, if it does not.
+    /// Why this member has stopped, if it has.
     pub stopped: Option<String>,
 }
 
-/// Who answers at the address of a member that is not this member any more.
+/// The identity reported by a node at a member's address, when it is not the recorded member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stranger {
-    /// Its cluster; 0 for none.
+    /// Its cluster id; 0 for none.
     pub cluster: u64,
-    /// Its disk.
+    /// Its disk id.
     pub disk: u64,
-    /// The newest version of the messages that it speaks.
+    /// The highest protocol version that it supports.
     pub speaks: u32,
 }
 
-/// What the leader, or a node that is none, says to another node's request.
+/// A member's reply to a request.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reply {
-    /// Done.
+    /// The request succeeded.
     Done(Answer),
-    /// It was not done, and will not be, however often it was asked for.
+    /// Definitively rejected: no attempt was applied, and none will be.
     Refused(String),
-    /// Nobody knows whether it will be: ask again, with the same number.
+    /// The outcome is unknown. Retry with the same sequence number.
     Again(String),
-    /// This node can do nothing: nothing was begun for this question. An earlier one may have been.
+    /// This attempt was not started. An earlier attempt may have been.
     Unable(String),
-    /// This node does not lead the group: nothing was begun.
+    /// This node is not the leader. The attempt was not started.
     AskAnother {
-        /// Who does, as far as is known.
+        /// The leader, if known.
         leader: Option<NodeId>,
     },
 }

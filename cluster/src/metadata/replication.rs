@@ -6,7 +6,7 @@
 //!   all filled       keyspace 2 has 3 replicas
 //! ```
 //!
-//! A step that is given up keeps its target, and the leader begins it again.
+//! An aborted step keeps its target, and the leader starts it again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,12 +20,12 @@ use crate::ring::{DATA_KEYSPACE, Factor};
 pub(crate) const TARGETS: &str = "replication-targets";
 
 impl Metadata {
-    /// The wanted factor of each keyspace that does not have it yet, by id.
+    /// The target factor of each keyspace that has not reached it yet, by id.
     pub(super) fn targets(&self) -> BTreeMap<u32, usize> {
         self.table.get(TARGETS).unwrap_or_default()
     }
 
-    /// Replication changes that have not ended: the factor now and the target, by keyspace name, which is empty for the default one.
+    /// Unfinished replication changes as (current, target), by keyspace name. The default keyspace has the empty name.
     pub fn replication_changes(&self) -> BTreeMap<String, (usize, usize)> {
         let change = |(id, target)| {
             let name = self.keyspaces().name_of(id).unwrap_or_default().to_string();
@@ -138,7 +138,7 @@ impl Metadata {
     }
 }
 
-/// Refuses default levels that so many replicas cannot meet.
+/// Rejects default consistency levels that this replication factor cannot satisfy.
 pub(super) fn check_levels(keyspace: &Keyspace, replication: usize) -> Result<(), Refused> {
     for text in [&keyspace.write, &keyspace.read] {
         let level = text.parse::<Level>().ok();

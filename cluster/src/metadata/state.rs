@@ -1,11 +1,11 @@
-//! The state machine of the metadata: each command with what must hold before it, and a refusal that says what does not.
+//! The metadata state machine: applies each command, or rejects it with the precondition that failed.
 //!
 //! ```text
-//!   entry 41 { client, sequence, command } ─▶ asked before? the same answer ─▶ may it be? ─▶ documents, a line of history
+//!   entry 41 { client, sequence, command } ─▶ a retry? stored result ─▶ preconditions ─▶ documents, history entry
 //! ```
 //!
-//! Every node applies the same entries and must come to the same table: nothing here looks at a clock, at chance or at what a
-//! single node knows.
+//! Every node applies the same entries and must compute the same table, so nothing here may use clocks, randomness or node-local
+//! state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,22 +24,22 @@ use super::version::{CLUSTER_VERSION, SPEAKS_MIN};
 use crate::ring::{Arrangement, Handover, Placement, PlacementError};
 use crate::world::NodeId;
 
-/// Entries between two looks for what nobody needs any more.
+/// Entries between sweeps of expired records in cluster version 1. Later versions use eight times this.
 const SWEEP_ENTRIES: u64 = 1_024;
 
-/// Entries for which it is remembered what a client was answered.
+/// For how many entries a client's last result is kept.
 const REMEMBERED_ENTRIES: u64 = 1 << 17;
 
-/// Lines of history.
+/// For how many entries the change history is kept.
 const HISTORY_ENTRIES: u64 = 16_384;
 
-/// Numbers of keyspaces that are left out when a cluster goes on with what one node knows.
+/// Keyspace ids skipped when a cluster is recovered from one node's state.
 const KEYSPACES_UNHEARD_OF: u32 = 1 << 10;
 
-/// The same for epochs: where writes are agreed on, a row of an epoch that is still to come could not be replaced.
+/// Epochs skipped in such a recovery. In a linearizable keyspace, a row from a future epoch could not be overwritten.
 const EPOCHS_UNHEARD_OF: u64 = 1 << 10;
 
-/// All of it, in bytes. What would add to more is refused; what removes something is not.
+/// Size limit of the metadata in bytes. Above it, commands that add data are rejected, but removals are not.
 const BYTES_MAX: usize = 64 << 20;
 
 /// The longest name, in bytes.
@@ -54,17 +54,17 @@ fn check_address(address: &str) -> Result<(), Refused> {
     if is_address { Ok(()) } else { Err(Refused::BadAddress(address.to_string())) }
 }
 
-/// The cluster itself.
+/// The cluster-wide record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Cluster {
     id: u64,
-    /// The one that it went on from when most voters were gone.
+    /// The cluster that this one was recovered from after quorum loss.
     #[serde(default, skip_serializing_if = "is_none")]
     follows: u64,
-    /// Answers to entries up to this one are forgotten.
+    /// Client results up to this log index have expired.
     #[serde(default)]
     forgotten: u64,
-    /// The highest number that a keyspace was given.
+    /// The highest keyspace id assigned.
     #[serde(default)]
     pub(super) keyspaces: u32,
 }
@@ -73,56 +73,56 @@ fn is_none(cluster: &u64) -> bool {
     *cluster == 0
 }
 
-/// What a client was answered last.
+/// A client's last result, kept to deduplicate retries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Remembered {
     sequence: u64,
     index: u64,
-    /// Why it was refused, if it was.
+    /// Why the command was rejected, if it was.
     refused: Option<Reason>,
 }
 
-/// What became of a command: the entry that made it so.
+/// The result of a command: on success, the log index that applied it.
 pub type Applied = Result<u64, NotDone>;
 
-/// Why a command did nothing.
+/// Why a command had no effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotDone {
-    /// It may not be, and never was done.
+    /// The command was rejected and never applied.
     #[error("{0}")]
     Refused(String),
-    /// It is too old: it may have been done before.
+    /// The command is too old to deduplicate. It may have been applied earlier.
     #[error("too late: what became of it is forgotten; look at the state and ask anew")]
     Forgotten,
 }
 
-/// A state that is not the one of the others: this node must not go on.
+/// This node's state cannot match the other members', so it must stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Diverged {
-    /// The same entries led to something else.
+    /// The same entries produced a different state hash.
     #[error(
         "the metadata after entry {index} is not that of the leader: keep this disk for whoever looks into it, and \
              take the node back with a new one"
     )]
     State {
-        /// The entry.
+        /// The log index.
         index: u64,
     },
-    /// An entry of a newer build.
+    /// An entry cannot be parsed, typically because a newer build wrote it.
     #[error("entry {index} of the metadata cannot be read ({reason}): upgrade this node")]
     Unreadable {
-        /// The entry.
+        /// The log index.
         index: u64,
-        /// Why.
+        /// The parse error.
         reason: String,
     },
 }
 
-/// See the module.
+/// The replicated metadata state machine.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metadata {
     pub(super) table: Table,
-    /// What every request and every look at the group needs, read once after it has changed.
+    /// This and the following fields cache hot parts of the table. They are rebuilt when it changes.
     plan: Option<Plan>,
     pub(super) arrangement: Arrangement,
     keyspaces: Arc<Keyspaces>,
@@ -156,25 +156,25 @@ impl Metadata {
         Self { plan, arrangement: arrangement(&table), keyspaces, follows, table }
     }
 
-    /// To be called when the placement or a keyspace has changed.
+    /// Rebuilds the cached fields. Call after the placement or a keyspace changes.
     pub(super) fn look_again(&mut self) {
         *self = Self::of(std::mem::take(&mut self.table));
     }
 
-    /// The number of the cluster; 0 for a node that belongs to none.
+    /// The cluster id; 0 for a node that belongs to none.
     pub fn cluster(&self) -> u64 {
         self.table.get("cluster").map_or(0, |cluster: Cluster| cluster.id)
     }
 
-    /// The cluster that this one went on from; 0 for none.
+    /// The cluster that this one was recovered from; 0 for none.
     pub(super) fn follows(&self) -> u64 {
         self.follows
     }
 
-    /// Goes on as another cluster, in an epoch of its own.
+    /// Switches to a new cluster id and a fresh epoch, for recovery.
     pub(super) fn follow(&mut self, id: u64) {
         let Some(before) = self.table.get::<Cluster>("cluster") else { return };
-        // Rows may be there of keyspaces that this node had not heard of: nobody else gets their numbers.
+        // Rows may exist for keyspaces that this node never learned of, so their ids must not be reused.
         let keyspaces = before.keyspaces.saturating_add(KEYSPACES_UNHEARD_OF);
         self.table.put("cluster".to_string(), &Cluster { id, follows: before.id, keyspaces, ..before });
         if let Some(plan) = self.plan.clone() {
@@ -189,51 +189,50 @@ impl Metadata {
         members.filter_map(|name| Some((name["member/".len()..].parse().ok()?, self.table.get(name)?))).collect()
     }
 
-    /// Who holds what; `None` for a node that belongs to no cluster.
+    /// The placement plan; `None` for a node that belongs to no cluster.
     pub fn plan(&self) -> Option<&Plan> {
         self.plan.as_ref()
     }
 
-    /// The keyspaces that have names. The same [`Arc`] until one has changed.
+    /// The named keyspaces. Returns the same [`Arc`] until one changes.
     pub fn keyspaces(&self) -> &Arc<Keyspaces> {
         &self.keyspaces
     }
 
-    /// The same, computed.
+    /// Computes the placement from the plan.
     pub fn placement(&self) -> Option<Placement> {
         let possible = |plan| placement(plan, self.arrangement.clone()).expect("a plan is only taken when it can be");
         let placement = self.plan().map(possible);
         placement.map(|placement| placement.of_cluster(self.cluster()))
     }
 
-    /// Documents by the beginning of their names, from behind `after` on.
+    /// The documents whose names start with `prefix` and sort after `after`.
     pub fn documents<'m>(&'m self, prefix: &'m str, after: &str) -> impl Iterator<Item = (&'m str, &'m Bytes)> {
         self.table.scan(prefix, after)
     }
 
-    /// A number that is the same for the same metadata.
+    /// A hash of the whole metadata.
     pub fn hash(&self) -> u64 {
         self.table.hash()
     }
 
-    /// What all of it measures.
     pub(super) fn bytes(&self) -> usize {
         self.table.bytes()
     }
 
-    /// All of it.
+    /// Serializes the metadata for a snapshot.
     pub fn encode(&self) -> Bytes {
         self.table.encode()
     }
 
-    /// What was encoded.
+    /// Deserializes and validates a snapshot.
     pub fn decode(bytes: &Bytes) -> Result<Self, Unreadable> {
         let table = Table::decode(bytes)?;
         check(&table)?;
         Ok(Self::of(table))
     }
 
-    /// Becomes what was encoded.
+    /// Replaces the state with a snapshot.
     pub(super) fn replace(&mut self, bytes: &Bytes) -> Result<(), Unreadable> {
         let next = Self::decode(bytes)?;
         let gone: Vec<String> = self.table.scan("", "").map(|(name, _)| name.to_string()).collect();
@@ -252,7 +251,7 @@ impl Metadata {
         Ok(Self::of(table))
     }
 
-    /// What has changed since the last call: names, and what is there now.
+    /// The documents changed since the last call; `None` marks a deletion.
     pub(super) fn take_changed(&mut self) -> Vec<(String, Option<Bytes>)> {
         self.table.take_changed()
     }
@@ -261,7 +260,7 @@ impl Metadata {
         self.table.has_changed()
     }
 
-    /// Applies the command of an entry: the same as the first time, if it was applied before.
+    /// Applies an entry's command. A retry returns the result of the first attempt.
     pub fn apply(&mut self, index: u64, proposal: &Proposal) -> Applied {
         let name = format!("client/{:016x}", proposal.client);
         let remembered: Option<Remembered> = self.table.get(&name);
@@ -270,7 +269,7 @@ impl Metadata {
                 let refused = before.refused.as_ref().map(Reason::words);
                 return refused.map_or(Ok(before.index), |reason| Err(NotDone::Refused(reason)));
             }
-            // Whoever asked has asked for something else since.
+            // The client has since sent a later request.
             Some(before) if before.sequence > proposal.sequence => return Err(NotDone::Forgotten),
             Some(_) => {}
             None => {
@@ -318,12 +317,12 @@ impl Metadata {
         applied.map(|_| index).map_err(|refused| NotDone::Refused(refused.to_string()))
     }
 
-    /// The rules by which commands are applied now.
+    /// The cluster version, which determines how commands are applied.
     pub(super) fn rules(&self) -> u32 {
         self.table.get("rules").unwrap_or(1)
     }
 
-    /// Forgets what is too old to matter. To be called after every entry, whatever it was.
+    /// Periodically removes expired client results and history. Call after every entry, of any type.
     pub fn sweep(&mut self, index: u64) {
         let every = if self.rules() < 2 { SWEEP_ENTRIES } else { 8 * SWEEP_ENTRIES };
         if !index.is_multiple_of(every) {
@@ -342,7 +341,6 @@ impl Metadata {
         self.table.put("cluster".to_string(), &cluster);
     }
 
-    /// Makes a change; returns what it was, for people.
     fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
         if let Command::Set { value: Some(encoded), .. } = command
             && command.is_extension()
@@ -468,14 +466,14 @@ impl Metadata {
         }
         self.table.remove(&format!("member/{node}"));
         self.look_at_zones();
-        // Whoever comes back under this name comes as somebody new.
+        // A node that later reuses this id joins as a new member.
         self.forget_disks(node);
         self.table.remove(&weight_of(node));
         self.abandon(node);
         Ok(Done::Left(node))
     }
 
-    /// How many partitions a node holds, or is to hold, of keys with the most replicas.
+    /// How many partitions a node holds or is receiving, at the highest replication factor in use.
     pub(super) fn held(&self, node: NodeId) -> Result<usize, PlacementError> {
         let most = self.replications().last().copied().unwrap_or(1);
         let placement = self.placement().map(|placement| placement.of_keyspace(0, most)).transpose()?;
@@ -504,7 +502,7 @@ impl Metadata {
         }
         let plan = Plan { epoch: before.epoch + 1, replication, partitions: before.partitions, nodes: nodes.to_vec() };
         if plan.nodes == before.nodes && replication == before.replication {
-            // Everybody goes on with what he holds, and with what is on its way.
+            // Ownership and moves in progress are unchanged.
             self.put_plan(&plan);
             return Ok(Done::Placed(plan.epoch));
         }
@@ -527,7 +525,7 @@ impl Metadata {
         Ok(Done::Placed(plan.epoch))
     }
 
-    /// The numbers of replicas that keys may have, in order.
+    /// The replication factors in use.
     pub(super) fn replications(&self) -> BTreeSet<usize> {
         self.keyspaces.replications().chain(self.plan.iter().map(|plan| plan.replication)).collect()
     }
@@ -571,7 +569,7 @@ impl Metadata {
     }
 }
 
-/// Who holds what by a plan, with what has changed since its nodes were dealt their partitions.
+/// Computes the placement from a plan and the changes since its initial assignment.
 pub(crate) fn placement(plan: &Plan, arrangement: Arrangement) -> Result<Placement, PlacementError> {
     Placement::new(plan.epoch, &plan.nodes, plan.replication, plan.partitions)?.arranged(arrangement)
 }

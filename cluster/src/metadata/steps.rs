@@ -1,21 +1,21 @@
-//! Writes that are larger than one batch: a few of them in order, each of which leaves a disk that can be opened.
+//! Splits a large write into ordered batches, each of which leaves the store recoverable.
 //!
 //! ```text
-//!   pieces of the snapshot ─▶ vote, head of the snapshot, log cut to fit ─▶ entries ─▶ `applied` is 0, documents ─▶ `applied`
-//!                             ╰──────────── one batch ─────────────────╯    ╰── as many as they need ─────────────────────╯
+//!   snapshot pieces ─▶ vote, snapshot header, log truncation ─▶ entries ─▶ `applied` is 0, documents ─▶ `applied`
+//!                      ╰──────────── one batch ────────────╯    ╰── as many batches as needed ──────────────────╯
 //! ```
 //!
-//! Nobody is told anything before the last one is durable. A power failure in between leaves pieces that no head names, which go at the
-//! next start; or a log that ends early; or documents that are made again from the snapshot, since `applied` is 0.
+//! Nothing is acknowledged until the last batch is durable. A power failure in between can leave orphaned pieces, which the next
+//! start deletes; a shorter log; or partly written documents, which are rebuilt from the snapshot because `applied` is 0.
 
 use engine::world::World;
 use engine::{Batch, Db};
 
-/// What one batch holds, and the longest piece of a snapshot: well below what the engine takes.
+/// Size limits of a batch and of a snapshot piece, well below the engine's limits.
 const BATCH_BYTES: usize = 4 << 20;
 pub(super) const PIECE_BYTES: usize = 1 << 20;
 
-/// See the module.
+/// An ordered sequence of batches.
 #[derive(Default)]
 pub(super) struct Steps {
     before: Vec<Batch>,
@@ -23,26 +23,26 @@ pub(super) struct Steps {
 }
 
 impl Steps {
-    /// Whether so much fits beside what is in the last batch.
+    /// Whether `bytes` more fit in the current batch.
     pub(super) fn has_room(&self, bytes: usize) -> bool {
         self.last.is_empty() || self.last.encoded_bytes() + bytes <= BATCH_BYTES
     }
 
-    /// What comes now is written after everything that was said before.
+    /// Starts a new batch, which is written after all earlier ones.
     pub(super) fn next(&mut self) {
         if !self.last.is_empty() {
             self.before.push(std::mem::take(&mut self.last));
         }
     }
 
-    /// Writes a value, in the same batch as what comes next, or in the one before.
+    /// Adds a put, starting a new batch if the current one is full.
     pub(super) fn put(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) {
         let (key, value) = (key.as_ref(), value.as_ref());
         self.make_room(key.len() + value.len());
         self.last.add_put(key, value, 0);
     }
 
-    /// The same for a removal.
+    /// Adds a delete, starting a new batch if the current one is full.
     pub(super) fn delete(&mut self, key: impl AsRef<[u8]>) {
         self.make_room(key.as_ref().len());
         self.last.add_delete(key.as_ref());
@@ -54,7 +54,7 @@ impl Steps {
         }
     }
 
-    /// Writes one batch after the other, each with a sync.
+    /// Writes the batches in order, syncing each.
     pub(super) fn write<W: World>(
         mut self,
         db: Db<W>,

@@ -1,18 +1,18 @@
-//! What a member of the metadata group must not forget, in an engine of its own below the node's data: the engine's log is
-//! the group's, framed, checksummed and cut back to what was synced like any other.
+//! Durable state of a metadata group member, in a separate engine instance under the node's data directory. The Raft log relies on
+//! the engine's WAL for framing, checksums and crash recovery.
 //!
 //! ```text
-//!   identity        cluster, disk              log/ 00000000 00000029     an entry, as the wire has it
-//!   starts          how often it was opened
-//!   restored        the disk that it was a backup of; goes with the next snapshot
-//!   listened        where its node did
-//!   vote            term, vote                 state/ member/n1           a document of the metadata
-//!   snapshot        index, term, members,      applied                    the last entry that they reflect; 0 while many are written
-//!                   and the metadata then      piece/ 00000000 0000001f   part of metadata that is too long for one value
-//!   pieces          of which snapshot, how many
+//!   identity        cluster, disk              log/ 00000000 00000029     an entry, in wire format
+//!   starts          incarnation number
+//!   restored        the backed-up disk's id; deleted with the next snapshot
+//!   listened        the last listen address
+//!   vote            term, vote                 state/ member/n1           a metadata document
+//!   snapshot        index, term, members,      applied                    applied index; 0 during a multi-batch write
+//!                   and the metadata           piece/ 00000000 0000001f   part of a snapshot too large for one value
+//!   pieces          snapshot index, count
 //! ```
 //!
-//! One batch, and so one sync, covers all that a round of the group has to keep, unless it is much: see `steps`.
+//! Each round of the group writes one batch with one sync, unless it is too large: see `steps`.
 
 use std::ops::Bound;
 use std::path::Path;
@@ -29,59 +29,59 @@ use crate::raft::{HardState, Persist, Snapshot, Stored};
 use crate::wire::{Entry, Members};
 use crate::world::NodeId;
 
-/// The folder below the node's data.
+/// The subdirectory of the node's data directory.
 pub(crate) const FOLDER: &str = "metadata";
 
-/// Memory of the engine: all of the metadata fits, and most of its log.
+/// The engine's memory budget. It fits all of the metadata and most of the log.
 const MEMORY_BYTES: usize = 16 << 20;
 
-/// Who a data directory belongs to.
+/// The identity of a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Identity {
     /// 0 for none yet.
     pub(super) cluster: u64,
-    /// Drawn when the directory was made.
+    /// Chosen at random when the directory was created.
     pub(super) disk: u64,
 }
 
-/// A member that cannot start.
+/// Why a member cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The engine does not open, or cannot be read.
     #[error("the metadata: {0}")]
     Engine(#[from] engine::Error),
-    /// It opens, and makes no sense.
+    /// The stored data is malformed.
     #[error("the metadata: {0}")]
     Unreadable(#[from] Unreadable),
 }
 
-/// What was found in a directory.
+/// The state loaded from a directory.
 pub(super) struct Found {
     pub(super) identity: Option<Identity>,
-    /// How often this disk was started, this time included.
+    /// The incarnation number, counting this start.
     pub(super) starts: u64,
-    /// Where its node listened when that was kept last.
+    /// The last persisted listen address.
     pub(super) listened: String,
-    /// The disk that was backed up, when this is a backup that no cluster has taken in yet.
+    /// The backed-up disk's id, if this is a restored backup that has not rejoined a cluster.
     pub(super) restored: Option<u64>,
     pub(super) stored: Stored,
     pub(super) metadata: Metadata,
     pub(super) applied: u64,
-    /// Of which snapshot there are pieces, and how many.
+    /// The snapshot index and its number of pieces.
     pieces: (u64, u64),
-    /// Each with its key.
+    /// The pieces found, with their keys.
     found_pieces: Vec<(Vec<u8>, Bytes)>,
 }
 
-/// Documents by name; `None` for those that are gone.
+/// Changed documents by name; `None` marks a deletion.
 pub(super) type Changed = Vec<(String, Option<Bytes>)>;
 
-/// What is to be kept, all of it or nothing.
+/// The state to persist in one round.
 #[derive(Default)]
 pub(super) struct Write {
     pub(super) identity: Option<Identity>,
     pub(super) persist: Option<Persist>,
-    /// Documents that have changed, and the last entry that they reflect.
+    /// Changed documents and the applied index.
     pub(super) documents: Option<(Changed, u64)>,
 }
 
@@ -95,7 +95,7 @@ fn options() -> Options {
     }
 }
 
-/// Marks what was restored from a backup: it is another disk from now on, and its log and its vote count for nothing.
+/// Marks a store as restored from a backup. It gets a new disk id, and its log and vote no longer count.
 pub(crate) async fn mark_restored<W: World>(world: W, folder: &Path) -> Result<(), engine::Error> {
     let disk = world.rng("disk").next_u64().max(1);
     let (db, _) = Db::open(world, folder, Options { create_if_missing: false, ..options() }).await?;
@@ -110,19 +110,19 @@ async fn mark<W: World>(db: &Db<W>, disk: u64) -> Result<(), engine::Error> {
     let batch = Batch::new()
         .put("identity", [cluster.to_be_bytes(), disk.to_be_bytes()].concat())
         .put("starts", 0_u64.to_be_bytes());
-    // A node that belonged to nobody has nobody to go back to.
+    // A node that had no cluster has none to rejoin.
     let batch = if cluster == 0 { batch } else { batch.put("restored", before.to_be_bytes()) };
     db.write(batch).await.map(drop)
 }
 
-/// The member's part of the disk.
+/// The member's durable storage.
 pub(super) struct Store<W: World> {
     db: Db<W>,
-    /// The entries that are there: the first, and the one behind the last.
+    /// The half-open range of stored log indexes.
     entries: (u64, u64),
-    /// The snapshot that has pieces, and how many.
+    /// The snapshot index and its number of pieces.
     pieces: (u64, u64),
-    /// Whether this is marked as a backup.
+    /// Whether the store is marked as restored.
     is_restored: bool,
 }
 
@@ -131,7 +131,7 @@ impl<W: World> Store<W> {
         &self.db
     }
 
-    /// Opens what is below the data directory, or makes it.
+    /// Opens the store under the data directory, creating it if needed.
     pub(super) async fn open(world: W, data: &Path) -> Result<(Self, Found), OpenError> {
         let (db, _) = Db::open(world, &data.join(FOLDER), options()).await?;
         let mut found = Found {
@@ -173,7 +173,7 @@ impl<W: World> Store<W> {
             found.applied = found.stored.snapshot.index;
         }
         if found.metadata.cluster() == 0 {
-            // It was backed up before its cluster had told it anything: it is as good as empty.
+            // The backup predates any metadata from the cluster, so treat the store as empty.
             found.forget_restored();
         }
         let first = found.stored.snapshot.index + 1;
@@ -185,7 +185,7 @@ impl<W: World> Store<W> {
         Ok((Self { db, entries: (first, next), pieces: found.pieces, is_restored }, found))
     }
 
-    /// Keeps all of it, with one sync unless it is much. Call it again when that is done.
+    /// Persists `write`, with one sync unless it is large. Do not call again until the future completes.
     pub(super) fn write(&mut self, write: Write) -> impl Future<Output = Result<(), engine::Error>> + Send + use<W> {
         self.steps(write).write(self.db.clone())
     }
@@ -205,7 +205,7 @@ impl<W: World> Store<W> {
             }
             if let Some((after, entries)) = &persist.entries {
                 let (first, next) = self.entries;
-                // Before any of the new ones, lest old ones stand behind them when only some are written.
+                // Delete first, so that a partial write cannot leave old entries after new ones.
                 (after + 1..next).for_each(|index| steps.delete(log_key(index)));
                 for entry in entries {
                     steps.put(log_key(entry.index), Entry::from(entry).encode_to_vec());
@@ -219,7 +219,7 @@ impl<W: World> Store<W> {
         steps
     }
 
-    /// Replaces the beginning of the log.
+    /// Stores a snapshot and deletes the log entries that it covers.
     pub(super) fn compact(
         &mut self,
         snapshot: &Snapshot,
@@ -232,7 +232,7 @@ impl<W: World> Store<W> {
         steps.write(self.db.clone())
     }
 
-    /// Has the snapshot count, and removes the entries up to `last`.
+    /// Makes the snapshot current and deletes the entries up to `last`.
     fn put_head(&mut self, steps: &mut Steps, snapshot: &Snapshot, last: u64) {
         let (first, next) = self.entries;
         let kept = (last.saturating_add(1)).clamp(first, next);
@@ -248,12 +248,12 @@ impl<W: World> Store<W> {
         }
     }
 
-    /// Keeps where the node listens.
+    /// Persists the listen address.
     pub(super) async fn keep_address(&self, listens: &str) -> Result<(), engine::Error> {
         self.db.put("listened", listens).await.map(drop)
     }
 
-    /// Forgets everything, and is another disk from now on.
+    /// Erases the Raft state and metadata, and stores a new disk id.
     pub(super) async fn begin_anew(&mut self, disk: u64, documents: Vec<String>) -> Result<(), engine::Error> {
         let (first, next) = std::mem::replace(&mut self.entries, (1, 1));
         let (of, pieces) = std::mem::take(&mut self.pieces);
@@ -265,19 +265,18 @@ impl<W: World> Store<W> {
         self.db.write(batch).await.map(drop)
     }
 
-    /// Makes everything durable and lets go of the directory.
     pub(super) async fn close(&self) -> Result<(), engine::Error> {
         self.db.close().await
     }
 }
 
-/// The data of a snapshot that is too long for one value.
+/// Splits snapshot data that is too large for one value; empty otherwise.
 fn pieces_of(snapshot: &Snapshot) -> impl Iterator<Item = &[u8]> {
     let data: &[u8] = if snapshot.data.len() > PIECE_BYTES { &snapshot.data } else { &[] };
     data.chunks(PIECE_BYTES)
 }
 
-/// Writes these first: they mean nothing until the head of the snapshot names them.
+/// Pieces are written first. They have no effect until the snapshot header refers to them.
 fn put_pieces(steps: &mut Steps, snapshot: &Snapshot) {
     for (piece, data) in (0..).zip(pieces_of(snapshot)) {
         steps.put(piece_key(snapshot.index, piece), data);
@@ -336,7 +335,7 @@ impl Found {
         Ok(())
     }
 
-    /// Puts the snapshot together; returns the keys of pieces that belong to none, since their writing was interrupted.
+    /// Reassembles the snapshot. Returns the keys of pieces orphaned by an interrupted write.
     fn take_pieces(&mut self) -> Result<Vec<Vec<u8>>, Unreadable> {
         let (of, count) = self.pieces;
         let keys: Vec<Vec<u8>> = (0..count).map(|piece| piece_key(of, piece)).collect();
@@ -352,7 +351,7 @@ impl Found {
     }
 }
 
-/// A snapshot's piece, in order.
+/// Keys sort in piece order.
 fn piece_key(snapshot: u64, piece: u64) -> Vec<u8> {
     [b"piece/".as_slice(), &snapshot.to_be_bytes(), &piece.to_be_bytes()].concat()
 }
@@ -381,7 +380,7 @@ fn decode_vote(bytes: &[u8]) -> Option<HardState> {
     Some(HardState { term, vote })
 }
 
-/// Index, term, the length of the members, the members, the data unless it is in pieces.
+/// Layout: index, term, membership length, membership, then the data unless it is stored in pieces.
 fn encode_snapshot(snapshot: &Snapshot) -> Vec<u8> {
     let data: &[u8] = if snapshot.data.len() > PIECE_BYTES { &[] } else { &snapshot.data };
     let members = Members::from(&snapshot.membership).encode_to_vec();

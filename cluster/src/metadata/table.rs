@@ -1,14 +1,14 @@
-//! What the cluster agrees on, as a table of names and small JSON documents: readable on the wire, on the disk and in a test.
+//! The replicated state as a table of named JSON documents, readable on the wire, on disk and in tests.
 //!
 //! ```text
 //!   cluster                {"id":7,"forgotten":0}                        member/n1    {"address":"10.0.0.1:7101",...}
 //!   placement              {"epoch":1,"replication":3,...}               setting/x    {"value":"1","index":41}
 //!   change/00000000000041  {"epoch":1,"what":"setting x is 1",...}       client/...   {"sequence":9,...}
 //!
-//!   hash = sum of the hashes of name and document: of the same table the same, whatever way led to it
+//!   hash = sum of the hashes of (name, document), so it does not depend on the order of updates
 //! ```
 //!
-//! The table remembers which names have changed, so that they alone are written to the disk.
+//! The table tracks changed names, so that only those documents are written to disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -17,7 +17,7 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// See the module.
+/// Named JSON documents, with an incremental hash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Table {
     documents: BTreeMap<String, Bytes>,
@@ -30,16 +30,16 @@ pub(super) struct Table {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{name}: {reason}: was it written by a newer build?")]
 pub struct Unreadable {
-    /// The document, or what should have been a table.
+    /// The name of the document or snapshot.
     pub name: String,
-    /// Why.
+    /// Why it cannot be read.
     pub reason: String,
 }
 
 impl Table {
-    /// A document; `None` when there is none.
+    /// Parses a document; `None` if it does not exist.
     ///
-    /// Documents are checked when a table is read from outside, so that each is what its name says.
+    /// Tables are validated when loaded, so a parse failure is a bug and panics.
     pub(super) fn get<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
         let document = self.documents.get(name)?;
         Some(
@@ -47,12 +47,10 @@ impl Table {
         )
     }
 
-    /// Whether there is such a document.
     pub(super) fn has(&self, name: &str) -> bool {
         self.documents.contains_key(name)
     }
 
-    /// Writes a document.
     pub(super) fn put<T: Serialize>(&mut self, name: String, document: &T) {
         let document = serde_json::to_vec(document).expect("documents are plain values with names for keys");
         self.put_bytes(name, document.into());
@@ -68,7 +66,6 @@ impl Table {
         self.changed.insert(name);
     }
 
-    /// Removes a document.
     pub(super) fn remove(&mut self, name: &str) {
         if let Some(before) = self.documents.remove(name) {
             self.hash = self.hash.wrapping_sub(hash(name, &before));
@@ -77,24 +74,23 @@ impl Table {
         }
     }
 
-    /// Documents whose names begin with `prefix`, from behind `after` on.
+    /// The documents whose names start with `prefix` and sort after `after`.
     pub(super) fn scan<'t>(&'t self, prefix: &'t str, after: &str) -> impl Iterator<Item = (&'t str, &'t Bytes)> {
         let begin = if after < prefix { Bound::Included(prefix) } else { Bound::Excluded(after) };
         let behind = self.documents.range::<str, _>((begin, Bound::Unbounded));
         behind.take_while(move |(name, _)| name.starts_with(prefix)).map(|(name, document)| (name.as_str(), document))
     }
 
-    /// The hash of the whole.
     pub(super) fn hash(&self) -> u64 {
         self.hash
     }
 
-    /// What all names and documents measure.
+    /// Total size of all names and documents.
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// What has changed since the last call, and what is there now; `None` for what is gone.
+    /// The documents changed since the last call; `None` marks a deletion.
     pub(super) fn take_changed(&mut self) -> Vec<(String, Option<Bytes>)> {
         let changed = std::mem::take(&mut self.changed);
         changed.into_iter().map(|name| (name.clone(), self.documents.get(&name).cloned())).collect()
@@ -105,7 +101,7 @@ impl Table {
         !self.changed.is_empty()
     }
 
-    /// The whole as one piece: names and documents, each behind its length.
+    /// Serializes the table as length-prefixed names and documents.
     pub(super) fn encode(&self) -> Bytes {
         let mut bytes = Vec::new();
         for (name, document) in &self.documents {
@@ -117,7 +113,7 @@ impl Table {
         bytes.into()
     }
 
-    /// The table that was encoded. All of it has changed.
+    /// Deserializes a table, with every document marked as changed.
     pub(super) fn decode(bytes: &Bytes) -> Result<Self, Unreadable> {
         let cut = || Unreadable { name: "a snapshot".to_string(), reason: "it ends too early".to_string() };
         let mut table = Self::default();

@@ -1,13 +1,13 @@
-//! The cluster version: the rules by which every member applies commands, and the commands that version 3 adds.
+//! The cluster version, which determines how members apply commands, and the commands that version 3 adds.
 //!
 //! ```text
 //!   1   e59ae59
-//!   2   161a69c; a leader raises it by itself
-//!   3   hand-over, replication changes, truncation; from the founding, or raised by an operator once every member supports it
+//!   2   161a69c; the leader upgrades to it automatically
+//!   3   hand-over, replication changes, truncation; set at bootstrap, or by an operator once every member supports it
 //! ```
 //!
-//! [`Command`] is a released, exhaustive type. A newer command is therefore logged as a `Set` of a name that no setting can have. Below
-//! version 3 every build refuses that entry in the same way, so members cannot diverge.
+//! [`Command`] is a released, exhaustive type, so a newer command is logged as a `Set` with an invalid setting name. Below version 3
+//! every build rejects that entry in the same way, so members cannot diverge.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,10 +21,10 @@ use crate::world::NodeId;
 /// The newest cluster version of this build.
 pub const CLUSTER_VERSION: u32 = 3;
 
-/// The message version of builds that support it.
+/// The lowest protocol version that supports [`CLUSTER_VERSION`].
 pub(super) const SPEAKS_MIN: u32 = 5;
 
-/// See the module.
+/// The reserved setting name that carries an [`Extension`].
 pub(super) const EXTENSION: &str = "/command";
 
 /// A command of cluster version 3.
@@ -71,7 +71,7 @@ impl Command {
         Extension::ReleaseName { keyspace: keyspace.to_string(), id }.into()
     }
 
-    /// Whether it concerns more than a setting or a comparison of states.
+    /// Whether the command does more than change a setting or compare state hashes.
     pub(super) fn changes_cluster(&self) -> bool {
         self.is_extension() || !matches!(self, Self::Set { .. } | Self::Compare { .. })
     }
@@ -88,7 +88,7 @@ impl Metadata {
     }
 
     pub(super) fn begin_rules(&mut self, version: u32) -> Result<Done, Refused> {
-        // While an older build is a member, this must be the refusal that it computes.
+        // While an older build is a member, this must return the same rejection as that build.
         let is_supported = self.members().values().all(|member| member.speaks >= SPEAKS_MIN);
         if version != self.rules() + 1 || version > if is_supported { CLUSTER_VERSION } else { RULES } {
             return Err(Refused::OtherRules { asked: version, rules: self.rules() });
@@ -101,7 +101,7 @@ impl Metadata {
         Ok(Done::Rules(version))
     }
 
-    /// Whether a build with this message version supports the cluster version.
+    /// Whether a build with this protocol version supports the cluster version.
     pub fn admits_build(&self, speaks: u32) -> bool {
         self.rules() < CLUSTER_VERSION || speaks >= SPEAKS_MIN
     }

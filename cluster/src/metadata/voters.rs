@@ -1,8 +1,8 @@
-//! Who of the cluster's members votes: one, three or five of them, the others learn.
+//! Chooses the voters of the metadata group: one, three or five members. The rest are learners.
 //!
 //! ```text
-//!   members   1 2   3 4   5 and more          a new member learns first, and votes when it has nearly all of the log;
-//!   voters     1     3        5               whoever has lost its disk leaves the group before it may come back
+//!   members   1 2   3 4   5 and more          a new member starts as a learner, and can vote once it has nearly caught up;
+//!   voters     1     3        5               a member that lost its disk must leave the group before it can rejoin
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,18 +11,18 @@ use super::records::Member;
 use crate::raft::{Membership, Status};
 use crate::world::NodeId;
 
-/// Voters beyond this many make every change slower, and nothing safer that matters.
+/// More voters would slow every change for little gain in fault tolerance.
 const VOTERS_MAX: usize = 5;
 
-/// So many bear the loss of one: a group that has them never goes below because a member is leaving.
+/// The fewest voters that tolerate one failure. A drain never shrinks the group below this.
 const SAFE: usize = 3;
 
-/// Entries that a member may lack and still become a voter.
+/// How many entries a learner may lag and still be promoted.
 const BEHIND_MAX: u64 = 64;
 
-/// The next step towards the voters that there should be; `None` when there is nothing to do.
+/// The next membership change towards the desired voters; `None` if none is needed.
 ///
-/// `strangers` have lost their disks.
+/// `strangers` are the members that lost their disks.
 pub(super) fn next_membership(
     members: &BTreeMap<NodeId, Member>,
     strangers: &BTreeSet<NodeId>,
@@ -37,13 +37,13 @@ pub(super) fn next_membership(
     let usable: BTreeSet<NodeId> = members.keys().copied().filter(is_usable).collect();
     let has_log = |node: &NodeId| status.held.get(node).is_some_and(|held| held + BEHIND_MAX >= status.last_index);
     let stays = |node: &&NodeId| !members[node].is_draining;
-    // Those who vote go on, so that nothing changes without need.
+    // Prefer current voters, to avoid needless changes.
     let voting: Vec<NodeId> = usable.iter().filter(stays).filter(|node| now.voters.contains(node)).copied().collect();
     let ready = usable.iter().filter(stays).filter(|node| !now.voters.contains(node) && has_log(node)).copied();
     let mut candidates: Vec<NodeId> = voting.iter().copied().chain(ready).collect();
     let mut most = odd(members.keys().filter(stays).count().min(VOTERS_MAX));
     if most < SAFE && now.voters.len() >= SAFE {
-        // Whoever leaves votes until it is gone, or until another can.
+        // A draining member keeps its vote until it is removed or can be replaced.
         let leaving = usable.iter().filter(|node| members[node].is_draining && now.voters.contains(node));
         candidates.extend(leaving.take(SAFE - most));
         most = SAFE;
@@ -62,12 +62,12 @@ pub(super) fn next_membership(
     (next != *now).then_some(next)
 }
 
-/// An even number of voters bears no more losses than one less, and is only kept where somebody has gone.
+/// Rounds down to odd. An even number of voters tolerates no more failures than one fewer, and only arises after a loss.
 fn odd(count: usize) -> usize {
     if count.is_multiple_of(2) { count.saturating_sub(1) } else { count }
 }
 
-/// The members of the group when a cluster is founded.
+/// The Raft membership at bootstrap.
 pub(super) fn founders(members: &BTreeMap<NodeId, Member>) -> Membership {
     let count = odd(members.len().min(VOTERS_MAX));
     let (voters, learners) = (members.keys().take(count).copied(), members.keys().skip(count).copied());

@@ -1,12 +1,12 @@
-//! In which zone each member is, and the copy of it that travels with the placement: replicas are chosen by it.
+//! Member zones, and the copy of them that is distributed with the placement for replica selection.
 //!
 //! ```text
-//!   member/n1          {"address":"10.0.0.1:7101","zone":"eu/a",...}      what operators said
+//!   member/n1          {"address":"10.0.0.1:7101","zone":"eu/a",...}      as set by the operator
 //!   placement-zones    {"n1":"eu/a","n2":"eu/b"}                          read together with `placement`; absent without zones
 //! ```
 //!
-//! With the zone of an owner, partitions would get other replicas at once, which have nothing yet. So it is said of nodes that hold
-//! nothing, or when the cluster is founded.
+//! Changing an owner's zone would immediately assign partitions to replicas that have no data. A zone can therefore be set only at
+//! bootstrap or on a node that holds no partitions.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(super) fn zones(table: &Table) -> BTreeMap<NodeId, String> {
     table.get(ZONES).unwrap_or_default()
 }
 
-/// Whether this is new.
+/// Updates the placement's copy of the zones, and returns whether it changed.
 pub(super) fn write_down(table: &mut Table, members: &BTreeMap<NodeId, Member>) -> bool {
     let named = members.iter().filter(|(_, member)| !member.zone.is_empty());
     let now: BTreeMap<NodeId, String> = named.map(|(node, member)| (*node, member.zone.clone())).collect();
@@ -42,8 +42,8 @@ fn check_zone(zone: &str) -> Result<(), Refused> {
 }
 
 impl Metadata {
-    /// To be called when members have changed. Nodes hear of a placement when its epoch is new, and each must know in which data centre
-    /// it is.
+    /// Call after members change. Starts an epoch if the zones changed, because nodes adopt a placement only in a new epoch, and
+    /// each must know its data centre.
     pub(super) fn look_at_zones(&mut self) {
         let members = self.members();
         if write_down(&mut self.table, &members)

@@ -1,13 +1,13 @@
-//! Where members are reached: the group writes it down, and a member that has moved says so itself.
+//! Member addresses. The metadata records them, and a member that has moved announces its new address itself.
 //!
 //! ```text
 //!   n3, once at h:7103, listens at h:7113 ─▶ n1, n2: I am n3, disk 9, at h:7113 ─▶ the leader's heartbeats reach it there
-//!   n3 ─▶ the leader: move n3 to h:7113, instead of h:7103 ─▶ everybody
+//!   n3 ─▶ the leader: move n3 to h:7113, instead of h:7103 ─▶ all members
 //! ```
 //!
-//! Only a node that the group has where it listened before follows its own configuration: behind a mapped port or another name these differ,
-//! and whoever runs it says `stormglass cluster move`. If all have moved nobody is where the group says: a member that hears of no
-//! leader tries the addresses of its file in turn with those.
+//! A node announces a move only if the recorded address equals its previous listen address. The two differ behind a mapped port or
+//! an alias, and then the operator runs `stormglass cluster move`. If all nodes have moved, no recorded address works, so a member
+//! without a leader alternates between the recorded addresses and those in its configuration file.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,24 +19,24 @@ use crate::raft::Status;
 use crate::wire::{self, GroupMessage};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// Without a word of a leader for so long, a member tries the other addresses that it knows; and again after as long.
+/// How long a member goes without hearing from a leader before each switch between recorded and configured addresses.
 const LOST: Duration = Duration::from_secs(3);
 
-/// What a node knows of addresses besides what the group has written down.
+/// Addresses known from sources other than the metadata.
 #[derive(Debug, Default)]
 pub(super) struct Addresses {
-    /// By its file: its own is where it listens.
+    /// From the configuration file. This node's entry is its listen address.
     of_file: BTreeMap<NodeId, String>,
-    /// What members said of themselves, and where the group had them then.
+    /// The address that each member announced, and its recorded address at that time.
     told: BTreeMap<NodeId, (String, String)>,
-    /// Where this node listened before.
+    /// This node's previous listen address.
     listened: String,
     tries_file: bool,
     turned: Option<Instant>,
 }
 
 impl Addresses {
-    /// Where to reach a member that the group has at `known`, if that is said anywhere.
+    /// The address to use for a member whose recorded address is `known`.
     fn of<'a>(&'a self, node: NodeId, known: &'a str) -> Option<&'a str> {
         if let Some((told, _)) = self.told.get(&node).filter(|(_, instead_of)| instead_of == known) {
             return Some(told);
@@ -48,13 +48,13 @@ impl Addresses {
     }
 }
 
-/// A node that nobody has an address of is found by the others' files: where it finds itself may be good for nobody else.
+/// A node with no recorded address is found through its peers' files: its own listen address may be unreachable for them.
 fn has_moved(known: &str, listened: &str, listens: &str) -> bool {
     !known.is_empty() && known == listened && known != listens
 }
 
 impl<W: ClusterWorld> Participant<W> {
-    /// Where this node listened before.
+    /// Sets the previous listen address.
     pub(in crate::metadata) fn remember_address(&mut self, listened: String) {
         self.addresses.listened = listened;
     }
@@ -73,28 +73,28 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// A member says where it is, which may not be where the group has it.
+    /// Handles the address that a member announces, which may differ from the recorded one.
     pub(super) fn hear_address(&mut self, from: NodeId, disk: u64, address: &str) {
         let Some(member) = self.members.get(&from) else { return self.world.network().know(from, address) };
-        // Restored nodes may all be elsewhere, and have other disks.
+        // After a restore, every node may have a new address and a new disk.
         if (member.disk == disk || self.restored.is_some()) && member.address != address {
             self.addresses.told.insert(from, (address.to_string(), member.address.clone()));
             self.world.network().know(from, address);
         }
     }
 
-    /// Where this node listens, by its own file or else by the group.
+    /// This node's listen address, from its configuration file or else from the metadata.
     pub(super) fn listens(&self) -> String {
         self.addresses.of_file.get(&self.node).cloned().unwrap_or_else(|| self.address())
     }
 
-    /// Where this node listens now, and where the group has it, when it has moved: it was known where it listened before.
+    /// The current listen address and the recorded one, if the node has moved away from the recorded one.
     pub(in crate::metadata) fn moved(&self) -> Option<(String, String)> {
         let (own, listens) = (self.members.get(&self.node)?, self.addresses.of_file.get(&self.node)?);
         has_moved(&own.address, &self.addresses.listened, listens).then(|| (listens.clone(), own.address.clone()))
     }
 
-    /// Keeps where this node listens, once nobody must hear of it any more.
+    /// Persists the listen address once there is no move left to announce.
     pub(super) async fn keep_address(&mut self) -> Result<(), engine::Error> {
         match self.addresses.of_file.get(&self.node) {
             Some(listens) if self.addresses.listened != *listens && self.moved().is_none() => {
@@ -105,7 +105,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Says where this node is when it has moved, and looks elsewhere for the others when it hears of none of them.
+    /// Announces a move of this node, and switches peer addresses if no leader has been heard from.
     pub(super) fn look_for_members(&mut self) {
         let (now, Status { role, .. }) = (self.world.clock().now(), self.machine.status());
         let heard = self.led_by.map_or(self.began, |(_, at)| at).max(self.addresses.turned.unwrap_or(self.began));

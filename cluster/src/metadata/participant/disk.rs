@@ -1,8 +1,8 @@
-//! What a member asks of its disk: one write at a time, while messages come and go.
+//! A member's disk writes. One write is in flight at a time, while message processing continues.
 //!
 //! ```text
 //!   entries, a vote ─▶ a write ────────────────────────────────▶ durable ─▶ replies ─▶ the next write
-//!                         more entries, what was applied, replies ────wait for it────────╯
+//!                         more entries, applied state, replies ───────wait for it────────╯
 //! ```
 
 use std::pin::Pin;
@@ -15,25 +15,25 @@ use crate::metadata::store::Write;
 use crate::raft::{Mark, Message, Persist};
 use crate::world::ClusterWorld;
 
-/// A disk that is busy for longer holds up its member: a leader that cannot write must fall silent, so that the others elect
+/// A write that takes longer blocks the member. A leader that cannot write must stop sending heartbeats, so that the others elect
 /// one that can.
 const PATIENCE: Duration = TICK.saturating_mul(2);
 
-/// Bytes of commands behind the snapshot, at which a new one is made, however few they are.
+/// Size of the commands after the snapshot that triggers a new one, regardless of the entry count.
 const LOG_BYTES_MAX: usize = 16 << 20;
 
-/// A write that is under way.
+/// A write in flight.
 pub(super) struct Writing {
     done: Pin<Box<dyn Future<Output = Result<(), engine::Error>> + Send>>,
-    /// What the machine is told then.
+    /// Passed to the Raft machine on completion.
     mark: Option<Mark>,
-    /// What is true then.
+    /// Sent on completion.
     replies: Vec<Message>,
     began: Instant,
 }
 
 impl<W: ClusterWorld> Participant<W> {
-    /// Begins to write what is to be written, unless the disk is busy: then it waits for the next time.
+    /// Starts the next write, unless one is in flight. Pending changes then wait for a later call.
     pub(super) fn write_next(&mut self, is_due: bool) -> Result<(), Stopped> {
         if self.writing.is_none() {
             self.compact();
@@ -43,10 +43,10 @@ impl<W: ClusterWorld> Participant<W> {
         }
         let (persist, mark) = self.outputs.persist.take().unzip();
         if let Some(Persist { snapshot: Some(snapshot), .. }) = &persist {
-            // The metadata of the leader, in place of what this node had.
+            // Install the leader's snapshot.
             self.metadata.replace(&snapshot.data)?;
             self.applied = snapshot.index;
-            // A cluster has taken this node in.
+            // The node has rejoined a cluster.
             self.restored = None;
             self.meet_members();
             self.hashes.clear();
@@ -64,11 +64,11 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Waits until the disk has done what it is busy with; for ever when it has nothing to do. Dropping the future loses nothing.
+    /// Waits for the write in flight; never completes if there is none. Cancel safe.
     pub(in crate::metadata) async fn written(&mut self) -> Result<(), engine::Error> {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
         let done = writing.done.as_mut().await;
-        // Also what has failed is over: whoever closes the member must not wait for it again.
+        // Clear a failed write too, so that `close` does not await it again.
         let Writing { mark, replies, .. } = self.writing.take().expect("it was there");
         done?;
         self.send(replies);
@@ -79,13 +79,13 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Whether the disk is busy for so long that nothing else may go on.
+    /// Whether the write in flight has taken long enough to block the member.
     pub(in crate::metadata) fn is_held_up(&self) -> bool {
         let now = self.world.clock().now();
         self.writing.as_ref().is_some_and(|writing| now.saturating_since(writing.began) > PATIENCE)
     }
 
-    /// Writes what a founder starts with, before it says anything.
+    /// Persists a new member's initial state before it sends any message.
     pub(in crate::metadata) async fn keep_founding(&mut self) -> Result<(), engine::Error> {
         if !self.is_new {
             return Ok(());
@@ -101,35 +101,35 @@ impl<W: ClusterWorld> Participant<W> {
         self.store.write(Write { identity: Some(self.identity), persist, documents }).await
     }
 
-    /// Replaces the beginning of a log that has become long.
+    /// Takes a snapshot and compacts the log if it has grown too long.
     fn compact(&mut self) {
         let log = self.machine.log();
-        // As heavy as what takes its place: writing a snapshot never costs more than the log that it ends.
+        // Wait until the log outweighs the metadata, so that a snapshot costs no more to write than the log it replaces.
         let is_heavy = log.bytes() > LOG_BYTES_MAX.max(self.metadata.bytes());
         let entries_max = if is_heavy { 0 } else { self.log_entries_max };
         if self.applied <= log.start_index() + entries_max {
             return;
         }
-        // After a start it takes a word of the leader until the machine knows again what is committed.
+        // After a restart, the commit index is unknown until the leader sends it.
         if self.applied > self.machine.status().committed {
             return;
         }
         let data = self.metadata.encode();
         let snapshot = self.machine.compact(self.applied, data).clone();
-        // With the documents as they are after its last entry: what is behind it is applied to them.
+        // Also write the documents as of the snapshot index, because later entries are applied on top of them.
         let documents = (self.metadata.take_changed(), self.applied);
         let done = Box::pin(self.store.compact(&snapshot, documents));
         self.writing = Some(Writing { done, mark: None, replies: Vec::new(), began: self.world.clock().now() });
     }
 
-    /// Writes what was applied, where the disk is about to be copied: a copy goes on without its log.
+    /// Persists the applied state before a backup, because a restored node discards its log.
     pub(super) async fn keep_applied(&mut self) -> Result<(), engine::Error> {
         if self.copying.is_empty() {
             return Ok(());
         }
         self.write_applied().await?;
         for done in self.copying.drain(..) {
-            // Whoever has stopped waiting needs no answer.
+            // The caller may have stopped waiting.
             let _ = done.send(());
         }
         Ok(())
@@ -146,7 +146,7 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Makes everything durable and lets go of the disk.
+    /// Persists all state and closes the store.
     pub(in crate::metadata) async fn close(&mut self) -> Result<(), engine::Error> {
         self.write_applied().await?;
         self.store.close().await

@@ -1,12 +1,12 @@
-//! Founding a cluster by the file that all of its nodes have.
+//! Bootstraps a cluster from the configuration file that its nodes share.
 //!
 //! ```text
-//!   n1 ── who are you? ──▶ n2, n3        n2: no cluster, disk 7     n3: no cluster, disk 9     all are there, and empty
-//!   n1 founds { n1 n2 n3 } ◀── who are you? ── n2        n1: cluster 51, founded as { n1 n2 n3 } ──▶ n2 begins with the same
+//!   n1 ── probe ──▶ n2, n3        n2: no cluster, disk 7     n3: no cluster, disk 9     all are reachable and empty
+//!   n1 bootstraps { n1 n2 n3 } ◀── probe ── n2        n1: cluster 51, members { n1 n2 n3 } ──▶ n2 starts from the same state
 //! ```
 //!
-//! Only whoever is named first founds, so that no two clusters come out of one file. An empty disk among others that belong to a
-//! cluster may have lost what it had: it founds nothing, and waits until it is taken back, or added.
+//! Only the node with the lowest id bootstraps, so one file cannot produce two clusters. An empty node whose peers belong to a cluster
+//! may have lost its disk. It does not bootstrap, but waits to be readmitted or added.
 
 use std::collections::BTreeMap;
 
@@ -19,30 +19,30 @@ use crate::metadata::store::Identity;
 use crate::wire::{self, GroupMessage, SPEAK_VERSION};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// What a file says of the cluster that its nodes are to found.
+/// The bootstrap settings from a configuration file.
 #[derive(Debug, Clone)]
 pub(crate) struct NodesOfFile {
-    /// Where each listens.
+    /// Each node's listen address.
     pub(crate) addresses: BTreeMap<NodeId, String>,
-    /// In which zone each is that has one.
+    /// The zone of each node that has one.
     pub(crate) zones: BTreeMap<NodeId, String>,
     pub(crate) replication: usize,
     pub(crate) partitions: u32,
 }
 
-/// A node that belongs to no cluster yet, and has a file.
+/// Bootstrap state of a node that has a configuration file but no cluster yet.
 #[derive(Debug)]
 pub(super) struct ByFile {
     file: NodesOfFile,
-    /// What the others have said of themselves.
+    /// The identities that the other nodes reported.
     others: BTreeMap<NodeId, Stranger>,
 }
 
-/// What to do.
+/// The bootstrap decision.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
     Found(BTreeMap<NodeId, Member>),
-    /// The reason is for people.
+    /// With a human-readable reason.
     Wait(String),
 }
 
@@ -98,7 +98,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Asks the others of the file who they are, and founds the cluster when it is this node's to do.
+    /// Probes the other nodes in the file, and bootstraps the cluster if this node is responsible.
     pub(super) fn found_by_file(&mut self) {
         if self.identity.cluster != 0 {
             self.by_file = None;
@@ -124,7 +124,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Another node of the file says who it is, and how its cluster was founded, if it was just now.
+    /// Handles the identity of another node in the file, and its bootstrap record if it has just bootstrapped.
     pub(super) fn meet_of_file(&mut self, from: NodeId, stranger: Stranger, founding: &Bytes) {
         let Some(by_file) = self.by_file.as_mut().filter(|by_file| by_file.file.addresses.contains_key(&from)) else {
             return;
@@ -137,7 +137,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Tells the others of the file at once, so that none of them refuses what this one sends next.
+    /// Sends the bootstrap record to the other nodes at once, so that they do not reject this node's next messages.
     pub(super) fn tell_of_founding(&self) {
         let is_founder = self.members.keys().next() == Some(&self.node) && !self.founded.is_empty();
         let Identity { cluster, disk } = self.identity;
@@ -151,7 +151,7 @@ impl<W: ClusterWorld> Participant<W> {
 
     fn begin_founding(&mut self, founding: Founding) {
         self.founded = serde_json::to_vec(&founding).expect("a founding is plain values").into();
-        // Whoever founds by itself waits for no answer.
+        // No caller waits for an automatic bootstrap.
         self.founding = Some((founding, oneshot::channel().0));
     }
 }

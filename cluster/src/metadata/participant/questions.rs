@@ -1,7 +1,7 @@
-//! What a member is asked: what it answers at once, what waits for the others, and what only the leader can refuse.
+//! Request handling: local answers, requests that need a quorum, and preconditions that only the leader can check.
 //!
 //! ```text
-//!   status, a stale read ─▶ answered here      a read ─▶ who still leads? ─▶ answered when applied      a change ─▶ the log
+//!   status, stale read ─▶ answered locally      read ─▶ confirm leadership ─▶ answered once applied      change ─▶ the log
 //! ```
 
 use std::collections::BTreeSet;
@@ -16,15 +16,15 @@ use crate::raft::Refusal;
 use crate::wire::SPEAK_VERSION;
 use crate::world::{ClusterWorld, NodeId};
 
-/// A member that was not heard of for so long counts as away.
+/// A member that is silent for this long counts as down.
 const AWAY: Duration = Duration::from_secs(3);
 
-/// Documents of one answer, at most, and what they measure unless it is a single one.
+/// Limits on one response: document count and bytes. A single document may exceed the byte limit.
 const DOCUMENTS_MAX: usize = 10_000;
 const DOCUMENTS_BYTES_MAX: usize = 4 << 20;
 
-/// The longest command, in bytes: the longest value of a setting fits, and the one that it must have been before, however many of
-/// their characters JSON escapes. Whatever comes into the log must fit everything behind it, so it is weighed before.
+/// Maximum command size in bytes. It fits the longest setting value plus its expected previous value, fully JSON-escaped.
+/// Checked before proposing, because a logged entry must fit every later stage.
 const COMMAND_BYTES_MAX: usize = 1 << 20;
 
 impl<W: ClusterWorld> Participant<W> {
@@ -63,7 +63,7 @@ impl<W: ClusterWorld> Participant<W> {
             Request::Change(command) => match self.check(&command) {
                 Err(reason) => Reply::Unable(reason),
                 Ok(()) => {
-                    // Whoever asks in the words of older builds means a disk that is filled before it serves.
+                    // Translate the command of older builds, so that the new disk is rebuilt before it serves.
                     let command = match command {
                         Command::KnowDisk { node, disk, instead_of, speaks } if instead_of != 0 => {
                             Command::ReplaceDisk { node, disk, instead_of, speaks }
@@ -84,11 +84,11 @@ impl<W: ClusterWorld> Participant<W> {
                 }
             },
         };
-        // Whoever has stopped waiting needs no answer.
+        // The caller may have stopped waiting.
         let _ = reply.send(answer);
     }
 
-    /// What only the leader can know before a change.
+    /// Checks the preconditions that depend on leader-only state.
     fn check(&self, command: &Command) -> Result<(), String> {
         let membership = &self.machine.status().membership;
         match command {
@@ -123,14 +123,14 @@ impl<W: ClusterWorld> Participant<W> {
         is_pending && self.metadata.held(node) == Ok(0)
     }
 
-    /// Whether another node was not heard of for a while.
+    /// Whether another node has not been heard from recently.
     pub(super) fn is_silent(&self, node: NodeId) -> bool {
         let now = self.world.clock().now();
         let heard = self.heard.get(&node).is_some_and(|(at, _)| now.saturating_since(*at) < AWAY);
         node != self.node && !heard
     }
 
-    /// Documents as this node has them.
+    /// Reads a page of documents from local state.
     pub(super) fn read(&self, prefix: &str, after: &str) -> Reply {
         let mut bytes = 0;
         let page = self.metadata.documents(prefix, after).take(DOCUMENTS_MAX).take_while(|(_, document)| {
@@ -145,7 +145,7 @@ impl<W: ClusterWorld> Participant<W> {
         Reply::Done(Answer::Documents { applied: self.applied, documents: documents.collect() })
     }
 
-    /// How this node sees the group.
+    /// This node's view of the group.
     pub(in crate::metadata) fn status(&self) -> GroupStatus {
         let status = self.machine.status();
         GroupStatus {
@@ -176,7 +176,7 @@ impl<W: ClusterWorld> Participant<W> {
     }
 }
 
-/// What the machine's refusal means to whoever asked.
+/// Converts a Raft refusal into a client reply.
 pub(super) fn refused(refusal: Refusal) -> Reply {
     match refusal {
         Refusal::NotLeader { leader } => Reply::AskAnother { leader },

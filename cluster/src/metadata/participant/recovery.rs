@@ -1,13 +1,13 @@
-//! Going on when most voters are gone for good, with what one member knows; and beginning anew as a disk that was a copy.
+//! Recovery from permanent quorum loss using one member's state, and the reset of a disk that is a stale copy.
 //!
 //! ```text
-//!   before   cluster 51: n1 n2 n3 vote, n1 and n2 are lost          nobody can lead
-//!   after    cluster 87, follows 51: n3 votes                       n1 and n2 are taken back with new disks; whoever else still has
-//!                                                                   its own hears that 87 follows 51, and belongs to it
+//!   before   cluster 51: voters n1 n2 n3; n1 and n2 are lost        no leader can be elected
+//!   after    cluster 87, follows 51: voter n3                       n1 and n2 rejoin with new disks; other survivors learn
+//!                                                                   that 87 follows 51, and join it
 //! ```
 //!
-//! What only the lost voters had agreed on is lost. The first entry stands far behind everything that a survivor may have, so that
-//! its log gives way.
+//! Changes known only to the lost voters are lost. The new log starts far beyond any index that a survivor may have, so that it
+//! replaces their logs.
 
 use std::time::Duration;
 
@@ -20,14 +20,14 @@ use crate::metadata::store::Identity;
 use crate::raft::{HardState, Machine, Membership, Snapshot, Stored};
 use crate::world::ClusterWorld;
 
-/// An election may take so long: whoever asks earlier would end a group that is well.
+/// Time allowed for an election. Recovering sooner could replace a healthy group.
 const ELECTION: Duration = Duration::from_secs(5);
 
-/// Entries that a survivor may have beyond this node's. Few enough that the history of changes is kept.
+/// How many entries a survivor may be ahead of this node. Small enough that the change history is not swept.
 const GAP: u64 = 1 << 13;
 
 impl<W: ClusterWorld> Participant<W> {
-    /// Does it, when somebody has asked for it.
+    /// Handles a pending recovery request.
     pub(super) async fn recover(&mut self) -> Result<(), Stopped> {
         let Some(reply) = self.recovering.take() else { return Ok(()) };
         while self.writing.is_some() {
@@ -47,7 +47,7 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Is a cluster of its own from now on, with this node's metadata and what `change` makes of it.
+    /// Forms a new single-voter cluster from this node's metadata, after applying `change` to it.
     pub(super) async fn go_on_alone(&mut self, change: impl FnOnce(&mut Metadata)) -> Result<(), Stopped> {
         while self.writing.is_some() {
             self.written().await?;
@@ -68,7 +68,7 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(self.keep_founding().await?)
     }
 
-    /// Forgets the group, which takes this disk back as a new one: a copy may have voted, and agreed, since it was taken.
+    /// Discards the Raft state and rejoins as a new disk. The original may have voted or acknowledged entries since it was copied.
     pub(super) async fn begin_anew(&mut self) -> Result<(), Stopped> {
         let Some(done) = self.beginning_anew.take() else { return Ok(()) };
         while self.writing.is_some() {

@@ -1,16 +1,16 @@
-//! A node that was restored from a backup. Its cluster goes on with it, or has gone on without it: the others tell which.
+//! Startup of a node restored from a backup. It probes its peers to learn whether the whole cluster was restored or is still running.
 //!
 //! ```text
-//!   n1, of cluster 51, entry 90 ── who are you? ──▶ n2: restored, entry 97      n3: restored, entry 95
-//!                               all were restored: n2 knows most, and goes on as cluster 87, which follows 51, in an epoch of its own
+//!   n1, of cluster 51, entry 90 ── probe ──▶ n2: restored, entry 97      n3: restored, entry 95
+//!                               all were restored: n2 is the most recent and forms cluster 87, which follows 51, in a new epoch
 //!
-//!   n1, of cluster 51, entry 90 ── who are you? ──▶ n2: cluster 51, and not restored
-//!                               cluster 51 lives: it takes n1 back with a new disk, which is filled before it answers reads
+//!   n1, of cluster 51, entry 90 ── probe ──▶ n2: cluster 51, not restored
+//!                               cluster 51 is live: it readmits n1 with a new disk, which is rebuilt before it serves reads
 //! ```
 //!
-//! Backups of several nodes are made one after the other, so their logs may disagree in ways that Raft rules out: one forgets what it
-//! had acknowledged, and an entry could be committed twice. So no restored node goes on with its log or its vote, and each is another
-//! disk than the one that was backed up. Until it belongs to a cluster again it answers no reads and takes no writes.
+//! Nodes are backed up one after another, so their logs may conflict in ways that Raft rules out: a node forgets entries that it
+//! acknowledged, and an index could be committed twice. A restored node therefore discards its log and takes a new disk id, so its
+//! old vote does not count. It serves no reads or writes until it belongs to a cluster again.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,22 +24,22 @@ use crate::metadata::state::Metadata;
 use crate::wire::{self, GroupMessage, SPEAK_VERSION};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// So long a restored node listens before it goes on: members that its backup does not know may be there, and speak to it.
+/// How long a restored node waits before forming a cluster, in case live members unknown to its backup contact it.
 const LISTENING: Duration = Duration::from_secs(2);
 
-/// An answer says how a node is now, and not for longer.
+/// How long a probe response stays valid.
 const FRESH: Duration = Duration::from_secs(1);
 
-/// What a restored node knows of its cluster. The one that knows most goes on.
+/// A restored node's progress. The node with the highest applied index forms the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Known {
-    /// The last entry that its metadata reflects.
+    /// The applied index of its metadata.
     applied: u64,
-    /// Whether its disk had all that its place demands when it was backed up.
+    /// Whether its disk held all its replicas at backup time.
     is_filled: bool,
 }
 
-/// Another member, as it answered last.
+/// Another member's latest probe response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Other {
     stranger: Stranger,
@@ -47,27 +47,27 @@ struct Other {
     known: Option<Known>,
 }
 
-/// See the module.
+/// State of a restored node that has not rejoined a cluster yet.
 #[derive(Debug)]
 pub(in crate::metadata) struct Restored {
-    /// The cluster that it was backed up in.
+    /// The cluster id at backup time.
     cluster: u64,
     known: Known,
     others: BTreeMap<NodeId, (Instant, Other)>,
-    /// A node that belongs to a cluster and was not restored: this one must not go on by itself any more.
+    /// A live cluster member that was not restored. While one is known, this node must not form a cluster.
     living: Option<NodeId>,
 }
 
-/// What to do.
+/// The restored node's decision.
 #[derive(Debug, PartialEq, Eq)]
 enum Step {
     GoOn,
-    /// The reason is for people.
+    /// With a human-readable reason.
     Wait(String),
 }
 
 impl Restored {
-    /// That of a node whose disk was `disk` when it was backed up.
+    /// `disk` is the node's disk id at backup time.
     pub(in crate::metadata) fn new(node: NodeId, disk: u64, metadata: &Metadata, applied: u64) -> Self {
         let is_own = metadata.members().get(&node).is_some_and(|member| member.disk == disk);
         let is_filled = is_own && metadata.placement().is_some_and(|placement| !placement.is_filling(node, disk));
@@ -75,12 +75,11 @@ impl Restored {
         Self { cluster: metadata.cluster(), known, others: BTreeMap::new(), living: None }
     }
 
-    /// As other nodes are told of it.
     pub(super) fn to_wire(&self) -> wire::Restored {
         wire::Restored { applied: self.known.applied, is_filled: self.known.is_filled }
     }
 
-    /// A node of a cluster that lives has spoken to this one.
+    /// Records that a member of a live cluster contacted this node.
     pub(super) fn hear_living(&mut self, node: NodeId) {
         self.living = Some(node);
     }
@@ -90,19 +89,19 @@ impl Restored {
         if known.is_none() && stranger.cluster != 0 {
             self.living = Some(node);
         } else if self.living == Some(node) {
-            // It was restored as well since.
+            // That node has since been restored too.
             self.living = None;
         }
         self.others.insert(node, (now, Other { stranger, known }));
     }
 
-    /// The members that answer.
+    /// The members that responded recently.
     fn present(&self, now: Instant) -> BTreeMap<NodeId, Other> {
         let is_fresh = |at: Instant| now.saturating_since(at) < FRESH;
         self.others.iter().filter(|(_, (at, _))| is_fresh(*at)).map(|(node, (_, other))| (*node, *other)).collect()
     }
 
-    /// Why another node has to go on instead of this one, if one has.
+    /// The reason why this node must not form the cluster, if there is one.
     fn successor(&self, own: NodeId, present: &BTreeMap<NodeId, Other>) -> Option<String> {
         if let Some(living) = self.living {
             return Some(format!(
@@ -117,7 +116,7 @@ impl Restored {
                  the one that is wrong, so that the others fill it"
             ));
         }
-        // Of those that know as much, the first.
+        // Ties go to the lowest node id.
         let rank = |node: NodeId, known: Known| (known.applied, std::cmp::Reverse(node));
         let restored = present.iter().filter_map(|(node, other)| Some(rank(*node, other.known?)));
         let (_, std::cmp::Reverse(first)) = restored.chain([rank(own, self.known)]).max()?;
@@ -149,7 +148,7 @@ impl Restored {
 }
 
 impl<W: ClusterWorld> Participant<W> {
-    /// This node was restored from a backup, and no cluster has taken it in since.
+    /// Marks this node as restored from a backup and not yet readmitted.
     pub(in crate::metadata) fn was_restored(&mut self, restored: Restored) {
         self.restored = Some(restored);
     }
@@ -162,7 +161,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Another node says who it is.
+    /// Handles a probe response.
     pub(super) fn meet_restored(&mut self, from: NodeId, stranger: Stranger, restored: Option<wire::Restored>) {
         let now = self.world.clock().now();
         if let Some(own) = &mut self.restored {
@@ -170,7 +169,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Asks the others who they are.
+    /// Probes the other members.
     pub(super) fn ask_restored(&self) {
         if self.restored.is_none() {
             return;
@@ -190,7 +189,7 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Goes on as the cluster, when all members were restored and this one knows most.
+    /// Forms the cluster if all members were restored and this one has the most recent metadata.
     pub(super) async fn go_on_restored(&mut self) -> Result<(), Stopped> {
         let now = self.world.clock().now();
         if let Some(restored) = &self.restored
@@ -202,13 +201,13 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    /// Why an operator may not have this restored node go on with those that are there.
+    /// Why an operator may not force this restored node to form a cluster with the reachable members.
     pub(super) fn refuses_restored(&self) -> Option<String> {
         let restored = self.restored.as_ref()?;
         restored.successor(self.node, &restored.present(self.world.clock().now()))
     }
 
-    /// Goes on as a cluster of the members that are there. The others are taken back when they come.
+    /// Forms a cluster from the reachable members. The others are readmitted when they return.
     pub(super) async fn begin_restored(&mut self) -> Result<(), Stopped> {
         let Some(restored) = self.restored.take() else { return Ok(()) };
         let present = restored.present(self.world.clock().now());
