@@ -1,12 +1,12 @@
-//! Changes of the group itself: its members, and its leader on request.
+//! Membership changes (joint consensus) and leadership transfer.
 //!
 //! ```text
 //!   voters {1 2 3} ─▶ voters {3 4 5}, outgoing {1 2 3} ── committed by both ─▶ voters {3 4 5} ── committed ─▶ done
-//!                     by whoever leads then, without being asked again ────────╯
+//!                     appended automatically by the current leader ────────────╯
 //! ```
 //!
-//! Members count from the moment their entry is in the log, committed or not (thesis, section 4.1). One change at a time, and
-//! none before the leader has committed an entry of its own term (Ongaro's correction of 2015).
+//! A membership takes effect as soon as its entry is in the log, committed or not (thesis, section 4.1). Only one change runs at a
+//! time, and none before the leader has committed an entry of its own term (Ongaro's correction of 2015).
 
 use super::log::Body;
 use super::machine::{Leadership, Machine, Refusal, Role, Successor};
@@ -16,7 +16,7 @@ use super::outputs::Outputs;
 use crate::world::NodeId;
 
 impl Machine {
-    /// Makes these the members: voters and learners. It is done when members are settled again and their entry is committed.
+    /// Starts a change to these voters and learners. It is complete once the final, non-joint membership is committed.
     ///
     /// # Errors
     ///
@@ -34,13 +34,13 @@ impl Machine {
             return Err(Refusal::NoVoters);
         }
         let target = target.without_outgoing();
-        // Who only learns changes no quorum.
+        // Changing only learners affects no quorum, so it needs no joint phase.
         let next = if target.voters == membership.voters { target } else { membership.joined_with(&target) };
         self.change_to(next);
         Ok(self.finish())
     }
 
-    /// Whether an entry of this term is committed, so that all that ever was is known to be.
+    /// Whether an entry of this term is committed, which means that the commit index is up to date.
     pub(super) fn is_settled(&self) -> bool {
         self.log.term_at(self.committed) == Some(self.hard_state.term)
     }
@@ -51,7 +51,7 @@ impl Machine {
         self.send_to_all();
     }
 
-    /// Goes on with a change when its entry is committed.
+    /// Continues a membership change once its entry is committed.
     pub(super) fn settle_members(&mut self) {
         let (membership, since) = self.log.membership();
         if since > self.committed {
@@ -61,7 +61,7 @@ impl Machine {
             let settled = membership.without_outgoing();
             self.change_to(settled);
         } else if !membership.is_voter(self.id) {
-            // It has led others to decide without it. The one that has most goes on at once.
+            // This leader is no longer a voter. Hand over at once to the most up-to-date voter.
             let membership = membership.clone();
             let Role::Leader(Leadership { progress, .. }) = &self.role else { return };
             let voters = progress.iter().filter(|(node, _)| membership.is_voter(**node));
@@ -74,7 +74,7 @@ impl Machine {
         }
     }
 
-    /// Makes another voter the leader. Until it is one, or has had the time of an election, nothing new is taken.
+    /// Transfers leadership to another voter. New requests are refused until it takes over or an election timeout passes.
     ///
     /// # Errors
     ///
@@ -92,7 +92,7 @@ impl Machine {
         Ok(self.finish())
     }
 
-    /// Lets the successor begin when it has the whole log.
+    /// Tells the successor to campaign once it has the whole log.
     pub(super) fn hand_over_if_ready(&mut self) {
         let last = self.log.last_index();
         let Role::Leader(Leadership { successor: Some(successor), progress, .. }) = &mut self.role else { return };

@@ -1,10 +1,10 @@
-//! Elections: who asks, who votes, and leaders that no quorum hears.
+//! Leader election: pre-vote, voting, and the leader's quorum check.
 //!
 //! ```text
-//!   n1 ─ pre-vote, term 5? ─▶ n2, n3   nobody's term changes; who hears a leader says nothing
+//!   n1 ─ pre-vote, term 5? ─▶ n2, n3   no term changes; nodes with a live leader do not respond
 //!   n1 ◀─ yes ─ n2
 //!   n1   term 5, votes for itself, durable
-//!   n1 ─ vote, term 5 ─▶ n2, n3        one vote a term, durable before it is given
+//!   n1 ─ vote, term 5 ─▶ n2, n3        one vote per term, durable before it is sent
 //!   n1 ◀─ yes ─ n3                     two of three: leader of term 5
 //! ```
 
@@ -17,7 +17,7 @@ use super::outputs::HardState;
 use crate::world::NodeId;
 
 impl Machine {
-    /// Asks whether an election could be won, so that nobody who cannot win one makes the others begin a new term.
+    /// Starts a pre-vote, so that a node that cannot win does not raise the others' terms.
     pub(super) fn pre_campaign(&mut self) {
         self.rest();
         if !self.may_lead() {
@@ -34,7 +34,7 @@ impl Machine {
         self.on_pre_voted(self.id, term, true);
     }
 
-    /// Begins a term and asks for its votes. `is_asked_for`: by the leader.
+    /// Starts a new term and requests votes. `is_asked_for` marks a leadership transfer.
     pub(super) fn campaign(&mut self, is_asked_for: bool) {
         if !self.may_lead() {
             return;
@@ -45,13 +45,13 @@ impl Machine {
         self.role = Role::Candidate(BTreeMap::new());
         let (last_index, last_term) = (self.log.last_index(), self.log.last_term());
         for voter in self.other_voters() {
-            // Whoever could forget this term might lead it twice: it is durable before anybody hears of it.
+            // Persist the term before sending. A node that forgot it could lead the same term twice.
             self.reply(voter, MessageBody::Vote { last_index, last_term, is_asked_for });
         }
     }
 
-    /// Learners do not lead, nor does who has left. But who has a vote no more, by an entry that is not committed, may be the
-    /// only one who has that entry: then nobody else could be elected (thesis, section 4.2.2).
+    /// Learners and removed nodes cannot lead. The exception is a voter whose removal is uncommitted: it may hold the only copy
+    /// of that entry, and then no other node could be elected (thesis, section 4.2.2).
     fn may_lead(&self) -> bool {
         let (membership, since) = self.log.membership();
         let was_voter = || since > self.committed && self.log.membership_at(since - 1).is_voter(self.id);
@@ -68,7 +68,7 @@ impl Machine {
             return;
         }
         let is_granted = term > self.hard_state.term && self.log.is_covered_by(last_index, last_term);
-        // A yes is for the term to come; a no tells of the present one.
+        // A grant carries the proposed term; a rejection carries the current one.
         let of_term = if is_granted { term } else { self.hard_state.term };
         self.reply_of_term(from, of_term, MessageBody::PreVoted { is_granted });
     }
@@ -112,18 +112,18 @@ impl Machine {
         }
     }
 
-    /// Has won the election of this term.
+    /// Becomes the leader of this term.
     fn lead(&mut self) {
         self.role = Role::Leader(Leadership::default());
         self.leader = Some(self.id);
         self.incoming = None;
         self.meet_members();
-        // Only with an entry of this term can what came before it be committed (thesis, section 3.6.2).
+        // Earlier entries can only be committed through an entry of this term (thesis, section 3.6.2).
         self.append(Body::Empty);
         self.send_to_all();
     }
 
-    /// Time passes for a leader: heartbeats, a successor that does not come, a quorum that may be gone.
+    /// A leader's tick: sends heartbeats, times out a leadership transfer, and checks the quorum.
     pub(super) fn tick_leader(&mut self) {
         let Self { id, settings, .. } = *self;
         let (membership, _) = self.log.membership();
@@ -131,7 +131,7 @@ impl Machine {
         let Role::Leader(leadership) = &mut self.role else { return };
         leadership.quorum_ticks += 1;
         let waited = |successor: Successor| Successor { ticks: successor.ticks + 1, is_called: false, ..successor };
-        // Who has had its time is not waited for any longer.
+        // Abort a transfer after one election timeout.
         leadership.successor = leadership.successor.map(waited).filter(|next| next.ticks < settings.election_ticks);
         let is_time = leadership.quorum_ticks.is_multiple_of(settings.heartbeat_ticks);
         if leadership.quorum_ticks >= settings.election_ticks {
@@ -139,7 +139,7 @@ impl Machine {
             let progress = &leadership.progress;
             let hears = |node| node == id || progress.get(&node).is_some_and(|progress| progress.is_active);
             if !membership.is_quorum(hears) {
-                // Others may have a leader by now, and nobody should wait for this one.
+                // Step down: the others may have a new leader, and clients should not wait for this one.
                 return self.follow(self.hard_state.term, None);
             }
             leadership.progress.values_mut().for_each(|progress| progress.is_active = false);

@@ -1,40 +1,40 @@
-//! The log as the machine knows it: all entries since the snapshot, and which members each part of it was written under.
+//! The in-memory Raft log: all entries since the snapshot, and the membership in effect at each index.
 //!
 //! ```text
 //!   snapshot up to 7, term 2 │ 8 t2  9 t3  10 t3  11 t4
-//!                            ╰─ held in memory: metadata is small, and followers mostly want the end
+//!                            ╰─ held in memory: metadata is small, and followers mostly need the tail
 //! ```
 //!
-//! Two logs that have an entry of the same index and term are equal up to it (thesis, section 3.5).
+//! Log Matching: two logs with an entry of the same index and term are identical up to it (thesis, section 3.5).
 
 use bytes::Bytes;
 
 use super::membership::Membership;
 
-/// What an entry does.
+/// The payload of an entry.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Body {
-    /// Nothing: a leader's first entry, with which what came before it is committed.
+    /// The no-op that a new leader appends in order to commit earlier entries.
     Empty,
-    /// A command, for whoever applies the log.
+    /// A command for the state machine.
     Command(Bytes),
-    /// From here on these are the members, committed or not.
+    /// A membership, effective from this entry whether or not it is committed.
     Membership(Membership),
 }
 
-/// One entry.
+/// A log entry.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Entry {
-    /// Its place, from 1.
+    /// Its index, starting at 1.
     pub index: u64,
     /// The term of the leader that wrote it.
     pub term: u64,
-    /// What it does.
+    /// Its payload.
     pub body: Body,
 }
 
 impl Entry {
-    /// What its command measures, in bytes.
+    /// The size of its command, in bytes.
     fn bytes(&self) -> usize {
         if let Body::Command(command) = &self.body { command.len() } else { 0 }
     }
@@ -43,28 +43,28 @@ impl Entry {
 /// The entries since a snapshot.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Log {
-    /// The last entry that the snapshot stands for; 0 for none.
+    /// The last index covered by the snapshot; 0 for none.
     start_index: u64,
     start_term: u64,
     entries: Vec<Entry>,
-    /// Members, each with the index of the entry that made them so; the first are those of the snapshot.
+    /// Each membership with the index of its entry. The first is the snapshot's.
     memberships: Vec<(u64, Membership)>,
-    /// What the commands of all entries measure.
+    /// Total size of all commands.
     bytes: usize,
 }
 
 impl Log {
-    /// A log behind a snapshot that ends with an entry of this index and term.
+    /// An empty log after a snapshot with this last index and term.
     pub fn behind(start_index: u64, start_term: u64, membership: Membership) -> Self {
         Self { start_index, start_term, entries: Vec::new(), memberships: vec![(start_index, membership)], bytes: 0 }
     }
 
-    /// What the commands of all entries measure, in bytes.
+    /// Total size of all commands, in bytes.
     pub fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// The index of the last entry that the snapshot stands for.
+    /// The last index covered by the snapshot.
     pub fn start_index(&self) -> u64 {
         self.start_index
     }
@@ -79,7 +79,7 @@ impl Log {
         self.entries.last().map_or(self.start_term, |entry| entry.term)
     }
 
-    /// The term of an entry; `None` when it is not known (any more).
+    /// The term at an index; `None` if it is compacted or beyond the end.
     pub fn term_at(&self, index: u64) -> Option<u64> {
         if index == self.start_index {
             return Some(self.start_term);
@@ -87,13 +87,13 @@ impl Log {
         self.entry(index).map(|entry| entry.term)
     }
 
-    /// An entry, if it is held.
+    /// The entry at an index, if it is in the log.
     pub fn entry(&self, index: u64) -> Option<&Entry> {
         let place = index.checked_sub(self.start_index + 1)?;
         self.entries.get(usize::try_from(place).ok()?)
     }
 
-    /// Entries from `from` on: `most` of them, and no more than measure `bytes_most`, but one at least.
+    /// Up to `most` entries starting at `from`, within `bytes_most` bytes. The first entry may exceed the byte limit.
     pub fn from_within(&self, from: u64, most: usize, bytes_most: usize) -> &[Entry] {
         let entries = self.from(from, most);
         let mut bytes = 0;
@@ -105,7 +105,7 @@ impl Log {
         &entries[..fit]
     }
 
-    /// Entries from `from` on, `most` of them.
+    /// Up to `most` entries starting at `from`.
     pub fn from(&self, from: u64, most: usize) -> &[Entry] {
         assert!(from > self.start_index, "entry {from} is only in the snapshot up to {}", self.start_index);
         let begin = ((from - self.start_index - 1) as usize).min(self.entries.len());
@@ -123,7 +123,7 @@ impl Log {
         self.entries.push(entry);
     }
 
-    /// Removes all entries behind `last`.
+    /// Removes all entries after `last`.
     pub fn truncate_after(&mut self, last: u64) {
         assert!(last >= self.start_index, "a snapshot holds committed entries alone");
         let gone = self.entries.drain(((last - self.start_index) as usize).min(self.entries.len())..);
@@ -131,7 +131,7 @@ impl Log {
         self.memberships.retain(|(index, _)| *index <= last);
     }
 
-    /// Lets go of the entries up to `index`, which a snapshot stands for.
+    /// Discards the entries up to `index`, which a snapshot covers.
     pub fn compact(&mut self, index: u64) {
         let term = self.term_at(index).expect("a snapshot ends with an entry that is held");
         let gone = self.entries.drain(..(index - self.start_index) as usize);
@@ -142,26 +142,26 @@ impl Log {
         self.memberships[0].0 = index;
     }
 
-    /// The members that the last entry about them says, and its index.
+    /// The latest membership and the index of its entry.
     pub fn membership(&self) -> (&Membership, u64) {
         let (index, membership) = self.memberships.last().expect("a log always has members");
         (membership, *index)
     }
 
-    /// The members as of an entry.
+    /// The membership in effect at an index.
     pub fn membership_at(&self, index: u64) -> &Membership {
         let found = self.memberships.iter().rev().find(|(at, _)| *at <= index);
         &found.expect("nobody asks for what is before the snapshot").1
     }
 
-    /// Whether another log that ends like this has all that this one has, or more: whoever lacks something committed gets no
-    /// votes (thesis, section 3.6.1).
+    /// Whether a log with this last index and term is at least as up to date as this one. This election restriction denies votes
+    /// to candidates that lack a committed entry (thesis, section 3.6.1).
     pub fn is_covered_by(&self, last_index: u64, last_term: u64) -> bool {
         (last_term, last_index) >= (self.last_term(), self.last_index())
     }
 
-    /// The last entry up to `index` whose term is at most `term`. Nothing behind it can be in a log that has an entry of that
-    /// index and term: a whole term is passed over at once.
+    /// The last entry up to `index` whose term is at most `term`. No later entry can match a log that has `term` at `index`, so
+    /// conflict resolution skips whole terms.
     pub fn last_within(&self, index: u64, term: u64) -> (u64, u64) {
         let mut at = index.min(self.last_index());
         while at > self.start_index && self.term_at(at).is_some_and(|held| held > term) {

@@ -1,10 +1,10 @@
-//! The machine itself: what a node knows, ticks, and what each message may change before anybody looks into it.
+//! The Raft state machine: node state, ticks, term checks and message dispatch.
 //!
 //! ```text
-//!              ticks without a leader            a quorum would vote          a quorum has voted
+//!              election timeout                  pre-vote quorum              vote quorum
 //!   follower ───────────────────────▶ pre-candidate ─────────────▶ candidate ───────────────────▶ leader
 //!      ▲                                                                                           │
-//!      ╰──────────── a newer term, a leader of this term, a quorum that has fallen silent ─────────╯
+//!      ╰──────────── a newer term, a leader of this term, or loss of contact with a quorum ────────╯
 //! ```
 
 use std::collections::BTreeMap;
@@ -21,18 +21,18 @@ use super::reads::Reads;
 use super::snapshot::{Incoming, Snapshot};
 use crate::world::NodeId;
 
-/// How a machine behaves. All members of a group may differ in it.
+/// Tuning parameters. They may differ between members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Settings {
-    /// Ticks without a word of the leader before somebody asks for votes; the wait is drawn from one to two times this.
+    /// The minimum election timeout, in ticks. The actual timeout is random, between one and two times this.
     pub election_ticks: u32,
     /// Ticks between two heartbeats.
     pub heartbeat_ticks: u32,
-    /// Entries of one message, at most.
+    /// Maximum number of entries per message.
     pub entries_a_message: usize,
-    /// Messages with entries that may be on their way to one follower.
+    /// Maximum number of append messages in flight to one follower.
     pub messages_in_flight: usize,
-    /// Bytes of one piece of a snapshot, at most.
+    /// Maximum size of a snapshot chunk, in bytes.
     pub piece_bytes: usize,
 }
 
@@ -48,97 +48,97 @@ impl Default for Settings {
     }
 }
 
-/// What a node finds on its disk when it starts.
+/// The persistent state that a node loads at startup.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Stored {
     /// Term and vote.
     pub hard_state: HardState,
-    /// The beginning of the log.
+    /// The latest snapshot.
     pub snapshot: Snapshot,
-    /// What follows it.
+    /// The entries after the snapshot.
     pub entries: Vec<Entry>,
 }
 
 impl Stored {
-    /// What every founder of a group starts with: nothing but its members.
+    /// The initial state of every bootstrap member: only the membership.
     pub fn founding(membership: Membership) -> Self {
         Self { snapshot: Snapshot { membership, ..Snapshot::default() }, ..Self::default() }
     }
 }
 
-/// Why a machine does not do what it was asked for. Nothing was changed.
+/// Why the machine refused a request. Its state is unchanged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// Only the leader can.
+    /// This node is not the leader.
     #[error("this node does not lead the group{}", .leader.map_or(String::new(), |leader| format!(": ask {leader}")))]
     NotLeader {
-        /// Who does, as far as is known.
+        /// The leader, if known.
         leader: Option<NodeId>,
     },
-    /// The group is about to get another leader.
+    /// A leadership transfer is in progress.
     #[error("leadership is passing to {to}: ask it in a moment")]
     Transferring {
-        /// Which.
+        /// The transfer's target.
         to: NodeId,
     },
-    /// One change of members at a time.
+    /// Another membership change is in progress.
     #[error("a change of members is under way: wait until it has ended")]
     ChangeUnderWay,
-    /// Before a leader has committed an entry of its own term it does not know what is committed.
+    /// The leader has not committed an entry of its own term yet, so its commit index may be stale.
     #[error("this node has only just become the leader: try again in a moment")]
     NotSettled,
-    /// A group without voters could never decide anything again.
+    /// The target membership has no voters, so it could never commit again.
     #[error("a group needs at least one voter")]
     NoVoters,
-    /// Leadership goes to voters alone.
+    /// The transfer target is not a voter, or is already the leader.
     #[error("{node} cannot lead: it has no vote, or leads already")]
     NoSuccessor {
-        /// Who was named.
+        /// The requested target.
         node: NodeId,
     },
 }
 
-/// Part of the group, as a node plays it.
+/// A node's Raft role.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum Role {
     Follower,
-    /// Asks whether an election could be won. Those who have answered, and what.
+    /// With the pre-vote responses so far.
     PreCandidate(BTreeMap<NodeId, bool>),
-    /// Asks for votes.
+    /// With the vote responses so far.
     Candidate(BTreeMap<NodeId, bool>),
     Leader(Leadership),
 }
 
-/// What a leader knows of the others.
+/// Leader-only state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Leadership {
     pub(super) progress: BTreeMap<NodeId, Progress>,
     pub(super) reads: Reads,
     pub(super) successor: Option<Successor>,
-    /// Ticks since a quorum was last seen.
+    /// Ticks since the last quorum check.
     pub(super) quorum_ticks: u32,
 }
 
-/// Who is to lead next.
+/// The target of a leadership transfer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Successor {
     pub(super) node: NodeId,
-    /// For how many ticks it has been waited for.
+    /// Ticks since the transfer started.
     pub(super) ticks: u32,
-    /// Whether it was told to begin, since the last tick.
+    /// Whether it was told to campaign since the last tick.
     pub(super) is_called: bool,
 }
 
-/// What a call has changed that must be durable.
+/// The changes of the current call that must be persisted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Changed {
     hard_state: bool,
     snapshot: bool,
-    /// The log is another behind this entry.
+    /// The log changed after this index.
     log_after: Option<u64>,
 }
 
-/// One node's part in a group. See the module.
+/// One Raft node, as a pure state machine. See the module docs.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Machine {
     pub(super) id: NodeId,
@@ -147,40 +147,40 @@ pub struct Machine {
     pub(super) log: Log,
     pub(super) snapshot: Snapshot,
     pub(super) committed: u64,
-    /// The log is durable here up to this entry.
+    /// The last locally durable index.
     pub(super) persisted: u64,
     pub(super) role: Role,
     pub(super) leader: Option<NodeId>,
     pub(super) incoming: Option<Incoming>,
-    /// Ticks since the leader, or a vote, was last heard of.
+    /// Ticks since the election timer was reset.
     idle_ticks: u32,
-    /// How many of them are too many; 0 until it is drawn.
+    /// The randomized election timeout; 0 until chosen.
     patience_ticks: u32,
     changed: Changed,
     pub(super) outputs: Outputs,
 }
 
-/// What people want to know of a node.
+/// A node's state, for monitoring.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Status {
     /// The latest term.
     pub term: u64,
     /// `follower`, `pre-candidate`, `candidate` or `leader`.
     pub role: &'static str,
-    /// Who leads, as far as is known.
+    /// The leader, if known.
     pub leader: Option<NodeId>,
-    /// The last entry.
+    /// The last log index.
     pub last_index: u64,
-    /// The last one that is committed, as far as is known.
+    /// The commit index known to this node.
     pub committed: u64,
-    /// Of a leader: up to where each of the others has the log.
+    /// Leader only: each follower's match index.
     pub held: BTreeMap<NodeId, u64>,
     /// The members.
     pub membership: Membership,
 }
 
 impl Machine {
-    /// A node that has just started, with what was on its disk.
+    /// Creates a follower from its persistent state.
     pub fn new(id: NodeId, settings: Settings, stored: Stored) -> Self {
         let Stored { hard_state, snapshot, entries } = stored;
         let mut log = Log::behind(snapshot.index, snapshot.term, snapshot.membership.clone());
@@ -205,7 +205,7 @@ impl Machine {
         }
     }
 
-    /// Time passes.
+    /// Advances logical time by one tick.
     pub fn tick(&mut self, rng: &mut Rng) -> Outputs {
         if matches!(self.role, Role::Leader(_)) {
             self.tick_leader();
@@ -222,7 +222,7 @@ impl Machine {
         self.finish()
     }
 
-    /// A message arrives.
+    /// Handles an incoming message.
     pub fn receive(&mut self, message: Message) -> Outputs {
         if message.to == self.id && message.from != self.id && self.is_of_this_term(&message) {
             self.answer(message);
@@ -230,14 +230,14 @@ impl Machine {
         self.finish()
     }
 
-    /// What was to be persisted with this mark is durable, and all before it.
+    /// Reports that the write with this mark, and all earlier ones, are durable.
     pub fn persisted(&mut self, mark: Mark) -> Outputs {
-        // Entries that were replaced meanwhile are none of this log.
+        // Ignore the mark if its entries were overwritten meanwhile.
         if self.log.term_at(mark.last_index) == Some(mark.last_term) {
             self.persisted = self.persisted.max(mark.last_index);
         }
         match &self.role {
-            // One's own vote counts like any other: when it cannot be forgotten.
+            // Like any vote, the candidate's own counts only once it is durable.
             Role::Candidate(_) if mark.term == self.hard_state.term => self.count_vote(self.id, true),
             Role::Leader(_) => self.advance(),
             _ => {}
@@ -245,8 +245,8 @@ impl Machine {
         self.finish()
     }
 
-    /// Adds commands to the log; returns the index of the first. They are done when the log is committed up to them, and
-    /// while a leader of a later term may have replaced them nobody knows: give each a number that whoever applies it looks at.
+    /// Appends commands and returns the index of the first. They take effect once committed. A later leader may overwrite them,
+    /// leaving the outcome unknown, so give each an id that the state machine can deduplicate.
     ///
     /// # Errors
     ///
@@ -261,7 +261,7 @@ impl Machine {
         Ok((first, self.finish()))
     }
 
-    /// What it knows.
+    /// The node's current state.
     pub fn status(&self) -> Status {
         let (role, held) = match &self.role {
             Role::Follower => ("follower", BTreeMap::new()),
@@ -282,17 +282,17 @@ impl Machine {
         }
     }
 
-    /// The last entry that may be applied: it is committed, and durable here.
+    /// The last index that may be applied: committed and locally durable.
     pub fn applicable(&self) -> u64 {
         self.committed.min(self.persisted)
     }
 
-    /// The log, for whoever applies it.
+    /// The log, from which the caller applies entries.
     pub fn log(&self) -> &Log {
         &self.log
     }
 
-    /// Term and vote, and the beginning of the log.
+    /// The hard state and the snapshot.
     pub fn stored(&self) -> (HardState, Snapshot) {
         (self.hard_state, self.snapshot.clone())
     }
@@ -302,15 +302,15 @@ impl Machine {
         matches!(self.role, Role::Leader(_))
     }
 
-    /// Takes over a newer term, and drops what is of an older one. Returns whether the message is of the present term, or asks
-    /// before one.
+    /// Adopts a newer term and rejects messages from older ones. Returns whether to process the message: it is from the current
+    /// term, or is a pre-vote for a later one.
     fn is_of_this_term(&mut self, message: &Message) -> bool {
         let (term, body) = (self.hard_state.term, &message.body);
         if message.term > term {
             match body {
-                // Nobody has begun that term yet.
+                // That term has not started yet.
                 MessageBody::PreVote { .. } | MessageBody::PreVoted { is_granted: true } => return true,
-                // Whoever hears a leader keeps it, so that a node that was away cannot unseat it (thesis, section 4.2.3).
+                // Ignore vote requests while the leader is alive, so that a rejoining node cannot depose it (thesis, section 4.2.3).
                 MessageBody::Vote { is_asked_for: false, .. } if self.hears_leader() => return false,
                 _ => self.follow(message.term, body.is_from_leader().then_some(message.from)),
             }
@@ -318,8 +318,8 @@ impl Machine {
         }
         if message.term < term {
             match body {
-                // An old leader, or one that this node has left behind by asking for votes, must hear of it: else it would talk
-                // to the deaf for ever.
+                // Tell a stale leader about the newer term. Otherwise this node, whose term may have run ahead in a failed election,
+                // would ignore that leader forever.
                 body if body.is_from_leader() => self.reply(message.from, MessageBody::NewerTerm),
                 MessageBody::PreVote { .. } => {
                     self.reply(message.from, MessageBody::PreVoted { is_granted: false });
@@ -336,7 +336,7 @@ impl Machine {
         let Message { from, term, body, .. } = message;
         if body.is_from_leader() {
             if self.is_leader() {
-                // There is one leader a term. Whoever says otherwise has lost its disk, and is not listened to.
+                // There is one leader per term, so the sender must have lost its disk. Ignore it.
                 return;
             }
             self.follow(term, Some(from));
@@ -367,7 +367,7 @@ impl Machine {
         }
     }
 
-    /// Follows the leader of a term, or whoever will lead it.
+    /// Becomes a follower in `term`, whose leader may be unknown.
     pub(super) fn follow(&mut self, term: u64, leader: Option<NodeId>) {
         if term > self.hard_state.term {
             self.set_hard_state(HardState { term, vote: None });
@@ -380,17 +380,17 @@ impl Machine {
         self.rest();
     }
 
-    /// Something was heard that makes it wait again.
+    /// Resets the election timer.
     pub(super) fn rest(&mut self) {
         (self.idle_ticks, self.patience_ticks) = (0, 0);
     }
 
-    /// Whether there is a leader, and it has been heard of lately.
+    /// Whether this node leads, or heard from a leader within the minimum election timeout.
     pub(super) fn hears_leader(&self) -> bool {
         self.leader.is_some() && (self.is_leader() || self.idle_ticks < self.settings.election_ticks)
     }
 
-    /// Whether this node leads and stays the leader.
+    /// Checks that this node is the leader and is not transferring leadership.
     pub(super) fn check_leading(&self) -> Result<(), Refusal> {
         match &self.role {
             Role::Leader(Leadership { successor: Some(successor), .. }) => {
@@ -414,20 +414,20 @@ impl Machine {
         self.log_changed(after);
     }
 
-    /// The log is another behind this entry.
+    /// Records that the log changed after this index.
     pub(super) fn log_changed(&mut self, after: u64) {
         assert!(after >= self.committed, "what is committed stays");
         self.persisted = self.persisted.min(after);
         self.changed.log_after = Some(self.changed.log_after.map_or(after, |before| before.min(after)));
     }
 
-    /// Everything up to the snapshot is another.
+    /// Records that a snapshot replaced the log.
     pub(super) fn snapshot_changed(&mut self) {
         self.persisted = 0;
         self.changed = Changed { snapshot: true, log_after: None, ..self.changed };
     }
 
-    /// Everything up to here is committed.
+    /// Advances the commit index.
     pub(super) fn commit(&mut self, index: u64) {
         if index > self.committed {
             assert!(index <= self.log.last_index(), "only what is there can be committed");
@@ -436,13 +436,13 @@ impl Machine {
         }
     }
 
-    /// Sends something that promises nothing of this node.
+    /// Queues a message that does not depend on durable state.
     pub(super) fn send(&mut self, to: NodeId, body: MessageBody) {
         let term = self.hard_state.term;
         self.outputs.messages.push(Message { from: self.id, to, term, body });
     }
 
-    /// Sends something that is true when everything so far is durable.
+    /// Queues a message that may be sent only once all changes so far are durable.
     pub(super) fn reply(&mut self, to: NodeId, body: MessageBody) {
         self.reply_of_term(to, self.hard_state.term, body);
     }

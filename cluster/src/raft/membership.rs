@@ -1,4 +1,4 @@
-//! Who takes part: voters, learners, and what a quorum is while one set of voters replaces another.
+//! Raft membership: voters, learners, and quorums during joint consensus.
 //!
 //! ```text
 //!   settled   voters {1 2 3}                     a quorum: 2 of them
@@ -6,7 +6,7 @@
 //!   settled   voters {3 4 5}
 //! ```
 //!
-//! Learners get the log and count for nothing.
+//! Learners receive the log but count towards no quorum.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -16,16 +16,16 @@ use crate::world::NodeId;
 /// The members of a group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Membership {
-    /// Whose votes count.
+    /// The voters; during joint consensus, the new set.
     pub voters: BTreeSet<NodeId>,
-    /// Whose votes count as well, until these voters have left; empty when nobody is leaving.
+    /// The old voter set during joint consensus; empty otherwise.
     pub outgoing: BTreeSet<NodeId>,
-    /// Who gets the log without a vote.
+    /// Members that receive the log but do not vote.
     pub learners: BTreeSet<NodeId>,
 }
 
 impl Membership {
-    /// Members of which nobody is leaving.
+    /// A non-joint membership.
     pub fn settled(voters: impl IntoIterator<Item = NodeId>, learners: impl IntoIterator<Item = NodeId>) -> Self {
         Self {
             voters: voters.into_iter().collect(),
@@ -44,12 +44,12 @@ impl Membership {
         self.voters.contains(&node) || self.outgoing.contains(&node)
     }
 
-    /// Everyone who gets the log.
+    /// All voters and learners.
     pub fn nodes(&self) -> BTreeSet<NodeId> {
         self.voters.iter().chain(&self.outgoing).chain(&self.learners).copied().collect()
     }
 
-    /// Whether those who agree are a majority of the voters, and while there are outgoing ones also of these.
+    /// Whether the agreeing nodes are a majority of the voters and, during joint consensus, of the outgoing voters.
     pub fn is_quorum(&self, agrees: impl Fn(NodeId) -> bool) -> bool {
         let majority = |voters: &BTreeSet<NodeId>| {
             let agreeing = voters.iter().filter(|node| agrees(**node)).count();
@@ -58,7 +58,7 @@ impl Membership {
         majority(&self.voters) && (!self.is_joint() || majority(&self.outgoing))
     }
 
-    /// The highest index that a quorum holds, where each voter holds the log up to `held`.
+    /// The highest index replicated on a quorum, given each voter's match index.
     pub fn held_by_quorum(&self, held: impl Fn(NodeId) -> u64) -> u64 {
         let of = |voters: &BTreeSet<NodeId>| {
             let mut indexes: Vec<u64> = voters.iter().map(|node| held(*node)).collect();
@@ -70,7 +70,7 @@ impl Membership {
         if self.is_joint() { incoming.min(of(&self.outgoing)) } else { incoming }
     }
 
-    /// The members while these here are replaced by `target`, whose nobody is leaving.
+    /// The joint membership for the change to `target`, which must not be joint itself.
     pub(super) fn joined_with(&self, target: &Self) -> Self {
         assert!(!self.is_joint() && !target.is_joint(), "a change begins when the one before has ended");
         Self { outgoing: self.voters.clone(), ..target.clone() }

@@ -1,11 +1,11 @@
-//! What nodes of a group tell each other.
+//! Raft messages.
 //!
 //! ```text
 //!   candidate ─ pre-vote, vote ─▶ voters      leader ─ append, heartbeat, snapshot ─▶ followers      each with a reply
-//!   leader ─ campaign ─▶ its successor        anyone ─ newer term ─▶ a leader that does not know it
+//!   leader ─ campaign ─▶ its successor        any node ─ newer term ─▶ a stale leader
 //! ```
 //!
-//! Every message may be lost, late, doubled or overtaken.
+//! Any message may be lost, delayed, duplicated or reordered.
 
 use bytes::Bytes;
 
@@ -16,112 +16,112 @@ use crate::world::NodeId;
 /// A message between two nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Message {
-    /// Who says it.
+    /// The sender.
     pub from: NodeId,
-    /// To whom.
+    /// The recipient.
     pub to: NodeId,
-    /// The sender's term; that of the election to come in a pre-vote and in its granting.
+    /// The sender's term. A pre-vote request or grant carries the proposed term instead.
     pub term: u64,
-    /// What.
+    /// The payload.
     pub body: MessageBody,
 }
 
-/// What a message says.
+/// The payload of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum MessageBody {
-    /// Would you vote for me? Changes nothing.
+    /// A pre-vote request. It changes no state.
     PreVote {
-        /// The end of the candidate's log.
+        /// The candidate's last log index.
         last_index: u64,
         /// Its term.
         last_term: u64,
     },
-    /// The answer.
+    /// The response to a pre-vote request.
     PreVoted {
-        /// Whether it would.
+        /// Whether the sender would grant its vote.
         is_granted: bool,
     },
-    /// Vote for me.
+    /// A vote request (`RequestVote`).
     Vote {
-        /// The end of the candidate's log.
+        /// The candidate's last log index.
         last_index: u64,
         /// Its term.
         last_term: u64,
-        /// Whether the leader wants this election: then nobody holds to it.
+        /// Whether this is a leadership transfer, in which voters respond even though their leader is alive.
         is_asked_for: bool,
     },
-    /// The answer.
+    /// The response to a vote request.
     Voted {
-        /// Whether it has.
+        /// Whether the vote is granted.
         is_granted: bool,
     },
-    /// Entries that follow one of this index and term.
+    /// Replicates entries (`AppendEntries`).
     Append {
-        /// The entry before them.
+        /// The index of the preceding entry.
         previous_index: u64,
         /// Its term.
         previous_term: u64,
         /// The entries, in order.
         entries: Vec<Entry>,
-        /// What is committed.
+        /// The leader's commit index.
         committed: u64,
     },
-    /// The follower has the leader's log up to here, for good.
+    /// The follower has durably stored the leader's log up to `index`.
     Appended {
-        /// The last entry that is certainly the same.
+        /// The match index.
         index: u64,
     },
-    /// The follower has no such entry before them.
+    /// The follower's log does not contain the preceding entry.
     Conflict {
-        /// The entry that was said to be before them.
+        /// The `previous_index` of the rejected append.
         previous_index: u64,
-        /// The last entry of the follower that may be the leader's too.
+        /// The follower's last index that may match the leader's log.
         index: u64,
         /// Its term.
         term: u64,
     },
-    /// The leader lives.
+    /// The leader's heartbeat.
     Heartbeat {
-        /// What is committed, of that which the follower has.
+        /// The commit index, capped at the follower's match index.
         committed: u64,
-        /// The last round of reads that asks for an answer.
+        /// The latest read-index round.
         round: u64,
     },
-    /// The answer.
+    /// The response to a heartbeat.
     Alive {
-        /// The round that was asked for.
+        /// The heartbeat's round.
         round: u64,
     },
-    /// A piece of the snapshot.
+    /// A snapshot chunk (`InstallSnapshot`).
     Piece {
-        /// The last entry that the snapshot stands for.
+        /// The last index covered by the snapshot.
         index: u64,
         /// Its term.
         term: u64,
-        /// The members then.
+        /// The membership at that index.
         membership: Membership,
-        /// Where the piece begins.
+        /// The chunk's byte offset.
         offset: u64,
-        /// The piece.
+        /// The chunk's data.
         data: Bytes,
-        /// Bytes of the whole.
+        /// The size of the whole snapshot.
         total_bytes: u64,
     },
-    /// So much of that snapshot is there.
+    /// Acknowledges part of a snapshot.
     Received {
-        /// Which.
+        /// The snapshot's index.
         index: u64,
-        /// Where the next piece begins.
+        /// The offset of the next chunk to send.
         offset: u64,
     },
-    /// Be the next leader, now.
+    /// Tells the transfer target to start an election now (`TimeoutNow`).
     Campaign,
-    /// There is a newer term than yours.
+    /// Tells a stale leader that a newer term exists.
     NewerTerm,
 }
 
 impl MessageBody {
-    /// Whether only the leader of a term says this.
+    /// Whether only a leader sends this message.
     pub(super) fn is_from_leader(&self) -> bool {
         matches!(self, Self::Append { .. } | Self::Heartbeat { .. } | Self::Piece { .. } | Self::Campaign)
     }

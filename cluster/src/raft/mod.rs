@@ -1,35 +1,35 @@
-//! Raft: a few nodes agree on one log, whatever happens to the others, to the network and to any clock.
+//! Raft consensus: a small group replicates one log, and stays safe under crashes, network faults and clock errors.
 //!
-//! The machine is pure. It has no clock, no disk, no network and no task: it is told what happened and says what to do.
+//! The implementation is a pure state machine with no clock, disk, network or task. The caller feeds it events and performs its outputs.
 //!
 //! ```text
-//!   tick, receive, propose, read,         ┌─────────┐    Outputs, to be done in this order, and in the order of the calls:
-//!   change, transfer, persisted, compact ─▶ Machine ├─▶  1  messages    send them; they promise nothing of this node's
-//!                                         └─────────┘    2  persist     term, vote, log, snapshot: one sync; then tell `persisted`
-//!                                                        3  replies     send them: they promise what was persisted
-//!                                                        4  committed   apply the log up to here
-//!                                                        5  reads       may be answered when their index is applied
+//!   tick, receive, propose, read,         ┌─────────┐    Outputs, to be handled in this order, and in the order of the calls:
+//!   change, transfer, persisted, compact ─▶ Machine ├─▶  1  messages    send them; they do not depend on durable state
+//!                                         └─────────┘    2  persist     term, vote, log, snapshot: one sync; then call `persisted`
+//!                                                        3  replies     send them; they depend on what was persisted
+//!                                                        4  committed   apply the log up to this index
+//!                                                        5  reads       answer each once its index is applied
 //! ```
 //!
-//! | room | what is decided there |
+//! | module | responsibility |
 //! |---|---|
-//! | `membership` | who votes, who only listens; what a quorum is, also while one set of voters replaces another |
-//! | `log` | entries since the snapshot; where two logs part |
-//! | `machine` | terms and roles, ticks, what each message may change |
-//! | `election` | pre-votes, votes, leaders that lost their quorum |
-//! | `replication` | what followers are sent, what is committed |
-//! | `snapshot` | the beginning of the log in pieces, for those who are too far behind |
-//! | `change` | new members, a new leader on request |
-//! | `reads` | reads that see every write before them, without a write |
+//! | `membership` | voters, learners and quorums, including joint consensus |
+//! | `log` | entries since the snapshot; finding where two logs diverge |
+//! | `machine` | terms, roles, ticks and message dispatch |
+//! | `election` | pre-vote, voting and the leader's quorum check |
+//! | `replication` | sending entries and advancing the commit index |
+//! | `snapshot` | chunked snapshot transfer to lagging followers |
+//! | `change` | membership changes and leadership transfer |
+//! | `reads` | linearizable reads without a log write |
 //!
-//! What it follows: Ongaro's thesis (2014) for all of it, with joint consensus (section 4.3), pre-vote (9.6), reads by index
-//! (6.4) and no write in flight needed to send entries (10.2.1); etcd for followers that answer an old leader, so that a node
-//! whose term ran ahead does not stay deaf. Nothing here depends on clocks for safety: ticks only decide when to try.
+//! The design follows Ongaro's thesis (2014), with joint consensus (section 4.3), pre-vote (9.6), read index (6.4), and replication
+//! in parallel with the leader's disk write (10.2.1). As in etcd, followers reply to a stale leader, so that a node whose term ran
+//! ahead can rejoin. Safety does not depend on clocks: ticks only trigger timeouts.
 //!
-//! `storm consensus` holds it against the paper: scripts that read like a trace, long random lives, and every state that a small
-//! group can reach.
+//! `storm consensus` checks the implementation against the paper with scripted traces, long randomized executions, and exhaustive
+//! state exploration of small groups.
 //!
-//! What is absent: what commands mean, and whether one was seen before. That is for whoever applies them.
+//! Interpreting and deduplicating commands is left to the caller's state machine.
 
 mod change;
 mod election;

@@ -1,69 +1,69 @@
-//! What a call of the machine asks for, in the order in which it must be done.
+//! The actions that a call to the machine requests, in the order in which they must be performed.
 //!
 //! ```text
 //!   messages ─▶ persist (one sync) ─▶ replies ─▶ committed ─▶ reads
 //! ```
 //!
-//! Outputs of several calls may be done together: all their messages first, then one sync, and so on.
+//! Outputs of several calls may be batched: all their messages first, then one sync, and so on.
 
 use super::log::{Entry, Log};
 use super::message::Message;
 use super::snapshot::Snapshot;
 use crate::world::NodeId;
 
-/// What must survive a crash beside the log: else a node votes twice in one term.
+/// State besides the log that must survive a crash, or a node could vote twice in one term.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct HardState {
     /// The latest term that the node knows.
     pub term: u64,
-    /// Whom it voted for in that term.
+    /// The candidate that it voted for in that term.
     pub vote: Option<NodeId>,
 }
 
-/// What is to be made durable, all of it with one sync.
+/// State to persist with one sync.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Persist {
     /// Term and vote, as they are now.
     pub hard_state: HardState,
-    /// Replaces whatever snapshot and log there are.
+    /// Replaces the stored snapshot and log.
     pub snapshot: Option<Snapshot>,
-    /// The log is cut behind this entry, then these follow; `None` when the log stays as it is.
+    /// Truncate the log after this index, then append these entries; `None` if the log is unchanged.
     pub entries: Option<(u64, Vec<Entry>)>,
 }
 
-/// What is durable when something was persisted: for [`super::Machine::persisted`].
+/// Identifies a completed write, for [`super::Machine::persisted`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Mark {
     /// The term that was persisted, with its vote.
     pub term: u64,
-    /// The last entry.
+    /// The last log index.
     pub last_index: u64,
     /// Its term.
     pub last_term: u64,
 }
 
-/// A read that may be answered.
+/// The result of a read-index request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ReadReady {
-    /// The number it was asked with.
+    /// The caller's id for the read.
     pub read: u64,
-    /// What must be applied before; `None` when this node cannot say any more, so that another must be asked.
+    /// The index to apply before answering; `None` if this node lost leadership and the read must be retried elsewhere.
     pub index: Option<u64>,
 }
 
-/// See the module.
+/// The actions that the caller must perform, in field order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 #[must_use = "whoever drops outputs breaks the promises of the machine"]
 pub struct Outputs {
     /// To be sent at once.
     pub messages: Vec<Message>,
-    /// To be made durable, and then told to the machine with this mark.
+    /// To be persisted, then reported to the machine with this mark.
     pub persist: Option<(Persist, Mark)>,
-    /// To be sent when all that was to be persisted until now is durable.
+    /// To be sent once all writes requested so far are durable.
     pub replies: Vec<Message>,
-    /// What is committed, when that is news. Apply no entry before it is durable here.
+    /// The commit index, if it advanced. Do not apply an entry before it is locally durable.
     pub committed: Option<u64>,
-    /// Reads that may be answered, or that cannot be.
+    /// Reads that were confirmed or failed.
     pub reads: Vec<ReadReady>,
 }
 
@@ -73,7 +73,7 @@ impl Outputs {
         *self == Self::default()
     }
 
-    /// Adds the outputs of a later call, so that both are done with one sync.
+    /// Merges the outputs of a later call, so that both share one sync.
     pub fn and_then(&mut self, later: Self) {
         self.messages.extend(later.messages);
         self.replies.extend(later.replies);
@@ -102,7 +102,7 @@ impl Outputs {
 }
 
 impl Persist {
-    /// What of a log follows `after`, to be written over whatever is behind it.
+    /// The entries after `after`, which overwrite the stored suffix.
     pub(super) fn rest_of(log: &Log, after: u64) -> (u64, Vec<Entry>) {
         (after, log.from(after + 1, usize::MAX).to_vec())
     }

@@ -1,53 +1,53 @@
-//! How far a follower is, as its leader knows it, and how it is sent what it lacks.
+//! The leader's replication state for each follower.
 //!
 //! ```text
-//!   probe      one message at a time, until one fits          ◀── anything goes wrong
-//!   stream     many on their way, each begins where the last one ended
-//!   snapshot   what it lacks is not in the log any more
+//!   probe      one message at a time, until one matches       ◀── after a rejection
+//!   stream     pipelined messages, each continuing the previous one
+//!   snapshot   the needed entries have been compacted
 //! ```
 
 use std::collections::VecDeque;
 
-/// How a follower is sent entries.
+/// The replication mode of a follower.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum Mode {
-    /// Where its log and the leader's part is not known.
+    /// The point where the logs diverge is unknown.
     Probe {
-        /// Whether a message is on its way.
+        /// Whether a probe is in flight.
         is_waiting: bool,
     },
-    /// The last entries of the messages on their way.
+    /// The last index of each message in flight.
     Stream(VecDeque<u64>),
-    /// The snapshot that ends with this entry, from this byte on.
+    /// Sending the snapshot with this index, from this byte offset.
     Snapshot { index: u64, offset: u64 },
 }
 
-/// One follower.
+/// One follower's replication state.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Progress {
-    /// It certainly has the log up to here, for good.
+    /// The match index: the follower has durably stored the log up to here.
     pub(super) held: u64,
     /// The next entry to send.
     pub(super) next: u64,
     pub(super) mode: Mode,
-    /// Whether it was heard of since a quorum was last looked for.
+    /// Whether it responded since the last quorum check.
     pub(super) is_active: bool,
-    /// The last round of reads that it has answered.
+    /// The last read-index round that it acknowledged.
     pub(super) round: u64,
-    /// How often it was sent something once more since it answered a heartbeat.
+    /// Immediate retries since its last heartbeat response.
     pub(super) denials: u8,
 }
 
-/// Denials that are answered at once. Where messages overtake each other, or arrive twice, each may bring forth more than one.
+/// Limit on immediate retries. With reordered or duplicated messages, each retry can cause several rejections.
 const DENIALS_MAX: u8 = 32;
 
 impl Progress {
-    /// Somebody of whom nothing is known. It gets the time of one election to be heard of.
+    /// A follower whose log is unknown. It counts as active for one election timeout.
     pub(super) fn unknown(next: u64) -> Self {
         Self { held: 0, next, mode: Mode::Probe { is_waiting: false }, is_active: true, round: 0, denials: 0 }
     }
 
-    /// It has the log up to `index`.
+    /// Records that the follower has the log up to `index`.
     pub(super) fn holds(&mut self, index: u64) {
         self.held = self.held.max(index);
         self.next = self.next.max(index + 1);
@@ -59,13 +59,13 @@ impl Progress {
         }
     }
 
-    /// Whether one more denial is answered at once; else the next heartbeat is soon enough.
+    /// Whether to retry at once after a rejection, instead of at the next heartbeat.
     pub(super) fn may_ask_at_once(&mut self) -> bool {
         self.denials = (self.denials + 1).min(DENIALS_MAX);
         self.denials < DENIALS_MAX
     }
 
-    /// Asks again where its log and the leader's part, from `next` on.
+    /// Returns to probing, starting at `next`.
     pub(super) fn probe(&mut self, next: u64) {
         self.next = next.max(self.held + 1);
         self.mode = Mode::Probe { is_waiting: false };

@@ -1,32 +1,32 @@
-//! Reads that see every write before them, without writing anything: the leader asks a quorum whether it still leads (thesis,
+//! Linearizable reads without a log write (read index): the leader confirms its leadership with a quorum (thesis,
 //! section 6.4).
 //!
 //! ```text
-//!   read 7 ─▶ committed now: 41 ─▶ heartbeats of a new round ─▶ a quorum answers it ─▶ read 7 may be answered at 41
+//!   read 7 ─▶ commit index: 41 ─▶ heartbeats of a new round ─▶ a quorum responds ─▶ read 7 may be answered at 41
 //! ```
 //!
-//! Reads that come while a round is under way share the next one. A leader that has committed nothing of its own term does not
-//! know yet what is committed: its reads wait for that.
+//! Reads that arrive during a round share the next one. Reads wait until the leader has committed an entry of its own term, because
+//! its commit index may be stale before that.
 
 use super::machine::{Leadership, Machine, Refusal, Role};
 use super::outputs::{Outputs, ReadReady};
 
-/// A read that waits.
+/// A read awaiting confirmation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Waiting {
     read: u64,
     index: u64,
-    /// The round whose answers let it go.
+    /// The round that confirms it.
     round: u64,
 }
 
-/// The reads of a leader.
+/// A leader's pending reads.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Reads {
-    /// Those that wait for a commit of this term.
+    /// Reads waiting for the first commit of this term.
     early: Vec<u64>,
     waiting: Vec<Waiting>,
-    /// The last round that was begun.
+    /// The last round started.
     round: u64,
 }
 
@@ -35,7 +35,7 @@ impl Reads {
         self.round
     }
 
-    /// All that wait.
+    /// The ids of all pending reads.
     pub(super) fn numbers(&self) -> impl Iterator<Item = u64> {
         self.early.iter().copied().chain(self.waiting.iter().map(|waiting| waiting.read))
     }
@@ -46,8 +46,8 @@ impl Reads {
 }
 
 impl Machine {
-    /// Asks from which index on a read sees every write that was acknowledged before this call. The answer comes among the
-    /// outputs, of this call or a later one, with the number `read`.
+    /// Requests the index at which a read sees every write acknowledged before this call. The result appears in the outputs of this
+    /// call or a later one, under the id `read`.
     ///
     /// # Errors
     ///
@@ -64,7 +64,7 @@ impl Machine {
         Ok(self.finish())
     }
 
-    /// What is committed is known: those that waited for it go into the next round.
+    /// Moves the reads that waited for a current commit index into the next round.
     pub(super) fn begin_waiting_reads(&mut self) {
         let index = self.committed;
         let Role::Leader(Leadership { reads, .. }) = &mut self.role else { return };
@@ -74,7 +74,7 @@ impl Machine {
         self.answer_reads();
     }
 
-    /// Answers the reads whose round a quorum has answered, and begins the next one for those that came meanwhile.
+    /// Releases the reads whose round has a quorum, and starts the next round for later reads.
     pub(super) fn answer_reads(&mut self) {
         let id = self.id;
         let membership = self.log.membership().0.clone();

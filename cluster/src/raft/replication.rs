@@ -1,9 +1,9 @@
-//! Replication: what a leader sends, what a follower takes, and what is committed.
+//! Log replication: sending entries, appending them on followers, and advancing the commit index.
 //!
 //! ```text
-//!   leader    1 1 2 4 4 4          append behind (4, t4): 4 4
-//!   follower  1 1 2 3 3            has no (4, t4) ─▶ conflict, (3, t2) may be the same
-//!                                  append behind (3, t2): 4 4 4 ─▶ its 3 3 go ─▶ appended 6, when durable
+//!   leader    1 1 2 4 4 4          append after (4, t4): 4 4
+//!   follower  1 1 2 3 3            has no (4, t4) ─▶ conflict, (3, t2) may match
+//!                                  append after (3, t2): 4 4 4 ─▶ 3 3 is truncated ─▶ appended 6, once durable
 //! ```
 
 use super::log::Entry;
@@ -12,11 +12,11 @@ use super::message::MessageBody;
 use super::progress::{Mode, Progress};
 use crate::world::NodeId;
 
-/// What the entries of one message may measure, unless it is a single one.
+/// Size limit for the entries of one message. A single entry may exceed it.
 const BYTES_A_MESSAGE: usize = 1 << 20;
 
 impl Machine {
-    /// The followers are those who are members now.
+    /// Updates the tracked followers to match the current membership.
     pub(super) fn meet_members(&mut self) {
         let (members, next) = (self.log.membership().0.nodes(), self.log.last_index() + 1);
         let id = self.id;
@@ -41,12 +41,12 @@ impl Machine {
         }
     }
 
-    /// Sends every follower what it lacks, as far as it may be on its way.
+    /// Sends every follower its missing entries, within the in-flight limit.
     pub(super) fn send_to_all(&mut self) {
         self.followers().into_iter().for_each(|node| self.send_entries(node, false));
     }
 
-    /// Sends a follower what it lacks. `is_asking`: a message without entries if there are none, to hear how far it is.
+    /// Sends a follower its missing entries. With `is_asking`, sends an empty append if there are none, to learn its position.
     pub(super) fn send_entries(&mut self, to: NodeId, mut is_asking: bool) {
         let settings = self.settings;
         loop {
@@ -82,11 +82,10 @@ impl Machine {
         }
     }
 
-    /// Lets every follower know that the leader lives, and what is committed.
     pub(super) fn send_heartbeats(&mut self) {
         let (committed, Role::Leader(leadership)) = (self.committed, &self.role) else { return };
         let round = leadership.reads.round();
-        // What a follower does not certainly have it must not take for committed.
+        // A follower must not commit beyond its match index.
         let heartbeats: Vec<_> =
             leadership.progress.iter().map(|(node, one)| (*node, committed.min(one.held))).collect();
         for (node, committed) in heartbeats {
@@ -103,7 +102,7 @@ impl Machine {
         committed: u64,
     ) {
         if previous_index < self.committed {
-            // Old news: all of that is committed here, so it is the leader's as well.
+            // A stale message. The committed prefix is known to match the leader's log.
             return self.reply(from, MessageBody::Appended { index: self.committed });
         }
         if self.log.term_at(previous_index) != Some(previous_term) {
@@ -116,7 +115,7 @@ impl Machine {
         if let Some(first) = new.first() {
             let after = first.index - 1;
             if after < self.committed {
-                // Somebody's disk has lost what it had promised. Saying nothing keeps this node right, and shows it as lagging.
+                // Some disk lost acknowledged entries. Ignoring the message keeps this node correct, and it shows up as lagging.
                 return;
             }
             self.log.truncate_after(after);
@@ -132,7 +131,7 @@ impl Machine {
         let Some(progress) = self.progress(from) else { return };
         progress.is_active = true;
         if index > last {
-            // It has more than there is: its disk, or this one, was set back.
+            // The follower is ahead of the leader, so one of their disks was rolled back.
             return;
         }
         progress.holds(index);
@@ -154,8 +153,8 @@ impl Machine {
             let before = (progress.next, matches!(progress.mode, Mode::Probe { .. }));
             progress.probe(next.min(previous_index));
             if before == (progress.next, true) || !progress.may_ask_at_once() {
-                // It denies what it had for good: its disk was set back. Asked again and again it would say the same; the next
-                // heartbeat is soon enough.
+                // The follower rejects entries that it acknowledged, so its disk was rolled back. An immediate retry would fail the
+                // same way; wait for the next heartbeat.
                 progress.mode = Mode::Probe { is_waiting: true };
                 return;
             }
@@ -172,7 +171,7 @@ impl Machine {
         let is_behind = progress.held < last;
         match &mut progress.mode {
             Mode::Probe { is_waiting } => *is_waiting = false,
-            // The oldest on its way has had the time of a heartbeat, or is lost.
+            // The oldest message in flight has had a heartbeat interval to arrive, or is lost.
             Mode::Stream(sent) => drop(sent.pop_front()),
             Mode::Snapshot { .. } => {}
         }
@@ -184,8 +183,8 @@ impl Machine {
         self.answer_reads();
     }
 
-    /// Commits what a quorum has for good, if it ends with an entry of this term: one of an older term may still be replaced,
-    /// however many have it (the paper's figure 8).
+    /// Commits the highest index that is durable on a quorum, if its entry is from this term. An entry from an older term can still
+    /// be overwritten, however many nodes have it (figure 8 of the paper).
     pub(super) fn advance(&mut self) {
         let Role::Leader(leadership) = &self.role else { return };
         let (id, persisted) = (self.id, self.persisted);
@@ -202,7 +201,7 @@ impl Machine {
         }
     }
 
-    /// Tells those who have it all that more of it is committed.
+    /// Sends the new commit index to followers that have been sent every entry.
     fn send_commit(&mut self) {
         for node in self.followers() {
             let last = self.log.last_index();

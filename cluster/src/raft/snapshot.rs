@@ -1,11 +1,11 @@
-//! Snapshots: the beginning of the log in one piece of state, sent in many to whoever is too far behind.
+//! Snapshots: log compaction, and chunked transfer to followers that are too far behind.
 //!
 //! ```text
-//!   leader ─ piece at 0 ─▶ follower ─ received, 64 ─▶ leader ─ piece at 64 ─▶ ... ─▶ all there: durable, then `appended`
+//!   leader ─ piece at 0 ─▶ follower ─ received, 64 ─▶ leader ─ piece at 64 ─▶ ... ─▶ complete: durable, then `appended`
 //! ```
 //!
-//! A piece that is lost is sent again with the next heartbeat's answer; a follower that has some of the same snapshot already says
-//! from where on it wants the rest.
+//! A lost chunk is resent after the next heartbeat response. A follower that already has part of the same snapshot replies with the
+//! offset to resume from.
 
 use bytes::Bytes;
 
@@ -16,20 +16,20 @@ use super::message::MessageBody;
 use super::progress::Mode;
 use crate::world::NodeId;
 
-/// The state after an entry, which stands for all entries up to it.
+/// The state at a log index. It replaces all entries up to that index.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Snapshot {
-    /// The last entry that it stands for; 0 for none.
+    /// The last index covered; 0 for none.
     pub index: u64,
     /// Its term.
     pub term: u64,
-    /// The members then.
+    /// The membership at that index.
     pub membership: Membership,
-    /// The state, as whoever applies the log wrote it.
+    /// The serialized state machine.
     pub data: Bytes,
 }
 
-/// A snapshot of which the end is still to come.
+/// A partly received snapshot.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Incoming {
     index: u64,
@@ -38,10 +38,10 @@ pub(super) struct Incoming {
 }
 
 impl Machine {
-    /// Lets go of the log up to `index`, which is applied, for the state after it.
+    /// Replaces the log up to the applied `index` with a snapshot of the state at that index.
     ///
-    /// To be called when no other snapshot waits to be persisted. This one must be durable before the log's beginning is removed
-    /// from the disk, and before later outputs are persisted.
+    /// Call only when no other snapshot is waiting to be persisted. The snapshot must be durable before the log prefix is deleted
+    /// from disk, and before later outputs are persisted.
     pub fn compact(&mut self, index: u64, data: Bytes) -> &Snapshot {
         assert!(index <= self.committed, "only what is committed can be applied");
         if index > self.log.start_index() {
@@ -70,11 +70,11 @@ impl Machine {
         self.send(to, body);
     }
 
-    /// A piece arrives: `piece.data` from `offset` on.
+    /// Handles a chunk: `piece.data` starts at `offset`.
     pub(super) fn on_piece(&mut self, from: NodeId, piece: Snapshot, offset: u64, total_bytes: u64) {
         let Snapshot { index, term, membership, data } = piece;
         if index <= self.committed || self.log.term_at(index) == Some(term) {
-            // All of that is here already.
+            // The log already covers the snapshot.
             self.commit(index);
             return self.reply(from, MessageBody::Appended { index });
         }
@@ -90,7 +90,7 @@ impl Machine {
             self.incoming = Some(incoming);
             return self.reply(from, MessageBody::Received { index, offset: received_bytes });
         }
-        // Members are those of the snapshot, whatever this node believed before.
+        // The snapshot's membership replaces the local one.
         self.log = Log::behind(index, term, membership.clone());
         self.snapshot = Snapshot { index, term, membership, data: incoming.received.into() };
         self.snapshot_changed();
@@ -105,7 +105,7 @@ impl Machine {
             Mode::Snapshot { index: of, offset: at } if of == index => at,
             _ => return,
         };
-        // It has less when it was started anew, and seems to when its answers overtake each other.
+        // The offset goes back if the follower restarted, or if its responses were reordered.
         if offset > at || (offset < at && progress.may_ask_at_once()) {
             progress.mode = Mode::Snapshot { index, offset };
             self.send_snapshot(from);

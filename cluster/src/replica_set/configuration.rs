@@ -1,9 +1,9 @@
-//! One epoch of a replica set: its members, the change in progress, and which answers are enough.
+//! One epoch of a replica set: its members, the change in progress, and its quorum rules.
 //!
 //! ```text
 //!               stable {A B C} ──change_to {B C D}──▶ {A B C} ─▶ {B C D} ──completed──▶ stable {B C D}
 //!                                                       │ ▲
-//!                                     change_to another set, or back to {A B C}: a new epoch, filled anew
+//!                                     change_to another set, or back to {A B C}: a new epoch, streaming restarts
 //! ```
 //!
 //! The sets differ in size while the replication factor changes, and so may their parts in one data centre ([`Configuration::among`]).
@@ -17,13 +17,13 @@ pub use self::handover::Backlog;
 use super::Disk;
 use crate::world::NodeId;
 
-/// How many members of a set a quorum has.
+/// The size of a majority quorum.
 pub const fn majority(members: usize) -> usize {
     members / 2 + 1
 }
 
-/// Whether the members that stay in a data centre must read the old set, when it goes from `now` replicas to `next`. A write at
-/// `local_quorum` on A and B of three would otherwise be missing from C, once C is the only one left. Of two replicas, both have it.
+/// Whether the members that stay in a data centre must read the old set when it shrinks from `now` replicas to `next`. Otherwise a
+/// `local_quorum` write on A and B of three would be lost once only C is left. With two replicas, both have the write.
 pub const fn must_read_locally(now: usize, next: usize) -> bool {
     next < now && majority(now) < now
 }
@@ -31,15 +31,15 @@ pub const fn must_read_locally(now: usize, next: usize) -> bool {
 /// Why a change is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigurationError {
-    /// A set without members, or with one twice.
+    /// The set is empty or contains a duplicate.
     #[error("a replica set has at least one disk, and each of them once")]
     NoSet,
-    /// Sets of different sizes.
+    /// The sets differ in size.
     #[error("a replica set of {old} disks is to become one of {new}: its size is that of its keyspace's replication")]
     OtherSize {
-        /// The members now.
+        /// The current size.
         old: usize,
-        /// The members wanted.
+        /// The requested size.
         new: usize,
     },
 }
@@ -48,9 +48,9 @@ pub enum ConfigurationError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Configuration {
     epoch: u64,
-    /// Those that answer reads. Ordered.
+    /// The disks that serve reads, sorted.
     serving: Vec<Disk>,
-    /// Those that will; `None` when nothing changes. Ordered.
+    /// The disks that will take over, sorted; `None` if no change is in progress.
     next: Option<Vec<Disk>>,
     /// What serving members have yet to read.
     backlogs: BTreeMap<NodeId, Backlog>,
@@ -84,13 +84,13 @@ impl Configuration {
         Ok(Self::new(epoch, ordered(serving)?, Some(ordered(next)?)))
     }
 
-    /// The same, for an operation whose level needs `quorum(size)` members of a next set of another size.
+    /// Sets the quorum that the operation's consistency level needs in a next set of a different size.
     #[must_use]
     pub fn with_next_quorum(self, quorum: impl FnOnce(usize) -> usize) -> Self {
         Self { next_quorum: self.next.as_ref().map(|next| quorum(next.len())), ..self }
     }
 
-    /// The epoch in which `serving` answer reads and `next` are to take over; the same disks when nothing changes.
+    /// An epoch in which `serving` serve reads and `next` will take over. Equal sets mean that nothing changes.
     ///
     /// # Errors
     ///
@@ -103,7 +103,7 @@ impl Configuration {
         Ok(Self::new(epoch, serving, Some(next)))
     }
 
-    /// The next epoch, in which these members are to take over. The present members mean that the change is given up.
+    /// The next epoch, in which these members will take over. Passing the serving members aborts the change.
     ///
     /// # Errors
     ///
@@ -112,36 +112,36 @@ impl Configuration {
         Self::between(self.epoch + 1, self.serving.clone(), members)
     }
 
-    /// The next epoch, in which the change is over; `None` while there is none, or some member is still filling. `is_filled`
-    /// tells whether a member has read enough in this very epoch.
+    /// The next epoch, with the change completed; `None` if there is no change or a receiver is still streaming. `is_filled`
+    /// returns whether a member has read enough in this epoch.
     pub fn completed(&self, is_filled: impl Fn(Disk) -> bool) -> Option<Self> {
         let next = self.next.clone().filter(|_| self.receivers().all(is_filled))?;
         Some(Self::new(self.epoch + 1, next, None))
     }
 
-    /// The part of it on these nodes; `None` when none of them answers reads.
+    /// Restricts the set to these nodes; `None` if none of them serves reads.
     pub fn among(&self, nodes: impl Fn(NodeId) -> bool) -> Option<Self> {
         let part = |disks: &[Disk]| disks.iter().copied().filter(|disk| nodes(disk.node)).collect::<Vec<_>>();
         let (serving, mut next) = (part(&self.serving), part(self.next()));
         if next.is_empty() {
-            // Those who let go of the keys must not be the only ones that have a write: others are to have it by then.
+            // A write must not end up only on nodes that are giving up the keys, so use the whole next set.
             next = self.next().to_vec();
         }
         let backlogs = self.backlogs.iter().map(|(member, backlog)| (*member, backlog.among(&nodes))).collect();
         (!serving.is_empty()).then(|| Self { backlogs, is_local: true, ..Self::new(self.epoch, serving, Some(next)) })
     }
 
-    /// Its number. A newer one has a higher.
+    /// The epoch number, which increases with every change.
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
 
-    /// How many disks a set has.
+    /// The number of serving disks.
     pub fn size(&self) -> usize {
         self.serving.len()
     }
 
-    /// Whether another set is to take over.
+    /// Whether a change is in progress.
     pub fn is_changing(&self) -> bool {
         self.next.is_some()
     }
@@ -151,7 +151,7 @@ impl Configuration {
         self.serving.iter().copied().chain(self.filling())
     }
 
-    /// The members of the new set that hold nothing yet of what the old one has.
+    /// The members of the new set that are not in the old one, and must stream its data.
     pub fn filling(&self) -> impl Iterator<Item = Disk> {
         self.next().iter().copied().filter(|disk| !self.serves(*disk))
     }
@@ -178,19 +178,19 @@ impl Configuration {
         self.serves(disk) || self.next().binary_search(&disk).is_ok()
     }
 
-    /// Whether a write that these disks have acknowledged in this epoch may be acknowledged to its client. `wanted` is the quorum
-    /// that its level asks for.
+    /// Whether these acknowledgements, all from this epoch, complete a write. `wanted` is the quorum that its consistency level
+    /// requires.
     pub fn is_written(&self, acknowledged: impl Fn(Disk) -> bool, wanted: usize) -> bool {
         self.in_both(&acknowledged, wanted, self.next_quorum(wanted))
     }
 
-    /// Whether these answers, all of this epoch, are enough to choose what a read returns.
+    /// Whether these responses, all from this epoch, are enough to choose a read's result.
     pub fn is_read(&self, answered: impl Fn(Disk) -> bool, wanted: usize) -> bool {
         count(&self.serving, &answered) >= wanted
     }
 
-    /// Whether what a read at a quorum of `wanted` chose may be returned, because these disks have confirmed in this epoch that
-    /// they hold it, or something newer. Nothing is held by every disk that was asked.
+    /// Whether the result of a read with quorum `wanted` may be returned, given the disks that confirmed in this epoch that they hold
+    /// it or a newer version. For an absent row, every disk that responded counts as a holder.
     pub fn is_held(&self, confirmed: impl Fn(Disk) -> bool, wanted: usize) -> bool {
         let members = self.serving.len();
         let holders = majority(members).max(members + 1 - wanted);
@@ -198,19 +198,19 @@ impl Configuration {
         self.in_both(&confirmed, holders, if next == members { holders } else { majority(next) })
     }
 
-    /// Whether a filling member that has read these disks in this epoch holds every write that was ever acknowledged: each was by
-    /// a majority, so that one of so many must have it.
+    /// Whether a receiver that has read these disks in this epoch holds every write acknowledged by a majority: the disks read must
+    /// intersect every majority.
     pub fn is_filled(&self, read: impl Fn(Disk) -> bool) -> bool {
         let members = self.serving.len();
         count(&self.serving, &read) > members - majority(members)
     }
 
-    /// The disk that speaks for a node: while one takes the place of another of the same node, the new one.
+    /// The disk that represents a node. During a disk replacement, this is the new one.
     pub fn disk_of(&self, node: NodeId) -> Option<Disk> {
         self.next().iter().chain(&self.serving).copied().find(|disk| disk.node == node)
     }
 
-    /// What nodes have said, as said by their disks.
+    /// Converts a predicate on nodes into one on the disks that represent them.
     pub fn by_nodes(&self, said: impl Fn(NodeId) -> bool) -> impl Fn(Disk) -> bool {
         move |disk| self.disk_of(disk.node) == Some(disk) && said(disk.node)
     }
@@ -225,7 +225,7 @@ impl Configuration {
         if next == self.serving.len() { wanted } else { self.next_quorum.unwrap_or(majority(next)) }
     }
 
-    /// The members when the change is over, or now when there is none.
+    /// The members after the change, or the current ones if there is none.
     fn next(&self) -> &[Disk] {
         self.next.as_ref().unwrap_or(&self.serving)
     }

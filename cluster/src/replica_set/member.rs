@@ -1,40 +1,40 @@
-//! What a member does with a request, by the newest epoch that it has stored.
+//! Epoch fencing: how a member handles a request, given the newest epoch that it has stored.
 //!
 //! ```text
-//!   request of an older epoch    refused, with the newer configuration: the coordinator begins again in it
-//!   of the same                  served, if it is for this member
-//!   of a newer one               the newer epoch is stored first, so that nothing older is answered after a restart either
+//!   older epoch    rejected, with the newer configuration: the coordinator retries in that epoch
+//!   same epoch     served, if this member has the required role
+//!   newer epoch    the epoch is persisted first, so that older requests are rejected even after a restart
 //! ```
 
 use super::{Configuration, Disk};
 
-/// What a member is asked for.
+/// The type of a request to a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Request {
-    /// A row, for a client.
+    /// Reads a row for a client.
     Read,
-    /// What it has of a row, to confirm what those say who answer.
+    /// Reports its version of a row, to confirm a read's result.
     Confirm,
-    /// To hold a row: a write, or what a read found.
+    /// Stores a row, for a write or a read repair.
     Write,
-    /// Its rows, for a member that fills.
+    /// Streams its rows to a receiver.
     Fill,
 }
 
-/// What it does.
+/// The member's decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Admission {
-    /// Answers.
+    /// Serve the request.
     Serve,
-    /// Stores the epoch of the request durably, and then answers.
+    /// Persist the request's epoch, then serve it.
     StoreFirst,
-    /// Refuses, and sends the newer configuration along.
+    /// Reject it, and return the newer configuration.
     Outdated,
-    /// Refuses: it is no member, or has nothing to say yet.
+    /// Reject it: the disk is not a member, or does not serve reads yet.
     NotServing,
 }
 
-/// What the member `disk`, which has stored the epoch `stored`, does with a request of this configuration.
+/// Decides how `disk`, whose stored epoch is `stored`, handles a request made under `configuration`.
 pub fn admit(configuration: &Configuration, disk: Disk, stored: u64, request: Request) -> Admission {
     if stored > configuration.epoch() {
         return Admission::Outdated;

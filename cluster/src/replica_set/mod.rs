@@ -1,24 +1,24 @@
-//! The rules of a replica set: which disks hold the rows of a partition, and how others take their place without an acknowledged
-//! write being lost or a read going back. Pure decisions over values: `storm replica-sets` goes to every state that they allow.
+//! Replica set reconfiguration: which disks hold a partition, and how they are replaced without losing an acknowledged write or letting
+//! reads go back in time. The rules are pure functions; `storm replica-sets` explores every state that they allow.
 //!
 //! ```text
-//!   epoch 1   {A B C}                        every member serves
-//!   epoch 2   {A B C} ─▶ {B C D}   D fills    writes need a quorum of both; A, B and C answer reads; D reads what they hold
-//!   epoch 3   {B C D}                        D is filled: nobody waited for A, which may be dead
+//!   epoch 1   {A B C}                          every member serves
+//!   epoch 2   {A B C} ─▶ {B C D}   D streams   writes need a quorum of both; A, B and C serve reads; D copies their rows
+//!   epoch 3   {B C D}                          D is complete; the change did not wait for A, which may be down
 //! ```
 //!
-//! | file | decides |
+//! | file | responsibility |
 //! |---|---|
-//! | `configuration.rs` | what an epoch is, what may follow it, which answers are enough in it |
-//! | `member.rs` | what a disk does with a request of its own epoch, an older or a newer one |
+//! | `configuration.rs` | epochs, their transitions and their quorum rules |
+//! | `member.rs` | how a disk handles a request from the same, an older or a newer epoch |
 //!
-//! 1. A member is a disk: a node with another disk is another member. It stores an epoch before it answers in it, and never
+//! 1. A member is a disk: a node with a new disk is a new member. It persists an epoch before it answers in that epoch, and never
 //!    answers in an older one again.
-//! 2. A quorum counts answers of one epoch.
-//! 3. During a change, writes need their quorum in the old set and in the new one; reads are answered by the old set, and return
-//!    only what enough members of each set have confirmed to hold, also when that is nothing.
-//! 4. A change ends when every filling member has read, since the set last changed, enough members of the old set.
-//! 5. An empty disk fills before it answers reads: it has nothing to say of what was there before it.
+//! 2. A quorum counts only responses from one epoch.
+//! 3. During a change, writes need their quorum in both the old and the new set. The old set serves reads, which return a result only
+//!    once enough members of each set confirm that they hold it. This also applies to an absent row.
+//! 4. A change ends when every receiver has read enough members of the old set since the set last changed.
+//! 5. An empty disk is rebuilt before it serves reads, because it knows nothing about earlier writes.
 //! 6. An old member that was not read stays a pending source, and deletes nothing until it has been (`configuration/handover.rs`).
 
 mod configuration;
@@ -38,16 +38,16 @@ use crate::world::NodeId;
 pub struct Disk {
     /// The node that it belongs to.
     pub node: NodeId,
-    /// Its number, which no other disk has.
+    /// Its unique id.
     pub number: u64,
 }
 
-/// The disk of a node that has had another one before.
+/// A node's replacement disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewDisk {
-    /// Its number.
+    /// Its id.
     pub disk: u64,
-    /// The disk whose place it takes, while it is being filled; 0 afterwards.
+    /// The disk that it replaces, during the rebuild; 0 afterwards.
     pub instead_of: u64,
 }
 

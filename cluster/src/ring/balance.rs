@@ -1,13 +1,13 @@
-//! Which partitions to give to whom, so that every node holds its share and as little as possible moves.
+//! Plans partition moves, so that every node reaches its share with as little data movement as possible.
 //!
 //! ```text
 //!   held now    n1 40   n2 38   n3 38   n4 38   n5 38   n6 0        a sixth node of equal weight
 //!   wanted         32      32      32      32      32     32
-//!   each time the one partition whose new owner brings all of them nearest to that, for each replica that it makes move
+//!   greedy: each move is the one that reduces the imbalance most per replica copied
 //! ```
 //!
-//! What a node holds is counted in replicas, not in partitions that it owns: the owners around them decide as much. The same owners and
-//! weights always give the same moves, and the first ones are those of the whole plan: whoever goes on after a part of it continues it.
+//! Load is counted in replicas, not owned partitions, because replicas also depend on the neighbouring owners. The plan is
+//! deterministic for given owners and weights, and replanning after a prefix of it yields the rest.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,13 +16,13 @@ use super::token::PartitionId;
 use super::zones::{Met, Zones, owners_of_zones, preference_lists};
 use crate::world::NodeId;
 
-/// Partitions that are looked at for one move. More make a plan no better that anybody would notice.
+/// Maximum number of candidate partitions per move. More would not noticeably improve the plan.
 const LOOKED_AT_MAX: usize = 128;
 
-/// Which partitions get another owner, in the order of the plan: at most so many.
+/// Up to `most` ownership changes, in plan order.
 ///
-/// A node of weight 0 is to hold nothing. Unless `evenly`, nothing moves but what such nodes own. Shares are those of the default
-/// replication factor. At least `owners_min` nodes keep or get a partition, for keyspaces with a higher one.
+/// A node of weight 0 is emptied. Unless `evenly`, only the partitions of such nodes move. Shares are computed for the default
+/// replication factor. At least `owners_min` nodes keep or get a partition, for keyspaces with a higher factor.
 pub(crate) fn moves(
     owners: &[NodeId],
     zones: &Zones,
@@ -42,7 +42,7 @@ pub(crate) fn moves(
     let (mut moves, mut moved) = (Vec::new(), BTreeSet::new());
     while moves.len() < most
         && let Some((place, to)) = balance.next(evenly, owners_min)
-        // One that moved already would make the plan longer, not better.
+        // Moving a partition twice would lengthen the plan without improving it.
         && moved.insert(place)
     {
         balance.give(place, to);
@@ -51,7 +51,7 @@ pub(crate) fn moves(
     moves
 }
 
-/// Owners, and what follows from them.
+/// Partition owners and the counts derived from them.
 struct Balance<'w> {
     owners: Vec<NodeId>,
     /// How many partitions each owns.
@@ -63,9 +63,9 @@ struct Balance<'w> {
     wanted: &'w BTreeMap<NodeId, i64>,
 }
 
-/// What another owner of one partition changes.
+/// The effect of changing one partition's owner.
 struct Effect {
-    /// How many replicas more, or fewer, each node holds.
+    /// The change in each node's replica count.
     held: BTreeMap<NodeId, i64>,
     /// Replicas that must be copied.
     copied: i64,
@@ -87,12 +87,12 @@ impl<'w> Balance<'w> {
         self.wanted.get(&node).is_none_or(|wanted| *wanted == 0)
     }
 
-    /// How many replicas too many a node holds.
+    /// How many replicas a node holds above its share.
     fn excess(&self, node: NodeId) -> i64 {
         self.held.get(&node).copied().unwrap_or(0) - self.wanted.get(&node).copied().unwrap_or(0)
     }
 
-    /// The best partition to give away, and to whom.
+    /// The best partition to move, and its new owner.
     fn next(&self, evenly: bool, owners_min: usize) -> Option<(usize, NodeId)> {
         let leaving = self.owners.iter().position(|owner| self.is_leaving(*owner));
         if leaving.is_none() && !evenly {
@@ -109,7 +109,7 @@ impl<'w> Balance<'w> {
         let stride = self.owners.len().div_ceil(LOOKED_AT_MAX);
         let mut best: Option<(i64, usize, NodeId)> = None;
         for taker in takers {
-            // Others than the last time, or a large ring would run out of them.
+            // Vary the sample between moves, or a large ring would run out of candidates.
             let first = self.owners.iter().filter(|owner| **owner == taker).count() % stride;
             for place in (first..self.owners.len()).step_by(stride) {
                 let owner = self.owners[place];
@@ -126,14 +126,14 @@ impl<'w> Balance<'w> {
                     let excess = self.excess(*node);
                     excess * excess - (excess + more) * (excess + more)
                 };
-                // In thousandths, for each replica that is copied.
+                // In thousandths, per replica copied.
                 let gain = effect.held.iter().map(better).sum::<i64>() * 1_000 / effect.copied.max(1);
                 if (gain > 500 || leaving.is_some() || needs_owner) && best.is_none_or(|(most, _, _)| gain > most) {
                     best = Some((gain, place, taker));
                 }
             }
         }
-        // Whatever was looked at, a node that leaves does not keep the rest.
+        // A draining node must be emptied even if the sample contained none of its partitions.
         best.map(|(_, place, taker)| (place, taker)).or_else(|| leaving.map(|place| (place, emptiest)))
     }
 
@@ -148,12 +148,12 @@ impl<'w> Balance<'w> {
         self.owners_of_zones = owners_of_zones(self.owned.keys().copied(), self.zones);
     }
 
-    /// Looks at the partitions whose replicas depend on who owns this one: from it backwards, until their replicas are met before it.
+    /// Walks backwards from `place` over the partitions whose replicas depend on its owner, until all replicas are found before it.
     fn effect(&self, place: usize, to: NodeId) -> Effect {
         let mut effect = Effect { held: BTreeMap::new(), copied: 0 };
         let (owner, all) = (self.owners[place], self.owners.len());
         let (is_last, is_first) = (self.owned[&owner] == 1, !self.owned.contains_key(&to));
-        // Too few owners would be left; no such partition is given away.
+        // The move would leave too few owners.
         if self.owned.len() + usize::from(is_first) - usize::from(is_last) < self.replication {
             return effect;
         }
@@ -161,7 +161,7 @@ impl<'w> Balance<'w> {
         let is_gone = is_last && self.owners_of_zones[&left] == 1 && left != arrived;
         let is_new = !self.owners_of_zones.contains_key(&arrived);
         let zones = self.owners_of_zones.len() - usize::from(is_gone);
-        // With a zone that appears or is gone, all partitions may get other replicas; so with an owner where zones have several.
+        // Adding or removing a zone can change every partition's replicas. So can an owner, when zones hold several replicas.
         let changes = is_gone || is_new || (zones < self.replication && (is_last || is_first));
         let concerns_all = changes && !self.zones.is_empty();
         let mut before = Met::new(self.zones, self.replication, zones);

@@ -15,7 +15,7 @@ use super::PartitionId;
 use crate::replica_set::Backlog;
 use crate::world::NodeId;
 
-/// A replication factor, and the one that follows it; equal unless it is changing.
+/// The current and next replication factor; equal unless it is changing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Factor {
     pub(crate) now: usize,
@@ -40,13 +40,13 @@ struct Pending {
     partitions: BTreeSet<PartitionId>,
 }
 
-/// See the module.
+/// The hand-over record of a placement.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Handover {
     pending: Vec<Pending>,
     /// By keyspace id. Overrides the keyspace's own record, which a node may know from another epoch.
     pub(crate) factors: BTreeMap<u32, Factor>,
-    /// Nodes whose old disks an operator has given up.
+    /// Nodes whose old disks an operator has declared lost.
     pub(crate) abandoned: BTreeSet<NodeId>,
 }
 
@@ -78,7 +78,7 @@ impl Handover {
         all
     }
 
-    /// Replaces all backlogs. Abandoned nodes are no sources, and a backlog without sources is over.
+    /// Replaces all backlogs, dropping abandoned sources and backlogs with no source left.
     pub(crate) fn set_backlogs(&mut self, backlogs: Backlogs) {
         let mut groups: BTreeMap<_, BTreeSet<PartitionId>> = BTreeMap::new();
         for ((replication, partition, member), mut backlog) in backlogs {

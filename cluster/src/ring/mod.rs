@@ -1,8 +1,8 @@
 //! The ring: which nodes hold a key.
 //!
-//! The 64-bit token ring is cut into 2^k equal partitions (the third strategy of the Dynamo paper, section 6.2). A key's
-//! token is the XXH3 hash of its bytes; the token's highest k bits are its partition; a partition's replicas are the
-//! owners met when walking the ring clockwise from it until N distinct nodes are found, in as many zones as there are.
+//! The 64-bit token ring is split into 2^k equal partitions (strategy 3 of the Dynamo paper, section 6.2). A key's token is the
+//! XXH3 hash of its bytes, and the token's top k bits are its partition. A partition's replicas are the first N distinct owners
+//! clockwise from it, spread over as many zones as possible.
 //!
 //! ```text
 //!   key ──XXH3──▶ token 0x5c1f… ──top k bits──▶ partition 23 ──▶ preference list [n4, n1, n3]

@@ -1,12 +1,12 @@
-//! Who holds which partition: computed once from members, replication and partition count, then only looked up.
+//! The partition-to-node table, precomputed from the members, the replication factor and the partition count.
 //!
-//! At first owners are dealt out in rounds: each round gives every member one partition, in an order shuffled by a stream that
-//! depends on the round alone. So every member owns its share to within one partition, neighbours on the ring vary, and
-//! every node and client computes the same table. Partitions that have moved since are written down ([`Arrangement`]).
+//! Initial owners are assigned in rounds. Each round gives every member one partition, in an order shuffled with a seed that depends
+//! only on the round. Shares therefore differ by at most one partition, ring neighbours vary, and every node and client computes the
+//! same table. Later moves are recorded in an [`Arrangement`].
 //!
 //! ```text
-//!   owners   … n2 │ n4 │ n1 │ n4 …        partition 23, N = 3: n4 n1 n3 answer reads
-//!   next     … n2 │ n5 │ n1 │ n4 …                             n5 n1 n4 are to: n5 is filled, and writes go to all four
+//!   owners   … n2 │ n4 │ n1 │ n4 …        partition 23, N = 3: n4 n1 n3 serve reads
+//!   next     … n2 │ n5 │ n1 │ n4 …                             n5 n1 n4 are next: n5 streams, and writes go to all four
 //! ```
 
 mod sets;
@@ -27,17 +27,17 @@ use crate::cells::{Layout, NotACell, Scopes};
 use crate::replica_set::{Disk, NewDisk, must_read_locally};
 use crate::world::NodeId;
 
-/// Most partitions a ring may have: a partition's number takes two bytes of every engine key.
+/// The maximum partition count: the partition id takes two bytes of every engine key.
 pub const MAX_PARTITIONS: u32 = 65_536;
 
-/// What users store who name no keyspace; those with names have higher numbers.
+/// The id of the default keyspace. Named keyspaces have higher ids.
 pub(crate) const DATA_KEYSPACE: u32 = 1;
 
-/// In the number of a wide keyspace: a node that has not heard of it yet places none of its keys by the rule of others. Higher bits mean
-/// what replicas keep beside the rows.
+/// Flag in the id of a wide keyspace, so that a node without its layout does not place its keys by the ordinary rule. Higher bits
+/// mark the auxiliary data that replicas store beside the rows.
 const WIDE: u32 = 1 << 28;
 
-/// The number of a wide keyspace.
+/// Sets the wide flag in a keyspace id.
 pub(crate) fn wide_keyspace(number: u32) -> u32 {
     number | WIDE
 }
@@ -47,28 +47,28 @@ pub(crate) fn is_wide(keyspace: u32) -> bool {
     keyspace & WIDE != 0
 }
 
-/// A placement that cannot be.
+/// Invalid placement parameters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 pub enum PlacementError {
-    /// The ring is cut by the highest bits of a token.
+    /// The partition count must be a power of two, because a partition is the top bits of a token.
     #[error("{0} partitions: the number must be a power of two from 1 to {MAX_PARTITIONS}")]
     PartitionsNotPowerOfTwo(u32),
     /// Replicas live on distinct nodes.
     #[error("replication is {replication}, but the cluster has {members} node(s): replicas need distinct nodes")]
     MoreReplicasThanNodes {
-        /// What was asked for.
+        /// The requested replication factor.
         replication: usize,
         /// How many nodes there are.
         members: usize,
     },
-    /// No replicas, no data.
+    /// The replication factor is 0.
     #[error("replication is 0: each key needs at least one replica")]
     NoReplicas,
-    /// Every member should own something.
+    /// Every member must own at least one partition.
     #[error("{partitions} partitions for {members} nodes: every node needs at least one; use more partitions")]
     FewerPartitionsThanNodes {
-        /// What was asked for.
+        /// The requested partition count.
         partitions: u32,
         /// How many nodes there are.
         members: usize,
@@ -86,27 +86,27 @@ pub struct Placement {
     owners: Vec<NodeId>,
     /// The preference lists of all partitions, one after the other, `replication` entries each.
     preference: Vec<NodeId>,
-    /// The owners that there are to be, and their preference lists; empty while nothing moves.
+    /// The owners after the current move, and their preference lists; empty if no move is in progress.
     next: Vec<NodeId>,
     next_preference: Vec<NodeId>,
-    /// Of nodes that have had another disk before.
+    /// The current disk of each node whose disk was ever replaced.
     new_disks: BTreeMap<NodeId, NewDisk>,
     zones: Arc<Zones>,
     handover: Option<Arc<Handover>>,
-    /// How cells are laid out, where the keys are those of cells.
+    /// The cell layout, for a wide keyspace.
     layout: Option<Arc<Layout>>,
 }
 
-/// What has changed about a placement since its nodes were dealt their partitions.
+/// How a placement differs from its initial assignment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Arrangement {
-    /// Who owns each partition; empty while nothing has ever moved.
+    /// The owner of each partition; empty if none has ever moved.
     pub(crate) owners: Vec<NodeId>,
-    /// Partitions that are on their way, and to whom.
+    /// The new owner of each moving partition.
     pub(crate) moving: BTreeMap<PartitionId, NodeId>,
-    /// Of nodes that have had another disk before.
+    /// The current disk of each node whose disk was ever replaced.
     pub(crate) new_disks: BTreeMap<NodeId, NewDisk>,
-    /// Of nodes that have one.
+    /// The zone of each node that has one.
     pub(crate) zones: BTreeMap<NodeId, String>,
     /// `None` before cluster version 3.
     pub(crate) handover: Option<Handover>,
@@ -117,9 +117,9 @@ pub(crate) struct Arrangement {
 pub struct KeyPlacement {
     /// The key's point on the ring.
     pub token: Token,
-    /// The arc it falls into.
+    /// The partition that contains the token.
     pub partition: PartitionId,
-    /// That arc's first and last token.
+    /// The partition's first and last token.
     pub bounds: (Token, Token),
     /// The nodes that hold the key, most preferred first.
     pub replicas: Vec<NodeId>,
@@ -147,7 +147,7 @@ impl Placement {
         Self { epoch, members, ..Self::nowhere() }.owned(owners, Vec::new(), replication)
     }
 
-    /// The same, in which each partition has these owners, and is to have the next ones.
+    /// Sets the current and next owners, and computes their preference lists.
     fn owned(self, owners: Vec<NodeId>, next: Vec<NodeId>, replication: usize) -> Result<Self, PlacementError> {
         let Factor { now: replication, next: next_replication } = self.factor_of(self.keyspace, replication);
         if replication == 0 || next_replication == 0 {
@@ -164,7 +164,7 @@ impl Placement {
         Ok(Self { replication, owners, preference, next, next_preference, ..self })
     }
 
-    /// The same, with what has changed since it was dealt.
+    /// Applies the changes made since the initial assignment.
     pub(crate) fn arranged(self, arrangement: Arrangement) -> Result<Self, PlacementError> {
         let Arrangement { owners, moving, new_disks, zones, handover } = arrangement;
         let is_stable = moving.is_empty() && !handover.as_ref().is_some_and(Handover::is_resizing);
@@ -183,7 +183,7 @@ impl Placement {
         placement.owned(owners, next, replication)
     }
 
-    /// What makes this placement out of the one that its members are dealt.
+    /// How this placement differs from its initial assignment.
     pub(crate) fn arrangement(&self) -> Arrangement {
         let is_dealt = self.owners == deal(&self.members, self.owners.len());
         let owners = if is_dealt { Vec::new() } else { self.owners.clone() };
@@ -193,7 +193,7 @@ impl Placement {
         Arrangement { owners, moving, new_disks: self.new_disks.clone(), zones, handover }
     }
 
-    /// That of a node that belongs to no cluster yet: epoch 0, in which nobody holds anything.
+    /// The empty placement, epoch 0, of a node that belongs to no cluster yet.
     pub fn nowhere() -> Self {
         Self {
             cluster: 0,
@@ -212,55 +212,55 @@ impl Placement {
         }
     }
 
-    /// The same, as that of a cluster with a metadata group.
+    /// Sets the cluster id, for a cluster with a metadata group.
     pub fn of_cluster(self, cluster: u64) -> Self {
         Self { cluster, ..self }
     }
 
-    /// The same, in which these nodes have other disks than at first.
+    /// Sets the replacement disks.
     pub fn with_new_disks(self, new_disks: BTreeMap<NodeId, NewDisk>) -> Self {
         Self { new_disks, ..self }
     }
 
-    /// The same, in which replicas are spread over these zones. `eu/a` is the zone a of the data centre eu.
+    /// Spreads replicas over these zones. `eu/a` is zone `a` of data centre `eu`.
     pub fn in_zones(self, zones: BTreeMap<NodeId, String>) -> Result<Self, PlacementError> {
         let arrangement = Arrangement { zones, ..self.arrangement() };
         self.arranged(arrangement)
     }
 
-    /// That of a keyspace whose keys have their own number of replicas: the same walk along the same ring, longer or shorter.
+    /// The placement of a keyspace with its own replication factor: the same ring, with longer or shorter preference lists.
     pub fn of_keyspace(&self, keyspace: u32, replication: usize) -> Result<Self, PlacementError> {
         let (owners, next) = (self.owners.clone(), self.next.clone());
         Self { keyspace, layout: None, ..self.clone() }.owned(owners, next, replication)
     }
 
-    /// The same for keys of cells.
+    /// Sets the cell layout of a wide keyspace.
     pub(crate) fn laid_out(self, layout: Option<Arc<Layout>>) -> Self {
         Self { layout, ..self }
     }
 
-    /// How cells are laid out; `None` where keys are whatever users make them.
+    /// The cell layout; `None` unless the keyspace is wide.
     pub(crate) fn layout(&self) -> Option<&Arc<Layout>> {
         self.layout.as_ref()
     }
 
-    /// Refuses what is no key of a cell, where keys are; a value also in a family that there is not.
+    /// In a wide keyspace, rejects a malformed cell key and, if `is_value`, an unknown column family.
     pub(crate) fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), NotACell> {
         let Some(layout) = &self.layout else { return Ok(()) };
         layout.check_key(key, is_value)
     }
 
-    /// The number in front of the keys that it places.
+    /// The keyspace id that prefixes the keys.
     pub fn keyspace(&self) -> u32 {
         self.keyspace
     }
 
-    /// Whose placement it is; 0 for nobody's, and for a cluster whose members are fixed.
+    /// The cluster id; 0 for no cluster or for static membership.
     pub fn cluster(&self) -> u64 {
         self.cluster
     }
 
-    /// The number of this placement; requests carry it, and replicas refuse any other.
+    /// The placement's epoch. Requests carry it, and replicas reject any other.
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
@@ -275,12 +275,12 @@ impl Placement {
         self.owners.len() as u32
     }
 
-    /// Which nodes are likely to fail together.
+    /// The nodes' failure domains.
     pub(crate) fn zones(&self) -> &Zones {
         &self.zones
     }
 
-    /// The data centre of a node; empty for that of all nodes without a zone.
+    /// A node's data centre. Nodes without a zone share the one with the empty name.
     pub(crate) fn data_centre_of(&self, node: NodeId) -> &str {
         self.zones.names().get(&node).map_or("", |zone| data_centre(zone))
     }
@@ -300,7 +300,7 @@ impl Placement {
         match &self.layout {
             None => Token::of(key).partition(self.partitions()),
             Some(layout) if layout.is_ordered() => self.partition_of_range(layout.range_of(key)),
-            // Whatever stands behind the row: its cells are together.
+            // Hash only the row key, so that a row's cells stay together.
             Some(_) => Token::of(&key[..Scopes::of(key).row]).partition(self.partitions()),
         }
     }
@@ -316,12 +316,12 @@ impl Placement {
         &self.preference[start..start + self.replication]
     }
 
-    /// Whether partitions are on their way to other nodes.
+    /// Whether a partition move or a replication factor change is in progress.
     pub fn is_moving(&self) -> bool {
         !self.next.is_empty()
     }
 
-    /// The nodes that are to hold a partition: its replicas, while nothing moves.
+    /// A partition's replicas after the current move; the current ones if there is no move.
     pub fn next_replicas(&self, partition: PartitionId) -> &[NodeId] {
         if self.next.is_empty() {
             return self.replicas(partition);
@@ -331,7 +331,7 @@ impl Placement {
         &self.next_preference[start..start + replication]
     }
 
-    /// Everybody who has a say in a partition: its replicas, and those that are to be.
+    /// The union of a partition's current and next replicas.
     pub fn concerned(&self, partition: PartitionId) -> Cow<'_, [NodeId]> {
         let replicas = self.replicas(partition);
         if self.next.is_empty() {
@@ -353,7 +353,7 @@ impl Placement {
         next.contains(&node) && (next.len() < now.len() || !now.contains(&node) || shrinks_locally())
     }
 
-    /// The partitions that this disk of a node is to be filled with before it answers for them, ordered.
+    /// The partitions that this disk must stream before it serves them, sorted.
     pub fn filled_by(&self, node: NodeId, disk: u64) -> Vec<PartitionId> {
         if self.new_disks.get(&node).is_some_and(|new| new.disk != disk) {
             return Vec::new();
@@ -365,23 +365,23 @@ impl Placement {
         self.all().filter(fills).collect()
     }
 
-    /// The nodes that partitions are on their way to, ordered.
+    /// The nodes that must stream data in the current move, sorted.
     pub fn arriving(&self) -> Vec<NodeId> {
         let is_awaited = |node: &NodeId| self.is_moving() && self.all().any(|partition| self.arrives(partition, *node));
         self.members.iter().copied().filter(is_awaited).collect()
     }
 
-    /// The disk of a node; its number is 0 while it is the one that the node began with.
+    /// A node's disk. Its number is 0 until the disk is first replaced.
     pub fn disk(&self, node: NodeId) -> Disk {
         Disk { node, number: self.new_disks.get(&node).map_or(0, |new| new.disk) }
     }
 
-    /// The disks of nodes that have had others before.
+    /// The current disk of each node whose disk was ever replaced.
     pub fn new_disks(&self) -> &BTreeMap<NodeId, NewDisk> {
         &self.new_disks
     }
 
-    /// Whether this disk of a node is yet to be filled before it answers.
+    /// Whether this disk must still be rebuilt before it serves reads.
     pub fn is_filling(&self, node: NodeId, disk: u64) -> bool {
         self.new_disks.get(&node).is_some_and(|new| new.disk == disk && new.instead_of != 0)
     }
@@ -391,7 +391,7 @@ impl Placement {
         self.all().filter(move |partition| self.replicas(*partition).contains(&node))
     }
 
-    /// Who owns each partition, in their order.
+    /// The owner of each partition, in partition order.
     pub fn owners(&self) -> &[NodeId] {
         &self.owners
     }
@@ -425,7 +425,7 @@ impl Placement {
     }
 }
 
-/// Deals partitions to members in shuffled rounds.
+/// Assigns partitions to members in shuffled rounds.
 fn deal(members: &[NodeId], partitions: usize) -> Vec<NodeId> {
     let stream = Rng::from_seed(0x5704_96a5);
     let mut owners = Vec::with_capacity(partitions);

@@ -1,19 +1,19 @@
-//! How much each node is to hold: by its weight, as far as its zone allows.
+//! Computes each node's target share of replicas from its weight, within the constraints of its zone.
 //!
 //! ```text
 //!   N = 3, weights equal      a: n1 n2 n3     b: n4 n5     c: n6           every partition has one replica in each zone
 //!                                a third each    half each    all of them
 //! ```
 //!
-//! Replicas are dealt to zones in rounds ([`super::zones`]). Whole rounds leave no choice; of the last one, zones and data centres get as
-//! much as their nodes weigh, up to one replica of each partition.
+//! Replicas are assigned to zones in rounds ([`super::zones`]). Full rounds are fixed. The last, partial round is divided among zones
+//! and data centres by weight, up to one replica of each partition.
 
 use std::collections::BTreeMap;
 
 use super::zones::Zones;
 use crate::world::NodeId;
 
-/// How many replicas each node is to hold.
+/// Each node's target replica count.
 pub(super) fn shares(
     weights: &BTreeMap<NodeId, u32>,
     zones: &Zones,
@@ -50,11 +50,11 @@ pub(super) fn shares(
     shares
 }
 
-/// Nodes that are to hold something, with their weights.
+/// A zone's nodes of non-zero weight, with their weights.
 #[derive(Debug, Default)]
 struct Zone {
     nodes: Vec<(NodeId, u64)>,
-    /// Replicas of every partition that it has in any case.
+    /// Replicas per partition that the zone gets from full rounds.
     rounds: u64,
 }
 
@@ -79,16 +79,16 @@ fn centres(weights: &BTreeMap<NodeId, u32>, zones: &Zones) -> Vec<Vec<Zone>> {
     centres.into_values().map(|zones| zones.into_values().collect()).collect()
 }
 
-/// What a data centre has of the last round, in which not every zone gets a replica.
+/// A data centre's part of the last round, in which not every zone gets a replica.
 #[derive(Debug, Clone, Copy, Default)]
 struct Round {
-    /// Replicas of every partition.
+    /// Replicas that it gets of every partition.
     sure: u64,
-    /// Whether it has one more of some partitions.
+    /// Whether it gets one more replica of some partitions.
     may_have_more: bool,
 }
 
-/// Deals whole rounds; returns what is left for each data centre.
+/// Assigns the full rounds, and returns each data centre's part of the remainder.
 fn last_round(centres: &mut [Vec<Zone>], replication: usize) -> Vec<Round> {
     let mut left = replication as u64;
     loop {
@@ -117,7 +117,7 @@ fn last_round(centres: &mut [Vec<Zone>], replication: usize) -> Vec<Round> {
     rounds
 }
 
-/// A part of something that is divided.
+/// The bounds and weight of one part in [`divide`].
 #[derive(Debug, Clone, Copy)]
 struct Part {
     least: u64,
@@ -127,7 +127,7 @@ struct Part {
 
 /// Divides `total` by weight, within the bounds of each part.
 fn divide(total: u64, parts: &[Part]) -> Vec<u64> {
-    /// Steps between two wholes for a weight of one.
+    /// Fixed-point scale: steps per unit at weight 1.
     const FINE: u128 = 1 << 16;
     let at = |level: u128| -> Vec<u64> {
         let share = |part: &Part| {
@@ -151,7 +151,7 @@ fn divide(total: u64, parts: &[Part]) -> Vec<u64> {
     shares
 }
 
-/// The same where nothing but weights matters. No node can hold more than one replica of a partition.
+/// Shares by weight alone, without zones. No node can hold more than one replica of a partition.
 fn shares_of_one(weights: &BTreeMap<NodeId, u32>, replicas: usize, partitions: usize) -> BTreeMap<NodeId, i64> {
     let mut shares: BTreeMap<NodeId, i64> = weights.keys().map(|node| (*node, 0)).collect();
     let (mut left, mut open) = (replicas as u64, weights.clone());

@@ -24,7 +24,7 @@ impl Token {
     pub fn partition(self, partitions: u32) -> PartitionId {
         debug_assert!(partitions.is_power_of_two());
         let bits = partitions.trailing_zeros();
-        // A ring of one partition would shift by 64, which is not a shift.
+        // A single partition would need a shift by 64, which overflows.
         let partition = if bits == 0 { 0 } else { self.0 >> (64 - bits) };
         PartitionId(partition as u16)
     }

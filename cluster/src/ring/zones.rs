@@ -1,15 +1,15 @@
-//! Zones: nodes that are likely to fail together, and so should not hold the same keys.
+//! Zone-aware replica selection. Nodes in one zone are likely to fail together, so they should not hold the same keys.
 //!
 //! ```text
 //!   eu/a   zone a of the data centre eu          eu   zone and data centre in one          no name   a zone of its own
 //!
-//!   owners met from partition 23 on      n1 eu/a    n2 eu/a    n3 eu/b    n4 us/a
+//!   owners clockwise from partition 23   n1 eu/a    n2 eu/a    n3 eu/b    n4 us/a
 //!   replicas of 23 for N = 3             n1         -          n3         n4          three zones, two data centres
 //! ```
 //!
-//! The next replica is always in the zone that has the fewest of this partition, among those in the data centre that has the fewest, and
-//! among those on the owner that is met first. Nodes without a name share the data centre without a name: where no node has a zone, the
-//! replicas are the first owners met, and the data centre is the whole cluster.
+//! Each replica goes to the zone with the fewest replicas of the partition. Ties go to the data centre with the fewest, then to the
+//! first owner in ring order. Nodes without a zone share one unnamed data centre. If no node has a zone, the replicas are simply the
+//! first owners, and the whole cluster is one data centre.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ use crate::world::NodeId;
 /// The longest name, in bytes.
 const NAME_BYTES_MAX: usize = 100;
 
-/// Whether a zone may be called this: `eu/a` for the zone a of the data centre eu, or one name for both.
+/// Whether `name` is a valid zone name: `eu/a` for zone `a` of data centre `eu`, or one name for both.
 pub fn is_zone_name(name: &str) -> bool {
     let is_part = |part: &str| {
         !part.is_empty()
@@ -36,13 +36,13 @@ pub(super) fn data_centre(zone: &str) -> &str {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Zones {
     names: BTreeMap<NodeId, String>,
-    /// By the number of the node.
+    /// Indexed by node id.
     places: Vec<Option<Place>>,
-    /// How many there are.
+    /// The number of zones and of data centres.
     all: Place,
 }
 
-/// Numbers for the names of a zone and its data centre.
+/// Numeric ids of a zone and its data centre.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Place {
     zone: usize,
@@ -63,7 +63,6 @@ impl Zones {
         Self { names, places, all }
     }
 
-    /// The names, for whoever writes them down.
     pub(crate) fn names(&self) -> &BTreeMap<NodeId, String> {
         &self.names
     }
@@ -88,26 +87,26 @@ impl Zones {
     }
 }
 
-/// The owners that may be chosen for a partition, in the order in which they are met from there on.
+/// The candidate replicas of a partition, in ring order from that partition.
 #[derive(Debug, Clone)]
 pub(super) struct Met<'z> {
     zones: &'z Zones,
-    /// Replicas of a partition.
+    /// The replication factor.
     count: usize,
-    /// Owners of one zone that may be chosen.
+    /// Maximum number of candidates per zone.
     of_zone: usize,
     owners: Vec<NodeId>,
 }
 
 impl<'z> Met<'z> {
-    /// No owner yet, of a ring whose owners are in so many zones.
+    /// An empty list, for a ring whose owners span `zones_of_owners` zones.
     pub(super) fn new(zones: &'z Zones, count: usize, zones_of_owners: usize) -> Self {
-        // While there are zones without a replica, none gets a second one.
+        // No zone gets a second replica while another has none.
         let of_zone = if zones_of_owners >= count { 1 } else { count };
         Self { zones, count, of_zone, owners: Vec::with_capacity(count + 1) }
     }
 
-    /// Goes on along the ring until no later owner would be chosen. `owned` says how many owners each zone has there.
+    /// Walks the ring until no later owner could be chosen. `owned` gives the number of owners in each zone.
     pub(super) fn look_ahead(&mut self, owners: impl IntoIterator<Item = NodeId>, owned: impl Iterator<Item = usize>) {
         let all: usize = owned.map(|owners| owners.min(self.of_zone)).sum();
         let enough = if self.zones.is_empty() { all.min(self.count) } else { all };
@@ -123,7 +122,7 @@ impl<'z> Met<'z> {
         }
     }
 
-    /// Begins one partition earlier, which is `owner`'s.
+    /// Moves the start back by one partition, which `owner` owns.
     pub(super) fn step_back(&mut self, owner: NodeId) {
         if let Some(place) = self.owners.iter().position(|known| *known == owner) {
             self.owners[..=place].rotate_right(1);
@@ -172,7 +171,7 @@ pub(super) fn owners_of_zones(owners: impl IntoIterator<Item = NodeId>, zones: &
     owned
 }
 
-/// The replicas of all partitions, one after the other: `count` each.
+/// The preference lists of all partitions, concatenated, with `count` nodes each.
 pub(crate) fn preference_lists(owners: &[NodeId], zones: &Zones, count: usize) -> Vec<NodeId> {
     let owned = owners_of_zones(owners.iter().copied(), zones);
     let mut met = Met::new(zones, count, owned.len());

@@ -1,16 +1,16 @@
-//! The conformance suite of the network. The engine's (`engine::world::contract`) has the other three sides.
+//! The conformance suite for networks. `engine::world::contract` covers the other three parts of the I/O abstraction.
 //!
 //! ```text
 //!   client ──▶ first ──▶ second          every arrow in both directions; the client knows `first`,
 //!                                        the nodes know each other
 //! ```
 //!
-//! The network promises little, so the suite tolerates much: lost frames are sent again up to a bound, repeated and strange
-//! ones are skipped. What it does not tolerate is what would be a lie: a frame that nobody sent, an identity that is not the
-//! sender's, a frame that vanishes because a `recv` was dropped, a `send` that panics.
+//! The network guarantees little, so the suite resends lost frames up to a bound, and skips duplicate and unexpected ones. It fails
+//! on a frame that does not arrive intact, a wrong sender identity, a frame lost because a `recv` was dropped, or a `send` that
+//! panics.
 //!
-//! It is meant for a network without injected faults that loses fewer than one frame in ten. Sleeps only through
-//! the clock it is given, starts no task. Violations panic with the violated sentence.
+//! The network under test must have no injected faults and lose fewer than one frame in ten. The suite sleeps only on the given
+//! clock and spawns no tasks. A violation panics with the guarantee that was violated.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,18 +20,18 @@ use engine::world::{Clock, Instant};
 
 use super::{ClientId, Network, NodeId, Peer};
 
-/// How often a frame is sent again before the network is said to be broken.
+/// Attempts per frame before the network is considered broken.
 const ATTEMPTS_MAX: usize = 50;
 
-/// How long one attempt may take, on the clock of the world.
+/// The timeout of one attempt, on the world's clock.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Runs every part. `first` and `second` are nodes that know each other, `client` is a client that knows `first`; nobody
-/// else sends to the three. `clock` is any clock of the world they live in.
+/// Runs every check. `first` and `second` are nodes that know each other, and `client` is a client that knows `first`. No other
+/// peer may send to them. `clock` is any clock of their world.
 ///
 /// # Panics
 ///
-/// With the violated promise.
+/// If a guarantee is violated.
 pub async fn network_conforms<C: Clock, N: Network>(clock: &C, first: &N, second: &N, client: &N) {
     assert!(matches!(client.identity(), Peer::Client(_)), "a client has a client's identity");
     for (from, to) in [(first, second), (second, first), (client, first)] {
@@ -43,7 +43,7 @@ pub async fn network_conforms<C: Clock, N: Network>(clock: &C, first: &N, second
     dropping_recv_loses_nothing(clock, first, second).await;
 }
 
-/// A frame that is like no other, of the given length (at least 8 bytes).
+/// A distinct frame for each `number`, of the given length (at least 8 bytes).
 fn frame(number: u64, length: usize) -> Bytes {
     let mut bytes = number.to_le_bytes().to_vec();
     bytes.extend((8..length).map(|index| (index as u64).wrapping_mul(number | 1).wrapping_mul(0x9e37_79b9) as u8));
@@ -76,7 +76,7 @@ async fn must_arrive<C: Clock, N: Network>(clock: &C, from: &N, to: &N, frame: &
     panic!("violated: a frame of {} bytes, sent {ATTEMPTS_MAX} times from {from} to {to}, arrives", frame.len());
 }
 
-/// Frames of every kind of length arrive exactly as they were sent, with the sender's identity.
+/// Frames of various lengths arrive unchanged, with the sender's identity.
 pub async fn frames_arrive_intact_from_their_sender<C: Clock, N: Network>(clock: &C, from: &N, to: &N) {
     let lengths = [8, 9, 255, 4_096, 65_535, 65_536, 65_537, 300_000];
     for (number, length) in lengths.into_iter().enumerate() {
@@ -92,7 +92,7 @@ pub async fn replies_reach_a_client<C: Clock, N: Network>(clock: &C, node: &N, c
     must_arrive(clock, node, client, &frame(102, 200_000)).await;
 }
 
-/// Sending to someone who does not exist neither panics nor waits, and everyone else is reached as before.
+/// Sending to an unknown peer neither panics nor blocks, and other peers stay reachable.
 pub async fn sends_to_nobody_do_no_harm<C: Clock, N: Network>(clock: &C, first: &N, second: &N) {
     for number in 0..10 {
         first.send(Peer::Node(NodeId(u16::MAX)), frame(number, 64));
@@ -101,18 +101,18 @@ pub async fn sends_to_nobody_do_no_harm<C: Clock, N: Network>(clock: &C, first: 
     must_arrive(clock, first, second, &frame(200, 64)).await;
 }
 
-/// Eight megabytes are one frame.
+/// An 8 MiB frame arrives whole.
 pub async fn a_large_frame_arrives<C: Clock, N: Network>(clock: &C, first: &N, second: &N) {
     must_arrive(clock, first, second, &frame(300, 8 * 1024 * 1024)).await;
 }
 
-/// A receiver that gives up again and again gets the same frames as a patient one.
+/// Cancelling `recv` repeatedly loses no frames.
 pub async fn dropping_recv_loses_nothing<C: Clock, N: Network>(clock: &C, first: &N, second: &N) {
     const FRAMES: u64 = 100;
     let mut arrived = BTreeSet::new();
     for number in 0..FRAMES {
         first.send(second.identity(), frame(1_000 + number, 64));
-        // Gives up while the frame is on its way.
+        // Cancel while the frame is in flight.
         for _ in 0..2 {
             let soon = clock.now() + Duration::from_micros(20);
             arrived.extend(recv_before(clock, second, soon).await.map(|(_, frame)| frame));

@@ -1,4 +1,4 @@
-//! The seam's fourth side: the network. See `engine::world` for the other three; a cluster node, and a client of one, need
+//! The network part of the I/O abstraction. See `engine::world` for the other three parts; cluster nodes and clients need
 //! all four.
 
 pub mod contract;

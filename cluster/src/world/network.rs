@@ -1,11 +1,11 @@
-//! The network, as the protocols see it: frames between identities, with nothing promised about their arrival.
+//! The network interface used by the protocols: frames between identities, with no delivery guarantee.
 //!
 //! ```text
 //!   n1 ── send(n2, frame) ──▶  lost | delayed | duplicated | reordered  ──▶ recv() = (n1, frame) ── n2
 //! ```
 //!
-//! An address is an identity that the two ends agreed on in a versioned handshake, not a socket: a reply goes to the
-//! identity its frame came from, also to a client that dialled in. Retries, deadlines and deduplication live in `rpc`.
+//! Peers are addressed by the identity exchanged in a versioned handshake, not by socket. A reply goes to the sender's identity,
+//! even if that is a client that connected to this node. Retries, deadlines and deduplication are in `rpc`.
 
 use std::fmt;
 use std::future::Future;
@@ -14,19 +14,19 @@ use std::str::FromStr;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// No frame is longer. The longest message carries one value of at most `limits::MAX_VALUE_BYTES` with its key and header.
+/// The maximum frame size. The largest message carries one value of at most `limits::MAX_VALUE_BYTES`, with its key and header.
 pub const MAX_FRAME_BYTES: usize = 16 * 1024 * 1024;
 
-/// A node's identity: `n1`, `n2`, ... as written in `node.yaml`. It is part of every version stamp that the node gives out.
+/// A node's identity: `n1`, `n2`, ... as written in `node.yaml`. It is part of every version timestamp that the node issues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct NodeId(pub u16);
 
-/// A client's identity, drawn at random when the client starts: two runs of a client are two clients.
+/// A client's identity, chosen at random on every start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClientId(pub u64);
 
-/// Who a frame came from, or goes to.
+/// The sender or recipient of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Peer {
     /// A member of the cluster.
@@ -91,17 +91,17 @@ impl FromStr for NodeId {
 
 /// One process's end of the network.
 ///
-/// Promised: a frame that arrives is exactly a frame that was sent (checksummed), from the identity it says, to this one;
-/// no frame that was sent to an earlier incarnation of this process arrives twice across its restart.
+/// Guaranteed: a received frame is exactly (by checksum) a frame that the stated identity sent to this one. A frame sent to an
+/// earlier incarnation of this process is not delivered twice across a restart.
 ///
-/// Not promised: that a frame arrives at all, soon, once, or in order; that it works in both directions; or that anyone
-/// ever tells. `send` never waits: where the way is blocked longer than a bounded queue, the frame is lost.
+/// Not guaranteed: delivery, latency, ordering, absence of duplicates, symmetric connectivity, or notification of failure. `send`
+/// never blocks: if the bounded send queue is full, the frame is dropped.
 pub trait Network: Clone + Send + Sync + 'static {
-    /// Who this end is.
+    /// This endpoint's identity.
     fn identity(&self) -> Peer;
-    /// Tells where a node listens now (`host:port`), to a network that must be told.
+    /// Sets a node's current address (`host:port`), for networks that need addresses.
     fn know(&self, node: NodeId, address: &str);
-    /// Sends a frame of at most [`MAX_FRAME_BYTES`], as well as can be.
+    /// Sends a frame of at most [`MAX_FRAME_BYTES`], best effort.
     fn send(&self, to: Peer, frame: Bytes);
     /// The next frame that arrives. One task at a time receives; dropping the future loses no frame.
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send;

@@ -1,4 +1,4 @@
-//! Hand-over: a change may end before every old member was read, and the unread ones are remembered.
+//! Hand-over: a change may end before every old member has been read. The unread members are tracked as pending sources.
 //!
 //! ```text
 //!   epoch 2   {A B C} ─▶ {B C D}    A is down; D reads B and C, which have every majority write
@@ -15,13 +15,13 @@ use super::{Configuration, count, majority};
 use crate::replica_set::Disk;
 use crate::world::NodeId;
 
-/// What a serving member has not read of earlier members.
+/// The earlier members that a serving member has not read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Backlog {
     /// The pending sources: nodes that it must still read.
     pub sources: BTreeSet<NodeId>,
-    /// Every node that it missed, including lost disks. It holds each write that more replicas than these acknowledged.
+    /// Every node that it missed, including lost disks. It holds every write acknowledged by more replicas than this set has.
     pub missed: BTreeSet<NodeId>,
     /// Sources whose data centre has since come to need a larger quorum. Counting `missed` says nothing about them: each may have been
     /// part of a smaller local quorum.
@@ -37,7 +37,7 @@ impl Backlog {
 }
 
 impl Configuration {
-    /// The same, with the backlogs of its serving members.
+    /// Sets the backlogs of the serving members.
     #[must_use]
     pub fn with_backlogs(self, mut backlogs: BTreeMap<NodeId, Backlog>) -> Self {
         backlogs.retain(|member, backlog| !backlog.sources.is_empty() && self.is_served_by(*member));
@@ -99,11 +99,11 @@ impl Configuration {
         self.is_read(|disk| answered(disk) && self.backlogs.get(&disk.node).is_none_or(is_harmless), wanted)
     }
 
-    /// Whether enough of the next set answered a read to show that it has not taken over, and acknowledged a write, meanwhile.
+    /// Whether enough of the next set answered a read to rule out that it has taken over and acknowledged a write meanwhile.
     pub fn is_current(&self, answered: impl Fn(Disk) -> bool, wanted: usize) -> bool {
         let Some(next) = &self.next else { return true };
         let of_next = self.next_quorum(wanted);
-        // `is_held` has a majority of the next set confirm such a read.
+        // For such a read, `is_held` already requires confirmation from a majority of the next set.
         let is_confirmed_later = wanted >= majority(self.size()) && of_next <= majority(next.len());
         is_confirmed_later || count(next, &answered) >= of_next
     }

@@ -1,4 +1,4 @@
-//! The replica sets of a placement: which disks serve a partition, which are to, and which must still hand it over.
+//! The replica sets of a placement: the disks that serve a partition, those that will, and those that must still hand it over.
 //!
 //! There is one set for each partition and replication factor.
 
@@ -12,13 +12,13 @@ use crate::world::NodeId;
 /// Keyspaces that share their replica sets.
 #[derive(Debug)]
 pub(crate) struct KeyspaceGroup {
-    /// That of one of them.
+    /// The placement of one of the keyspaces.
     pub(crate) placement: Placement,
     pub(crate) keyspaces: BTreeSet<u32>,
 }
 
 impl Placement {
-    /// The replica set of a partition: which disks answer, and which are to.
+    /// A partition's replica set: its serving and next disks.
     pub fn configuration(&self, partition: PartitionId) -> Configuration {
         let replicas = self.replicas(partition);
         let next = self.next_replicas(partition).iter().map(|node| self.disk(*node)).collect();
@@ -61,8 +61,8 @@ impl Placement {
         changed.copied().unwrap_or(Factor::stable(replication))
     }
 
-    /// The default keyspace and the named ones, given by id and replication factor, grouped by their replica sets. One that this
-    /// placement has too few nodes for belongs to a later epoch, and is left out.
+    /// Groups the default and named keyspaces, given as (id, replication factor), by replica sets. A keyspace that needs more nodes
+    /// than this placement has belongs to a later epoch, and is omitted.
     pub(crate) fn groups(&self, named: impl Iterator<Item = (u32, usize)>) -> BTreeMap<Factor, KeyspaceGroup> {
         let mut ids: BTreeMap<Factor, BTreeSet<u32>> = BTreeMap::new();
         for (keyspace, replication) in named.chain([(DATA_KEYSPACE, self.replication)]) {
