@@ -1,14 +1,13 @@
-//! One greeted connection: frames out of a queue onto the wire, frames off the wire into the inbox.
+//! An established connection: writes frames from a queue to the socket, and reads frames from the socket into the inbox.
 //!
 //! ```text
 //!   queue ──take a batch──▶ [ header payload header payload ... ] ──one write──▶ socket
-//!   inbox ◀──waits for room── decoder ◀──────────────read───────────────────── socket
+//!   inbox ◀──backpressure──── decoder ◀──────────────read───────────────────── socket
 //! ```
 //!
-//! Both directions are one task, and end together. The writing comes first and steps back after every batch, so that a
-//! flood in one direction cannot use up the turns of the other. A full inbox stops the reading, not the writing: TCP then slows the
-//! sender down, whose queue fills, whose frames are lost there. Since no send ever waits, nodes cannot block each other
-//! in a circle.
+//! One task runs both directions, so they end together. The writer is polled first and yields after every batch, so that neither
+//! direction can starve the other. A full inbox stops reading but not writing: TCP then slows the sender, whose queue fills and
+//! drops frames. Because sends never block, nodes cannot deadlock on each other.
 
 use std::time::Duration;
 
@@ -23,22 +22,22 @@ use super::inbox::InboxSender;
 use super::queue::Queue;
 use crate::world::Peer;
 
-/// Frames are gathered up to about this many bytes a write.
+/// Approximate number of bytes batched into one write.
 const BATCH_BYTES: usize = 64 * 1024;
 
-/// A payload longer than this is written from where it is rather than copied into the batch.
+/// A longer payload is written directly instead of being copied into the batch.
 const COPIED_PAYLOAD_BYTES_MAX: usize = 16 * 1024;
 
-/// For so long nothing may come in the middle of a large frame: others wait for its room.
+/// Read timeout within a large frame, which holds memory budget that other connections wait for.
 const STANDSTILL_MAX: Duration = Duration::from_secs(5);
 
-/// The other side is taken for dead when it has not acknowledged for this long what was sent, or answered a probe: a
-/// machine that lost power says nothing, and the kernel alone would retry for a quarter of an hour.
+/// The peer is considered dead after this long without acknowledging data or a keepalive probe. A machine that lost power sends
+/// nothing, and by default the kernel would retry for about 15 minutes.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// Sets up a fresh socket. Failing to is no reason to do without the connection.
+/// Sets the options of a new socket. Failures are ignored, because the connection still works.
 pub(super) fn prepare(stream: &TcpStream) {
-    // Small frames are requests that someone waits for.
+    // Small frames are latency-sensitive requests.
     let _ = stream.set_nodelay(true);
     let _ = sockopt::set_socket_keepalive(stream, true);
     #[cfg(target_os = "linux")]
@@ -50,7 +49,7 @@ pub(super) fn prepare(stream: &TcpStream) {
     }
 }
 
-/// Moves frames both ways until the connection ends, and says why it did.
+/// Transfers frames in both directions until the connection ends, and returns the reason.
 pub(super) async fn run(mut stream: TcpStream, peer: Peer, outgoing: &Queue, inbox: &InboxSender) -> Ending {
     let (reader, writer) = stream.split();
     tokio::select! {
@@ -72,7 +71,7 @@ async fn read_frames(
         if arriving.is_none()
             && let Some(bytes) = decoder.awaits_much()
         {
-            // Hundreds of clients may each have begun to send megabytes: the rest of most of them waits in their programs.
+            // Hundreds of clients may each be sending megabytes. Reserve memory first, so that most of the data stays with them.
             arriving = inbox.begin(peer, bytes).await;
             if arriving.is_some() {
                 decoder.expect(bytes);

@@ -1,12 +1,12 @@
-//! Why connections end, counted and told.
+//! The reasons why a connection ends, which are counted and reported.
 //!
 //! ```text
 //!   connection ends ──▶ Ending ──▶ counter of its kind (statistics, `stormglass status`)
 //!                                └▶ EventHook(address, ending): one line in the node's log
 //! ```
 //!
-//! A connection never ends in a panic and never silently: whatever a stranger, a broken peer or a broken wire does, it is one
-//! of these.
+//! A connection never ends silently or in a panic. Any failure caused by a foreign client, a faulty peer or the network maps to one
+//! of these reasons.
 
 use std::fmt;
 use std::io;
@@ -15,48 +15,48 @@ use std::sync::Arc;
 use super::frame::FrameError;
 use crate::world::Peer;
 
-/// Why a connection ended, or never came about.
+/// Why a connection ended or could not be established.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Ending {
-    /// The other side closed it, between two frames.
+    /// The peer closed the connection between frames.
     #[error("closed by the other side")]
     Closed,
-    /// A newer connection of the same client took its place.
+    /// A newer connection from the same client replaced it.
     #[error("replaced by a newer connection of the same client")]
     Replaced,
-    /// The other side does not speak this protocol.
+    /// The peer does not use this protocol.
     #[error("the other side does not speak this protocol (wrong port?)")]
     BadMagic,
-    /// The other side speaks another version: one of the two builds is too old.
+    /// The peer uses another protocol version: one of the two builds is too old.
     #[error("the other side speaks version {theirs} of the protocol, this build version {}", super::PROTOCOL_VERSION)]
     OtherVersion {
-        /// The version it speaks.
+        /// The peer's version.
         theirs: u16,
     },
-    /// The greeting is damaged or makes no sense.
+    /// The handshake is corrupt or invalid.
     #[error("the other side's greeting is damaged")]
     BadGreeting,
-    /// The other side belongs to another cluster.
+    /// The peer belongs to another cluster.
     #[error("the other side belongs to another cluster")]
     OtherCluster,
-    /// A node that is not a member dialled in.
+    /// A node that is not a member connected.
     #[error("{0} is not a peer of this node")]
     UnknownNode(Peer),
-    /// Somebody else answers at a peer's address.
+    /// A different peer answered at the node's address.
     #[error("{found} answers where {expected} was expected")]
     UnexpectedIdentity {
-        /// Who was dialled.
+        /// The expected peer.
         expected: Peer,
-        /// Who answered.
+        /// The peer that answered.
         found: Peer,
     },
-    /// The other side did not finish its greeting in time.
+    /// The handshake timed out.
     #[error("the other side did not greet in time")]
     HandshakeTimeout,
-    /// This node has as many connections as it may.
+    /// This node has reached its connection limit.
     #[error("too many connections")]
     TooManyConnections,
-    /// A frame longer than any may be.
+    /// A frame exceeds the size limit.
     #[error("{0}")]
     FrameTooLong(String),
     /// A frame whose checksum is wrong.
@@ -65,13 +65,13 @@ pub enum Ending {
     /// The connection ended within a frame.
     #[error("{0}")]
     FrameTruncated(String),
-    /// The operating system's words: refused, reset, unreachable, ...
+    /// An operating system error: refused, reset, unreachable, ...
     #[error("{0}")]
     InputOutput(String),
 }
 
 impl Ending {
-    /// The name of this kind of ending, under which it is counted.
+    /// The name of the counter for this kind of ending.
     pub fn kind(&self) -> &'static str {
         match self {
             Self::Closed => "closed",
@@ -111,14 +111,14 @@ impl From<FrameError> for Ending {
     }
 }
 
-/// One ended connection, for a log.
+/// A closed or refused connection, for logging.
 #[derive(Debug, Clone)]
 pub struct NetworkEvent {
-    /// The socket address, or the configured `host:port`, of the other side.
+    /// The peer's socket address or configured `host:port`.
     pub address: String,
-    /// Who it said it was, as far as it came to that.
+    /// The peer's identity, if known.
     pub peer: Option<Peer>,
-    /// What happened.
+    /// Why the connection ended.
     pub ending: Ending,
 }
 
@@ -131,5 +131,5 @@ impl fmt::Display for NetworkEvent {
     }
 }
 
-/// Called at every ended or refused connection, on the thread that noticed: it must be quick, and must not block.
+/// Called for every closed or refused connection, on the thread that detected it. It must be fast and must not block.
 pub type EventHook = Arc<dyn Fn(&NetworkEvent) + Send + Sync>;

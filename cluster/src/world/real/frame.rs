@@ -1,4 +1,4 @@
-//! Frames in a stream of bytes: pure, no I/O.
+//! Framing of a byte stream, without I/O.
 //!
 //! ```text
 //!   0         4         8                    8 + length
@@ -8,12 +8,12 @@
 //!     u32 LE    u32 LE    `length` bytes, at most MAX_FRAME_BYTES; the checksum is the payload's
 //! ```
 //!
-//! The decoder takes bytes as they come, in any pieces. It never holds more than what has arrived and one read's room,
-//! whatever a header announces, and an announcement beyond the limit is an error at once. After an error the place of the
-//! next frame is unknown: the stream is over. TCP's own checksum is 16 bits and misses one damaged packet in some ten
-//! million (Stone and Partridge, SIGCOMM 2000), hence the 32 bits here.
+//! The decoder accepts input in arbitrary chunks. It buffers only what has arrived plus space for one read, whatever length a header
+//! claims, unless the caller reserves more. A length above the limit fails at once. After an error the next frame boundary is
+//! unknown, so the stream is unusable. TCP's 16-bit checksum misses about one corrupt packet in ten million (Stone and Partridge,
+//! SIGCOMM 2000), hence the 32-bit checksum here.
 //!
-//! What a frame means is not known here; encryption and authentication are not here either.
+//! Payloads are opaque. There is no encryption or authentication.
 
 use bytes::{Buf as _, Bytes, BytesMut};
 
@@ -22,31 +22,31 @@ use crate::world::MAX_FRAME_BYTES;
 /// Bytes before the payload.
 pub(super) const HEADER_BYTES: usize = 8;
 
-/// Room for one read. A payload up to this long is copied out of the buffer, so that a small value that is kept for long
-/// does not keep a large buffer; a longer one takes its part of the buffer along.
+/// Buffer space for one read. A payload up to this size is copied out, so that a small, long-lived value does not pin a large
+/// buffer. A longer one is split off without copying.
 const READ_BYTES: usize = 64 * 1024;
 
-/// Why a stream cannot be read on.
+/// Why a stream cannot be decoded further.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum FrameError {
-    /// The header announces more than any frame may have.
+    /// The length in the header exceeds the limit.
     #[error("a frame of {announced_bytes} bytes was announced, the limit is {MAX_FRAME_BYTES}")]
     TooLong {
-        /// What the header says.
+        /// The length in the header.
         announced_bytes: usize,
     },
-    /// The payload is not the one that was sent.
+    /// The payload does not match its checksum.
     #[error("a frame's checksum is {found:08x} where {announced:08x} was announced")]
     Checksum {
         /// The payload's checksum.
         found: u32,
-        /// The header's.
+        /// The checksum in the header.
         announced: u32,
     },
     /// The stream ended within a frame.
     #[error("the connection ended within a frame, after {arrived_bytes} bytes of it")]
     Truncated {
-        /// How much of the frame had come, its header included.
+        /// Bytes of the frame received, including its header.
         arrived_bytes: usize,
     },
 }
@@ -60,14 +60,14 @@ pub(super) fn header(payload: &[u8]) -> [u8; HEADER_BYTES] {
     header
 }
 
-/// Cuts a stream of bytes into frames.
+/// Splits a byte stream into frames.
 #[derive(Debug, Default)]
 pub(super) struct Decoder {
     arrived: BytesMut,
 }
 
 impl Decoder {
-    /// Where the next bytes of the stream are to be appended; has room for some.
+    /// The buffer to append input to. It always has spare capacity.
     pub(super) fn room(&mut self) -> &mut BytesMut {
         if self.arrived.capacity() == self.arrived.len() {
             self.arrived.reserve(READ_BYTES);
@@ -98,18 +98,18 @@ impl Decoder {
         Ok(Some(self.arrived.split_to(length).freeze()))
     }
 
-    /// Room for a whole frame of this length at once, rather than for twice as much each time.
+    /// Reserves space for a whole frame at once, to avoid repeated doubling.
     pub(super) fn expect(&mut self, bytes: usize) {
         self.arrived.reserve((HEADER_BYTES + bytes).saturating_sub(self.arrived.len()));
     }
 
-    /// What the frame measures that has begun to arrive, if that is much.
+    /// The length of the partly received frame, if it is a large one.
     pub(super) fn awaits_much(&self) -> Option<usize> {
         let length = self.arrived.first_chunk::<4>().map(|length| u32::from_le_bytes(*length) as usize);
         length.filter(|length| (READ_BYTES + 1..=MAX_FRAME_BYTES).contains(length))
     }
 
-    /// To be asked when the stream has ended: an error when it ended within a frame.
+    /// Call at the end of the stream. Fails if it ended within a frame.
     pub(super) fn finish(&self) -> Result<(), FrameError> {
         match self.arrived.len() {
             0 => Ok(()),

@@ -1,4 +1,4 @@
-//! The first bytes of a connection, sent by both sides at once: who speaks, in which language.
+//! The connection handshake. Both sides send their identity and protocol version at the same time.
 //!
 //! ```text
 //!   0      4         6      7              15             23      27
@@ -9,10 +9,9 @@
 //!                      2 client   or client      its name, or 0
 //! ```
 //!
-//! Magic and version are read and judged before the rest, so that a lost HTTP client is sent away after four bytes, and so
-//! that a later version may lengthen what follows. A cluster of 0 fits every other: it is what a client says that was only
-//! given an address. The handshake guards against mistakes (wrong port, wrong cluster, wrong build), not against
-//! malice: it authenticates nobody.
+//! The magic and version are checked before the rest is read, so that a stray HTTP client is rejected after four bytes and a later
+//! version can extend the remainder. Cluster 0 matches any cluster; a client that was given only an address sends it. The handshake
+//! catches mistakes (wrong port, cluster or build), not attacks: it does not authenticate.
 
 use std::time::Duration;
 
@@ -23,7 +22,7 @@ use tokio::time::timeout;
 use super::ending::Ending;
 use crate::world::{ClientId, NodeId, Peer};
 
-/// The version of handshake and frames that this build speaks.
+/// This build's version of the handshake and framing.
 pub const PROTOCOL_VERSION: u16 = 1;
 
 const MAGIC: [u8; 4] = *b"SGNT";
@@ -32,10 +31,9 @@ pub(super) const GREETING_BYTES: usize = 27;
 const ROLE_NODE: u8 = 1;
 const ROLE_CLIENT: u8 = 2;
 
-/// What one side says about itself.
+/// One side's handshake message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Greeting {
-    /// Who it is.
     pub(super) identity: Peer,
     /// A hash of the cluster's name, or 0 for any cluster.
     pub(super) cluster: u64,
@@ -58,7 +56,7 @@ impl Greeting {
         bytes
     }
 
-    /// Judges the first six bytes.
+    /// Checks the magic and version.
     fn check_opening(bytes: &[u8; GREETING_BYTES]) -> Result<(), Ending> {
         if bytes[..4] != MAGIC {
             return Err(Ending::BadMagic);
@@ -69,7 +67,6 @@ impl Greeting {
         }
     }
 
-    /// Reads a whole greeting.
     pub(super) fn decode(bytes: &[u8; GREETING_BYTES]) -> Result<Self, Ending> {
         Self::check_opening(bytes)?;
         let number = |range: std::ops::Range<usize>| {
@@ -87,13 +84,13 @@ impl Greeting {
     }
 }
 
-/// Greets the other side and returns who it is, within the time given. Whether its identity is welcome is for the caller
-/// to judge; its version and cluster have been.
+/// Performs the handshake within the timeout and returns the peer's identity. Checks the version and cluster; the caller decides
+/// whether to accept the identity.
 pub(super) async fn greet(stream: &mut TcpStream, ours: Greeting, within: Duration) -> Result<Peer, Ending> {
     let exchange = async {
         stream.write_all(&ours.encode(PROTOCOL_VERSION)).await?;
         let mut bytes = [0; GREETING_BYTES];
-        // Four bytes tell a stranger; it may never send more.
+        // Four bytes are enough to reject a foreign client, which may never send more.
         stream.read_exact(&mut bytes[..4]).await?;
         if bytes[..4] != MAGIC {
             return Err(Ending::BadMagic);

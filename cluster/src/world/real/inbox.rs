@@ -1,13 +1,13 @@
-//! Where the frames of all connections meet, bounded in number and in bytes.
+//! The receive queue shared by all connections, bounded in frames and bytes.
 //!
 //! ```text
-//!   connection 1 ──put, waits for room──┐
-//!   connection 2 ──put, waits for room──┼──▶ [ (from, frame) ... ] ──recv──▶ the node's one receiving task
-//!   to ourselves ──offer, never waits───┘      room in bytes comes back when nobody has any part of a frame any more
+//!   connection 1 ──put, waits for space──┐
+//!   connection 2 ──put, waits for space──┼──▶ [ (from, frame) ... ] ──recv──▶ the node's one receiving task
+//!   loopback     ──offer, never waits────┘      a frame's bytes are released when its last slice is dropped
 //! ```
 //!
-//! Clients and nodes each have their own room: requests that wait for other nodes must not keep out what these answer. A sender whose
-//! frames are worked on slowly is read slowly, and waits in its own program.
+//! Clients and nodes have separate byte budgets, so that requests waiting on other nodes cannot block those nodes' replies. Slow
+//! processing applies backpressure to the sender.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::world::{MAX_FRAME_BYTES, Peer};
 
-/// A frame that gives its room back with the last part of it.
+/// A frame that releases its budget when its last slice is dropped.
 struct Held {
     frame: Bytes,
     _room: OwnedSemaphorePermit,
@@ -28,22 +28,22 @@ impl AsRef<[u8]> for Held {
     }
 }
 
-/// The connections' end.
+/// The sending half, used by connections.
 #[derive(Clone)]
 pub(super) struct InboxSender {
     frames: mpsc::Sender<(Peer, Bytes)>,
     of_nodes: Arc<Semaphore>,
     of_clients: Arc<Semaphore>,
-    /// For long frames of clients until they are there.
+    /// Budget for large client frames that are still being received.
     arriving: Arc<Semaphore>,
 }
 
-/// The node's end.
+/// The receiving half.
 pub(super) struct Inbox {
     frames: Mutex<mpsc::Receiver<(Peer, Bytes)>>,
 }
 
-/// An inbox for at most so many frames; of nodes and of clients each at most so many bytes, and never less than the longest frame.
+/// Creates an inbox. Nodes and clients each get `bytes_max`, raised to at least the maximum frame size.
 pub(super) fn inbox(frames_max: usize, bytes_max: usize) -> (InboxSender, Inbox) {
     let (sender, receiver) = mpsc::channel(frames_max.max(1));
     let room = || Arc::new(Semaphore::new(bytes_max.clamp(MAX_FRAME_BYTES, Semaphore::MAX_PERMITS)));
@@ -58,7 +58,7 @@ impl InboxSender {
         Arc::clone(if matches!(from, Peer::Client(_)) { &self.of_clients } else { &self.of_nodes })
     }
 
-    /// Waits until so much of a client may arrive at all.
+    /// Reserves budget for a large frame from a client before it is read. Nodes need no reservation.
     pub(super) async fn begin(&self, from: Peer, bytes: usize) -> Option<OwnedSemaphorePermit> {
         match from {
             Peer::Client(_) => Arc::clone(&self.arriving).acquire_many_owned(bytes as u32).await.ok(),
@@ -66,14 +66,14 @@ impl InboxSender {
         }
     }
 
-    /// Adds a frame, once there is room. Lost when nobody will receive any more.
+    /// Adds a frame, waiting for space. Drops it if the receiver is gone.
     pub(super) async fn put(&self, from: Peer, frame: Bytes) {
         if let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await {
             let _ = self.frames.send((from, Bytes::from_owner(Held { frame, _room: room }))).await;
         }
     }
 
-    /// Adds a frame if there is room now; tells whether it did.
+    /// Adds a frame if there is space now, and returns whether it did.
     pub(super) fn offer(&self, from: Peer, frame: Bytes) -> bool {
         let room = self.room(from).try_acquire_many_owned(frame.len() as u32);
         room.is_ok_and(|room| self.frames.try_send((from, Bytes::from_owner(Held { frame, _room: room }))).is_ok())
@@ -81,7 +81,7 @@ impl InboxSender {
 }
 
 impl Inbox {
-    /// The next frame. Dropping the future loses none.
+    /// The next frame. Cancel safe.
     pub(super) async fn recv(&self) -> (Peer, Bytes) {
         match self.frames.lock().await.recv().await {
             Some(arrived) => arrived,

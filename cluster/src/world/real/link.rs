@@ -1,14 +1,14 @@
-//! The way to one node: a queue, and a task that keeps a connection for it.
+//! The outbound link to one node: a send queue, and a task that maintains its connection.
 //!
 //! ```text
 //!   first send ──▶ task: wait for a frame ──▶ dial, greet ──▶ drop stale frames ──▶ run the connection
 //!                    ▲                             │ failed                            │ ended
-//!                    └──────── wait 50 ms, doubling to 2 s, and a random part ◀────────┘
+//!                    └──────── back off 50 ms, doubling to 2 s, with jitter ◀──────────┘
 //! ```
 //!
-//! Who has nothing to send does not dial. The wait starts again at its least once a connection has lasted: a
-//! peer that greets and then hangs up at once must not be dialled in a tight loop. The random part keeps the peers of a
-//! restarted node from all dialling in the same millisecond (AWS, "Exponential Backoff And Jitter").
+//! A link connects only when it has a frame to send. The backoff resets only after a long-lived connection, so that a peer that
+//! disconnects right after the handshake is not redialled in a tight loop. Jitter keeps the peers of a restarted node from all
+//! reconnecting at once (AWS, "Exponential Backoff And Jitter").
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -25,29 +25,29 @@ use super::network::Shared;
 use super::queue::{Queue, QueueStatistics, locked};
 use crate::world::{NodeId, Peer};
 
-/// What one link has seen.
+/// The statistics of one link.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkStatistics {
     /// The configured `host:port`.
     pub address: String,
-    /// There is a greeted connection now.
+    /// Whether a connection is currently established.
     pub connected: bool,
     /// Connections that were established, since the start.
     pub connections: u64,
     /// Attempts that failed, since the start.
     pub attempts_failed: u64,
-    /// Why the last connection or attempt ended, while there is none.
+    /// Why the last connection or attempt ended; `None` while connected.
     pub last_ending: Option<Ending>,
-    /// What waits, and what became of what waited.
+    /// The send queue's statistics.
     pub queue: QueueStatistics,
 }
 
-/// The way to one node.
+/// The outbound link to one node.
 pub(super) struct Link {
     pub(super) node: NodeId,
     pub(super) address: String,
     pub(super) queue: Queue,
-    /// A task runs for it, or did.
+    /// Whether its task has been spawned.
     pub(super) started: AtomicBool,
     connected: AtomicBool,
     connections: AtomicU64,
@@ -80,7 +80,7 @@ impl Link {
         }
     }
 
-    /// Keeps a connection for the queue until the node has moved; `greeted` is one to begin with.
+    /// Maintains a connection until the node's address changes. `greeted` is an established connection to use first.
     pub(super) async fn run(self: Arc<Self>, shared: Arc<Shared>, greeted: Option<TcpStream>) {
         let mut backoff = Backoff::new(&shared, self.node);
         let mut next = greeted;
@@ -119,7 +119,7 @@ impl Link {
     }
 }
 
-/// Connects to an address and greets; returns the connection and the node that answered, which must be `expected` if
+/// Connects and performs the handshake. Returns the connection and the node that answered, which must match `expected` if
 /// that is given.
 pub(super) async fn dial(
     address: &str,
@@ -134,12 +134,12 @@ pub(super) async fn dial(
         (Peer::Node(node), None) => Ok((stream, node)),
         (Peer::Node(node), Some(expected)) if node == expected => Ok((stream, node)),
         (found, Some(expected)) => Err(Ending::UnexpectedIdentity { expected: Peer::Node(expected), found }),
-        // A client listens to nobody.
+        // Clients never accept connections.
         (Peer::Client(_), None) => Err(Ending::BadGreeting),
     }
 }
 
-/// How long to wait before the next attempt.
+/// Exponential reconnect backoff with jitter.
 struct Backoff {
     least: Duration,
     most: Duration,

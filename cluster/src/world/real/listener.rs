@@ -1,14 +1,14 @@
-//! The connections that others make to this node.
+//! Inbound connections.
 //!
 //! ```text
-//!   accept ─▶ one too many? ─▶ greet ─▶ a node that is no peer? ──▶ node:    its frames to the inbox
-//!                │                │     one client too many?  ──────▶ client:  the same, and a queue for the replies
-//!                ▼                ▼               ▼
-//!             closed, counted, told
+//!   accept ─▶ over the limit? ─▶ greet ─▶ unknown node?    ──▶ node:    its frames go to the inbox
+//!                │                 │      too many clients? ─▶ client:  the same, plus a queue for replies
+//!                ▼                 ▼               ▼
+//!             closed, counted, reported
 //! ```
 //!
-//! Replies to a client go out on the connection it made; the latest one, if it made several. Frames to a node never do:
-//! they go over this node's own connection to it, so that a half-open one is noticed by the side that needs it.
+//! Replies to a client use its most recent connection. Frames to a node always use this node's outbound connection instead, so that
+//! the side that depends on a connection is the one that detects when it is half-open.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -26,24 +26,24 @@ use super::network::Shared;
 use super::queue::{Queue, locked};
 use crate::world::{ClientId, NodeId, Peer};
 
-/// One place in so many is never a client's: however many there are, the other nodes come in.
+/// One in this many connection slots is reserved, so that clients cannot lock out other nodes.
 const RESERVED: usize = 8;
 
-/// How long to wait when the system has no descriptor left for another connection.
+/// Delay after a failed accept, such as when file descriptors run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// Where the replies to a client go.
 pub(super) struct ClientRoute {
-    /// Tells this connection from later ones of the same client.
+    /// Distinguishes this connection from later ones of the same client.
     serial: u64,
     pub(super) queue: Arc<Queue>,
 }
 
-/// Accepts for ever. Every connection is a task of this one: they end with it.
+/// The accept loop. It owns the connection tasks, which end with it.
 pub(super) async fn accept(listener: TcpListener, shared: Arc<Shared>) {
     let most = shared.settings.connections_max.min(Semaphore::MAX_PERMITS);
     let room = Arc::new(Semaphore::new(most));
-    // The rest is for nodes, and for those who have not said yet who they are.
+    // The remaining slots are for nodes and for handshakes in progress.
     let clients = Arc::new(Semaphore::new(most - most / RESERVED));
     let mut connections = JoinSet::new();
     loop {
@@ -55,7 +55,7 @@ pub(super) async fn accept(listener: TcpListener, shared: Arc<Shared>) {
         let (stream, address) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                // Out of descriptors, or a connection that was gone again before we took it.
+                // Out of file descriptors, or the connection was aborted before it was accepted.
                 shared.tell("the listener", None, &error.into());
                 sleep(ACCEPT_PAUSE).await;
                 continue;
@@ -74,7 +74,7 @@ pub(super) async fn accept(listener: TcpListener, shared: Arc<Shared>) {
     }
 }
 
-/// Greets and runs one connection; returns who it was and why it ended.
+/// Performs the handshake and runs one connection. Returns the peer and why the connection ended.
 async fn serve(mut stream: TcpStream, shared: &Shared, clients: &Semaphore) -> (Option<Peer>, Ending) {
     connection::prepare(&stream);
     let peer = match greet(&mut stream, shared.greeting(), shared.settings.handshake_timeout).await {

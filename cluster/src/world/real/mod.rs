@@ -1,16 +1,16 @@
-//! The real world of a cluster process: the engine's real world and framed TCP.
+//! The production I/O implementation of a cluster process: the engine's real world plus framed TCP.
 //!
 //! ```text
-//!   network.rs     TcpNetwork: who is where, what a send does, what was counted
-//!   link.rs        the way to one node: queue, dialling, backoff        listener.rs   connections that others make
-//!   connection.rs  one greeted connection, both directions              inbox.rs      where all frames meet
-//!   queue.rs       frames that wait, bounded       handshake.rs, frame.rs   the bytes on the wire
-//!   proxy.rs       doors in front of nodes whose links are to be cut
-//!   ending.rs      every way a connection can end, counted and told
+//!   network.rs     TcpNetwork: addresses, routing of sends, statistics
+//!   link.rs        outbound link: queue, dialling, backoff              listener.rs   inbound connections
+//!   connection.rs  one established connection, both directions          inbox.rs      the shared receive queue
+//!   queue.rs       bounded send queue              handshake.rs, frame.rs   the wire format
+//!   proxy.rs       fault-injecting proxies for local clusters
+//!   ending.rs      the reasons why a connection ends
 //! ```
 //!
-//! Only here does the cluster touch sockets and tokio's timers. Frames are lost rather than waited for, which the
-//! protocols must bear anyway: `rpc` retries.
+//! Only this module uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
+//! anyway: `rpc` retries.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real world comes in")]
 

@@ -1,17 +1,17 @@
 //! The network of a production process: framed TCP between identities.
 //!
 //! ```text
-//!              send(node)    ──▶ Link (queue, connection that we made)      ──▶ that node
-//!   protocols  send(client)  ──▶ the connection that the client made        ──▶ that client
-//!              send(ourself) ──▶ inbox
-//!              recv          ◀── inbox ◀── every connection, made or accepted
+//!              send(node)    ──▶ Link (queue, outbound connection)          ──▶ that node
+//!   protocols  send(client)  ──▶ the client's inbound connection            ──▶ that client
+//!              send(self)    ──▶ inbox
+//!              recv          ◀── inbox ◀── every connection, outbound or inbound
 //! ```
 //!
-//! Two nodes hold two connections, each used in one direction; a client's one is used in both. `send` never waits and never
-//! tells: a full queue, a missing route or a broken connection loses the frame, and a counter shows it. TCP keeps order
-//! within a connection, but nobody may build on that: the contract is that of datagrams.
+//! A pair of nodes uses two connections, one per direction; a client uses one for both. `send` never blocks or reports failure: a
+//! full queue, a missing route or a broken connection drops the frame, and a counter shows it. TCP preserves order within a
+//! connection, but callers must assume only datagram semantics.
 //!
-//! Not here: encryption, authentication, compression, and changing the peers while running.
+//! There is no encryption, authentication or compression.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -34,30 +34,30 @@ use super::listener::{ClientRoute, accept};
 use super::queue::{QueueLimits, QueueStatistics, locked};
 use crate::world::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
 
-/// How a [`TcpNetwork`] behaves. [`TcpSettings::new`] has the defaults.
+/// The settings of a [`TcpNetwork`]. [`TcpSettings::new`] returns the defaults.
 #[derive(Clone)]
 pub struct TcpSettings {
-    /// A hash of the cluster's name (see [`cluster_hash`]); 0 speaks to any cluster.
+    /// A hash of the cluster's name (see [`cluster_hash`]); 0 matches any cluster.
     pub cluster: u64,
-    /// Whether nodes may dial in that this one has not heard of: in a cluster whose members change.
+    /// Whether to accept connections from unknown nodes, as dynamic membership requires.
     pub hears_strangers: bool,
-    /// Spreads reconnects in time.
+    /// The source of reconnect jitter.
     pub jitter: Rng,
-    /// How long connecting, and then greeting, may take. 5 s.
+    /// The timeout for connecting, and again for the handshake. Default: 5 s.
     pub handshake_timeout: Duration,
-    /// Inbound connections at a time. 1,024.
+    /// Maximum number of inbound connections. Default: 1,024.
     pub connections_max: usize,
-    /// What may wait for one connection. 4,096 frames, 32 MiB, 3 s.
+    /// Send queue limits per connection. Default: 4,096 frames, 32 MiB, 3 s.
     pub queue: QueueLimits,
-    /// Frames that arrived and were not received yet. 4,096.
+    /// Maximum number of frames in the inbox. Default: 4,096.
     pub inbox_frames_max: usize,
-    /// Bytes in them; at least [`MAX_FRAME_BYTES`]. 32 MiB.
+    /// The inbox's byte budget, for nodes and for clients each; at least [`MAX_FRAME_BYTES`]. Default: 32 MiB.
     pub inbox_bytes_max: usize,
-    /// The wait after the first failed attempt to connect. 50 ms.
+    /// The initial reconnect backoff. Default: 50 ms.
     pub backoff_least: Duration,
-    /// The wait that repeated doubling ends at. 2 s.
+    /// The maximum reconnect backoff. Default: 2 s.
     pub backoff_most: Duration,
-    /// Told of every connection that ended or was refused.
+    /// Called for every closed or refused connection.
     pub on_event: Option<EventHook>,
 }
 
@@ -80,25 +80,25 @@ impl TcpSettings {
     }
 }
 
-/// What a cluster's name is in a handshake: never 0, which stands for any cluster.
+/// Hashes a cluster name for the handshake. Never 0, which matches any cluster.
 pub fn cluster_hash(name: &str) -> u64 {
     xxhash_rust::xxh3::xxh3_64(name.as_bytes()).max(1)
 }
 
-/// What a network has seen since it started.
+/// A network's statistics since it started.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetworkStatistics {
     /// Every node that this process may send to.
     pub links: BTreeMap<NodeId, LinkStatistics>,
-    /// Greeted connections that others made, now.
+    /// Currently established inbound connections.
     pub inbound_connections: usize,
-    /// Clients that replies can reach, now.
+    /// Currently connected clients.
     pub clients_connected: usize,
     /// The queues to these clients, summed.
     pub client_queues: QueueStatistics,
     /// Ended and refused connections and failed attempts, by [`Ending::kind`].
     pub endings: BTreeMap<&'static str, u64>,
-    /// Frames lost because nobody had the address, because they were too long, or because our own inbox was full.
+    /// Frames dropped because they had no route, were too long, or were sent to this node while its inbox was full.
     pub frames_unsent: u64,
 }
 
@@ -120,7 +120,7 @@ impl Shared {
         Greeting { identity: self.identity, cluster: self.settings.cluster }
     }
 
-    /// Counts an ended connection, and tells the hook.
+    /// Counts an ended connection and calls the event hook.
     pub(super) fn tell(&self, address: &str, peer: Option<Peer>, ending: &Ending) {
         *locked(&self.endings).entry(ending.kind()).or_default() += 1;
         if let Some(hook) = &self.settings.on_event {
@@ -133,13 +133,13 @@ impl Shared {
     }
 }
 
-/// One process's end of a TCP network. Clones are the same end; dropping the last one closes it.
+/// A process's TCP endpoint. Clones share it, and dropping the last one closes it.
 #[derive(Clone)]
 pub struct TcpNetwork {
     end: Arc<End>,
 }
 
-/// Owns the tasks, none of which owns it: dropping it ends them.
+/// Owns the tasks. None of them refers back to it, so dropping it aborts them.
 struct End {
     shared: Arc<Shared>,
     inbox: Inbox,
@@ -150,19 +150,19 @@ struct End {
 }
 
 impl TcpNetwork {
-    /// A node's end: listens on `listen` (port 0 for any free one, see [`Self::listening`]) and knows its peers' addresses
-    /// as `host:port`; an entry for itself does no harm. Must be called within a tokio runtime with I/O and time.
+    /// Creates a node's endpoint, listening on `listen` (port 0 picks a free port, see [`Self::listening`]). `peers` maps nodes to
+    /// `host:port`; an entry for this node is ignored. Must be called within a tokio runtime with I/O and time enabled.
     ///
     /// # Errors
     ///
-    /// The system's, when it cannot listen there: the port is taken, the address is not this machine's.
+    /// The address cannot be bound, for example because the port is in use or the address is not local.
     pub async fn listen(
         identity: NodeId,
         listen: SocketAddr,
         mut peers: BTreeMap<NodeId, String>,
         settings: TcpSettings,
     ) -> io::Result<Self> {
-        // What we send to ourselves needs no connection, and whoever dials in with our name is somebody else.
+        // Loopback needs no connection, and a peer that claims our id is not us.
         peers.remove(&identity);
         let listener = TcpListener::bind(listen).await?;
         let address = listener.local_addr()?;
@@ -171,7 +171,7 @@ impl TcpNetwork {
         Ok(network)
     }
 
-    /// A client's end: dials the nodes it sends to, and listens nowhere. Must be called within a tokio runtime.
+    /// Creates a client's endpoint, which connects on demand and does not listen. Must be called within a tokio runtime.
     pub fn client(identity: ClientId, targets: BTreeMap<NodeId, String>, settings: TcpSettings) -> Self {
         Self::new(Peer::Client(identity), targets, settings, None)
     }
@@ -208,12 +208,12 @@ impl TcpNetwork {
         self.end.listening
     }
 
-    /// Connects to `address` (`host:port`) and learns which node answers there. Frames to that node go this way from then on,
-    /// unless another way to it is known already.
+    /// Connects to `address` (`host:port`) and returns the node that answers. That node's frames then use this address, unless it
+    /// already has a link.
     ///
     /// # Errors
     ///
-    /// Why there is no connection; nothing was changed.
+    /// The reason why the connection failed. No state is changed.
     pub async fn dial(&self, address: &str) -> Result<NodeId, Ending> {
         let shared = &self.end.shared;
         let (stream, node) = dial(address, None, shared).await?;
@@ -226,7 +226,7 @@ impl TcpNetwork {
         Ok(node)
     }
 
-    /// What this end has seen.
+    /// This endpoint's statistics.
     pub fn statistics(&self) -> NetworkStatistics {
         let shared = &self.end.shared;
         let links = locked(&shared.links).iter().map(|(node, link)| (*node, link.statistics())).collect();
@@ -241,8 +241,7 @@ impl TcpNetwork {
         }
     }
 
-    /// Closes every connection and the listener, and returns when that is done: the port is free then. Frames that wait are
-    /// lost; later sends lead nowhere.
+    /// Closes the listener and all connections. The port is free when this returns. Queued frames and later sends are dropped.
     pub async fn close(&self) {
         let tasks = locked(&self.end.tasks).take();
         if let Some(mut tasks) = tasks {
@@ -258,7 +257,7 @@ impl End {
         }
     }
 
-    /// Starts the task of a link, with a connection to begin with if there is one, unless it runs already.
+    /// Spawns a link's task unless it is already running. `greeted` is an established connection to use first.
     fn start(&self, link: &Arc<Link>, greeted: Option<TcpStream>) {
         if !link.started.swap(true, Ordering::Relaxed) {
             self.spawn(Arc::clone(link).run(Arc::clone(&self.shared), greeted));

@@ -1,12 +1,12 @@
-//! Doors in front of nodes that run on one machine: what passes through them can be slowed, narrowed and cut off.
+//! Fault-injecting TCP proxies in front of the nodes of a local cluster. Links can be delayed, throttled and cut.
 //!
 //! ```text
-//!   n1 ─▶ door of n2 ─▶ the greeting says that it is n1 ─▶ link n1 -> n2: cut? delay, bytes a second ─▶ n2
+//!   n1 ─▶ proxy of n2 ─▶ the handshake identifies n1 ─▶ link n1 -> n2: cut? delay, bytes per second ─▶ n2
 //!                                                                                 ◀─ link n2 -> n1 ─
 //! ```
 //!
-//! A cluster is founded with the doors as its members' addresses. Bytes on a link that is cut are not lost: as with a cable that is pulled
-//! out, they arrive when it is whole again, if both ends still wait for them. Nothing here is for production.
+//! The cluster is bootstrapped with the proxy addresses as member addresses. A cut link holds bytes instead of dropping them: as with
+//! an unplugged cable, they arrive once it is healed, if the connection is still open. Not for production use.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -23,28 +23,28 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use super::handshake::{GREETING_BYTES, Greeting};
 use crate::world::{NodeId, Peer};
 
-/// How long somebody may take to say who it is.
+/// The handshake timeout.
 const GREETING_WITHIN: Duration = Duration::from_secs(5);
 
-/// What is read at once, and how many such pieces may be on their way through one link.
+/// The read size, and the maximum number of chunks buffered per direction.
 const PIECE_BYTES: usize = 64 << 10;
 const PIECES_MAX: usize = 64;
 
-/// How bytes pass from one to the other.
+/// The faults of one direction of a link.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Link {
-    /// Nothing passes until it is whole again.
+    /// Whether the link is cut. No bytes pass until it is healed.
     pub is_cut: bool,
-    /// How much later everything arrives.
+    /// Added latency.
     pub delay: Duration,
-    /// How much passes in a second; all that comes, if nothing is said.
+    /// The bandwidth limit; `None` for unlimited.
     pub bytes_per_second: Option<u64>,
 }
 
-/// Those that are not as they always are.
+/// The links that have faults.
 type Links = BTreeMap<(Peer, Peer), Link>;
 
-/// The doors of all nodes.
+/// The proxies of all nodes.
 #[derive(Debug, Default)]
 pub struct Proxy {
     links: watch::Sender<Links>,
@@ -53,11 +53,11 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Opens a door on a free port of this machine; whoever comes through it reaches the node at `target`.
+    /// Starts a proxy on a free local port that forwards to the node at `target`.
     ///
     /// # Errors
     ///
-    /// When there is no port.
+    /// No port can be bound.
     pub async fn open(&self, node: NodeId, target: String) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
@@ -67,12 +67,12 @@ impl Proxy {
         Ok(address)
     }
 
-    /// Where the door of a node is.
+    /// The address of a node's proxy.
     pub fn door(&self, node: NodeId) -> Option<SocketAddr> {
         self.doors.lock().unwrap_or_else(PoisonError::into_inner).get(&node).copied()
     }
 
-    /// Changes one direction of a link, at once and also for connections that there are.
+    /// Sets the faults of one direction of a link. They apply at once, including to open connections.
     pub fn set(&self, from: Peer, to: Peer, link: Link) {
         self.links.send_modify(|links| {
             if link == Link::default() {
@@ -83,12 +83,12 @@ impl Proxy {
         });
     }
 
-    /// How one direction of a link is.
+    /// The faults of one direction of a link.
     pub fn link(&self, from: Peer, to: Peer) -> Link {
         self.links.borrow().get(&(from, to)).copied().unwrap_or_default()
     }
 
-    /// Makes all links whole and fast.
+    /// Removes all faults.
     pub fn heal(&self) {
         self.links.send_modify(Links::clear);
     }
@@ -107,13 +107,13 @@ async fn accept(listener: TcpListener, node: NodeId, target: Arc<str>, links: wa
                 let (target, links) = (target.clone(), links.clone());
                 connections.spawn(async move { drop(pass(stream, node, &target, links).await) });
             }
-            // Mostly there are too many open files.
+            // Usually too many open files.
             Err(_) => sleep(Duration::from_millis(100)).await,
         }
     }
 }
 
-/// Passes on what both sides of a connection say, until one of them ends.
+/// Forwards both directions of a connection until one ends.
 async fn pass(mut near: TcpStream, node: NodeId, target: &str, links: watch::Receiver<Links>) -> io::Result<()> {
     let mut greeting = [0; GREETING_BYTES];
     timeout(GREETING_WITHIN, near.read_exact(&mut greeting)).await??;
@@ -130,7 +130,7 @@ async fn pass(mut near: TcpStream, node: NodeId, target: &str, links: watch::Rec
     }
 }
 
-/// One direction.
+/// Forwards one direction.
 async fn pump(
     first: Vec<u8>,
     mut from: impl AsyncRead + Unpin,
@@ -152,7 +152,7 @@ async fn pump(
             }
         }
         drop(sender);
-        // What was read before must still arrive.
+        // Let the writer deliver what was already read.
         std::future::pending::<()>().await;
     };
     let write = async {

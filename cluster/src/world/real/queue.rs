@@ -1,19 +1,19 @@
-//! The frames that wait for one connection: bounded in number, bytes and age.
+//! The send queue of one connection, bounded in frames, bytes and age.
 //!
 //! ```text
-//!   send ──▶ push: full? oldest stale ones out ── still full? ──▶ the frame is lost, and counted
+//!   send ──▶ push: full? drop stale frames ── still full? ──▶ the frame is dropped and counted
 //!                │
 //!                ▼
 //!   small    [ oldest ... newest ]  ──▶ take: small ones, then at least one large: a batch for one write
 //!   large    [ oldest ... newest ]  ──▶
 //!                │
-//!                └── drop_stale at a reconnect: nobody waits any more for the answers to these
+//!                └── drop_stale on reconnect: these requests have already timed out
 //! ```
 //!
-//! Small frames overtake large ones, and have room of their own: a leader's heartbeat does not wait behind megabytes of rows, nor is it
-//! lost for them. Whoever receives must bear another order in any case.
+//! Small frames have priority and their own capacity, so that megabytes of rows neither delay nor displace a leader's heartbeat.
+//! Receivers must tolerate reordering anyway.
 //!
-//! A frame leaves the queue once: what was taken for a connection that then broke is lost, never sent twice.
+//! A frame is dequeued once. If its connection then breaks, it is lost and never resent.
 
 use std::collections::VecDeque;
 use std::iter::Sum;
@@ -24,14 +24,14 @@ use bytes::Bytes;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// How much may wait, and for how long.
+/// The limits of a send queue.
 #[derive(Debug, Clone, Copy)]
 pub struct QueueLimits {
-    /// Frames.
+    /// Maximum number of frames, for small and large frames each.
     pub frames_max: usize,
-    /// Bytes in them.
+    /// Maximum total bytes, for small and large frames each.
     pub bytes_max: usize,
-    /// How old a frame may get while there is no connection.
+    /// The age at which a frame is dropped on reconnect or when the queue is full.
     pub age_max: Duration,
 }
 
@@ -43,7 +43,7 @@ pub(super) struct Queue {
     changed: Notify,
 }
 
-/// The longest frame that overtakes others, in bytes.
+/// The maximum size of a priority frame, in bytes.
 const SMALL_BYTES_MAX: usize = 16 * 1024;
 
 #[derive(Debug, Default)]
@@ -54,25 +54,25 @@ struct Waiting {
     statistics: QueueStatistics,
 }
 
-/// Frames that keep their order.
+/// A FIFO of frames.
 #[derive(Debug, Default)]
 struct Lane {
     frames: VecDeque<(Instant, Bytes)>,
     bytes: usize,
 }
 
-/// What a queue has seen.
+/// The statistics of a send queue.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct QueueStatistics {
-    /// Frames that wait now.
+    /// Frames currently queued.
     pub frames_queued: usize,
-    /// Bytes that wait now.
+    /// Bytes currently queued.
     pub bytes_queued: usize,
     /// Frames handed to a connection, since the start.
     pub frames_sent: u64,
     /// Frames lost because the queue was full, since the start.
     pub frames_dropped: u64,
-    /// Frames lost because they became too old without a connection, since the start.
+    /// Frames dropped for exceeding the age limit, since the start.
     pub frames_stale: u64,
 }
 
@@ -88,7 +88,7 @@ impl Sum for QueueStatistics {
     }
 }
 
-/// The lock's content, also after a panic elsewhere: every change below is complete before anything can panic.
+/// Locks a mutex, ignoring poisoning: every update is complete before anything can panic.
 pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -98,7 +98,7 @@ impl Queue {
         Self { limits, waiting: Mutex::default(), changed: Notify::new() }
     }
 
-    /// Adds a frame, or loses it when the queue is full or closed.
+    /// Adds a frame, or drops it if the queue is full or closed.
     pub(super) fn push(&self, frame: Bytes) {
         let mut waiting = locked(&self.waiting);
         if !waiting.lane(&frame).has_room(&self.limits, frame.len()) {
@@ -113,12 +113,11 @@ impl Queue {
         self.changed.notify_one();
     }
 
-    /// Whether nothing will ever be taken again.
     pub(super) fn is_closed(&self) -> bool {
         locked(&self.waiting).closed
     }
 
-    /// Waits until there is something to take or the queue is closed; takes nothing.
+    /// Waits until the queue is non-empty or closed, without dequeuing.
     pub(super) async fn wait(&self) {
         loop {
             let waiting = {
@@ -132,8 +131,8 @@ impl Queue {
         }
     }
 
-    /// Takes the oldest frames, up to about `bytes` in all and at least one of each size, once there are any; `None` when the
-    /// queue is closed. One task takes. Dropping the future loses nothing.
+    /// Waits for frames and dequeues about `bytes` of the oldest, including at least one from each non-empty lane. Returns `None` once
+    /// the queue is closed. Single consumer; cancel safe.
     pub(super) async fn take(&self, bytes: usize) -> Option<Vec<Bytes>> {
         loop {
             self.wait().await;
@@ -160,12 +159,12 @@ impl Queue {
         }
     }
 
-    /// Loses the frames that waited too long.
+    /// Drops the frames that exceed the age limit.
     pub(super) fn drop_stale(&self) {
         locked(&self.waiting).drop_older_than(self.limits.age_max);
     }
 
-    /// Takes and accepts nothing any more.
+    /// Closes the queue for both pushes and takes.
     pub(super) fn close(&self) {
         locked(&self.waiting).closed = true;
         self.changed.notify_one();
@@ -203,7 +202,7 @@ impl Waiting {
 }
 
 impl Lane {
-    /// A frame longer than all the room passes alone, so that the limit on bytes never forbids a legal frame.
+    /// An empty lane accepts any frame, so that the byte limit never blocks a valid one.
     fn has_room(&self, limits: &QueueLimits, length: usize) -> bool {
         let frames = self.frames.len();
         frames == 0 || (frames < limits.frames_max && self.bytes + length <= limits.bytes_max)
