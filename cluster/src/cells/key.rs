@@ -1,16 +1,16 @@
-//! The key of a cell: an order-preserving encoding of its address, so that what is read together lies together.
+//! Cell keys: an order-preserving encoding of a cell's address, so that cells read together are stored together.
 //!
 //! ```text
 //!   row        00 01 │ family 00 │ qualifier  00 01 │ timestamp, inverted (8)        a zero byte within a part is 00 ff
 //!   station-7        │ readings  │ temperature      │ 13:05
 //!                                                   │ 13:00
 //!
-//!   marks   row 00 01 │ 00                                all that was written to the row before is deleted
+//!   markers row 00 01 │ 00                                deletes all earlier writes to the row
 //!           row 00 01 │ family 00 │ 00 00                 ... to the family
 //!           row 00 01 │ family 00 │ qualifier 00 01 │ 0   ... to the column
 //! ```
 //!
-//! A mark is a deletion like any other, and stands in front of what it deletes: who reads on knows it by then.
+//! A delete marker is an ordinary tombstone that sorts before the cells it covers, so a forward scan sees it first.
 
 use std::fmt;
 
@@ -21,7 +21,7 @@ use super::layout::check_family_name;
 /// Ends a row key or a qualifier.
 const END: [u8; 2] = [0, 1];
 
-/// Where a cell is.
+/// The address of a cell.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Address {
     /// The row key.
@@ -30,41 +30,41 @@ pub struct Address {
     pub family: String,
     /// The column within the family; may be empty.
     pub qualifier: Bytes,
-    /// By convention microseconds since 1970. The highest is none.
+    /// By convention, microseconds since the Unix epoch. `u64::MAX` is reserved.
     pub timestamp: u64,
 }
 
-/// What a deletion is of.
+/// The scope of a deletion.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Deleted {
-    /// All that was written to a row.
+    /// All earlier writes to a row.
     Row(Bytes),
-    /// All that was written to a family of it.
+    /// All earlier writes to a family of a row.
     Family(Bytes, String),
-    /// All that was written to a column.
+    /// All earlier writes to a column.
     Column(Bytes, String, Bytes),
     /// One cell.
     Cell(Address),
 }
 
-/// A key that no cell has.
+/// Why a key is not a valid cell key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotACell {
-    /// The key was not made by this encoding.
+    /// The key is not in the cell encoding.
     #[error("the keyspace is a wide one, whose keys are those of cells: use `stormglass cell`")]
     Key,
-    /// Rows have names.
+    /// The row key is empty.
     #[error("the row key is empty: give at least one byte")]
     EmptyRow,
     /// There is no such family.
     #[error("there is no family `{0}`: the keyspace has {1}")]
     NoFamily(String, String),
-    /// A value where a deletion belongs.
+    /// A value was written at the key of a delete marker.
     #[error("the timestamp is too high: use microseconds since 1970")]
     Timestamp,
 }
 
-/// How much of a key is its row, its family and its column, each with what is in front of it. A key may end early.
+/// The end offsets of a key's row, family and column; 0 for a part that the key lacks.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Scopes {
     pub(crate) row: usize,
@@ -72,10 +72,10 @@ pub(crate) struct Scopes {
     pub(crate) column: usize,
 }
 
-/// What is said by a whole key.
+/// What a complete key addresses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// A mark.
+    /// This and the next two variants are delete markers.
     Row,
     Family,
     Column,
@@ -84,7 +84,7 @@ pub(crate) enum Place {
 }
 
 impl Scopes {
-    /// Reads a key as far as it goes; what does not end counts as nothing.
+    /// Parses a possibly partial key. An unterminated part counts as absent.
     pub(crate) fn of(key: &[u8]) -> Self {
         let Some(row) = end_of_part(key, 0) else { return Self::default() };
         let name = key[row..].iter().position(|byte| *byte == 0);
@@ -94,7 +94,7 @@ impl Scopes {
         Self { row, family, column: end_of_part(key, family).unwrap_or_default() }
     }
 
-    /// What the key is.
+    /// Classifies the key; `None` if it is malformed.
     pub(crate) fn place(self, key: &[u8]) -> Option<Place> {
         match (self.row, self.family, self.column) {
             (0, ..) => None,
@@ -115,14 +115,14 @@ impl Scopes {
 }
 
 impl Address {
-    /// Its key.
+    /// Encodes the address as a key.
     pub fn key(&self) -> Bytes {
         let mut key = prefix_of_column(&self.row, &self.family, &self.qualifier);
         key.put_u64(!self.timestamp);
         key.freeze()
     }
 
-    /// Whose key it is.
+    /// Decodes a cell key.
     pub fn of_key(key: &Bytes) -> Result<Self, NotACell> {
         let scopes = Scopes::of(key);
         let Some(Place::Cell(timestamp)) = scopes.place(key) else { return Err(NotACell::Key) };
@@ -132,7 +132,7 @@ impl Address {
 }
 
 impl Deleted {
-    /// The key under which the deletion is written.
+    /// The key of the tombstone.
     pub fn key(&self) -> Bytes {
         match self {
             Self::Row(row) => {
@@ -162,14 +162,14 @@ impl fmt::Display for Address {
     }
 }
 
-/// What all keys of a row begin with.
+/// The key prefix of a row.
 pub(super) fn prefix_of_row(row: &[u8]) -> BytesMut {
     let mut key = BytesMut::with_capacity(row.len() + 32);
     put_part(&mut key, row);
     key
 }
 
-/// The same for a family of it.
+/// The key prefix of a family within a row.
 pub(super) fn prefix_of_family(row: &[u8], family: &str) -> BytesMut {
     let mut key = prefix_of_row(row);
     key.put_slice(family.as_bytes());
@@ -177,14 +177,14 @@ pub(super) fn prefix_of_family(row: &[u8], family: &str) -> BytesMut {
     key
 }
 
-/// The same for a column.
+/// The key prefix of a column.
 pub(super) fn prefix_of_column(row: &[u8], family: &str, qualifier: &[u8]) -> BytesMut {
     let mut key = prefix_of_family(row, family);
     put_part(&mut key, qualifier);
     key
 }
 
-/// The first key behind all that begin with what ends a row, a family or a column: its last byte is no 255.
+/// The exclusive upper bound of a row, family or column prefix. Such a prefix never ends in 255.
 pub(super) fn behind(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     if let Some(last) = end.last_mut() {
@@ -193,7 +193,7 @@ pub(super) fn behind(prefix: &[u8]) -> Vec<u8> {
     end
 }
 
-/// A row key as the keys of its cells begin, without its end.
+/// Escapes a row key, without the terminator.
 pub(super) fn escape(part: &[u8]) -> Bytes {
     let mut escaped = BytesMut::with_capacity(part.len() + END.len());
     put_part(&mut escaped, part);
@@ -201,7 +201,7 @@ pub(super) fn escape(part: &[u8]) -> Bytes {
     escaped.freeze()
 }
 
-/// The row key that a key begins with, whatever stands behind it.
+/// Extracts the row key from a possibly partial key.
 pub(crate) fn row_of(key: &[u8]) -> Bytes {
     match Scopes::of(key).row {
         0 => Bytes::copy_from_slice(key),
@@ -209,7 +209,7 @@ pub(crate) fn row_of(key: &[u8]) -> Bytes {
     }
 }
 
-/// Whether a cell can be written there; a deletion may stand at a mark.
+/// Validates a key for a write. Only a deletion may use a marker's key.
 pub(super) fn check(key: &[u8], is_deletion: bool) -> Result<Scopes, NotACell> {
     let scopes = Scopes::of(key);
     match scopes.place(key).ok_or(NotACell::Key)? {
@@ -231,7 +231,7 @@ fn put_part(key: &mut BytesMut, part: &[u8]) {
     key.put_slice(&END);
 }
 
-/// Behind the end of the part that begins at `from`.
+/// The offset just past the terminator of the part that starts at `from`.
 fn end_of_part(key: &[u8], from: usize) -> Option<usize> {
     let mut at = from;
     loop {
@@ -244,7 +244,7 @@ fn end_of_part(key: &[u8], from: usize) -> Option<usize> {
     }
 }
 
-/// A part, of which the end was found.
+/// Decodes a terminated part.
 fn unescape(part: &[u8]) -> Bytes {
     let part = &part[..part.len() - END.len()];
     if !part.contains(&0) {

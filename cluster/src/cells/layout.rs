@@ -1,8 +1,8 @@
-//! What a wide keyspace is made with: its families, what each keeps, and where its rows are split when they are ordered.
+//! The layout of a wide keyspace: its column families, their retention, and the split points of ordered rows.
 //!
 //! ```text
-//!   hashed     the row key decides the partition by its hash          any row key is fine; a range of rows is in all partitions
-//!   ordered    split at g and p:  ..g │ g..p │ p..                    a range is in few; rows that are written in order are in one
+//!   hashed     the row key's hash selects the partition               any row key is fine; a range scan reads all partitions
+//!   ordered    split at g and p:  ..g │ g..p │ p..                    a range scan reads few; sequential writes all go to one
 //!   partition                      0     21     42   of 64
 //! ```
 
@@ -12,69 +12,69 @@ use serde::{Deserialize, Serialize};
 
 use super::key::{NotACell, Scopes, check};
 
-/// Most families: each is listed wherever the keyspace is.
+/// Maximum number of families. Every copy of the keyspace's definition lists them all.
 const FAMILIES_MAX: usize = 100;
 
-/// Longest name of a family: it is in the key of every cell.
+/// Maximum length of a family name, which is part of every cell key.
 const NAME_BYTES_MAX: usize = 64;
 
 /// Longest split point.
 const SPLIT_BYTES_MAX: usize = 256;
 
-/// Most versions that can be counted; with more, keep them by age.
+/// The highest version limit. To keep more, use age-based retention.
 const VERSIONS_MAX: u32 = 10_000;
 
-/// How long cells are kept at least: clocks differ.
+/// The minimum age limit, to allow for clock skew.
 const AGE_MICROS_LEAST: u64 = 1_000_000;
 
-/// What a family keeps; all of it where nothing is said.
+/// A column family's retention policy. The default keeps everything.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Family {
-    /// So many cells of each column, the newest.
+    /// Keep only this many of the newest cells per column.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub versions: Option<u32>,
-    /// Cells whose timestamp is not older than this, in microseconds.
+    /// Keep only cells whose timestamp is within this age, in microseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age_micros: Option<u64>,
 }
 
-/// See the module.
+/// The column families and row partitioning of a wide keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Layout {
-    /// By their names.
+    /// The column families, by name.
     pub families: BTreeMap<String, Family>,
-    /// Where ordered rows are split, for ever: each is the first row of a range. None where rows are hashed.
+    /// The first row key of each range after the first; empty if rows are hashed. Cannot be changed after creation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub splits: Vec<String>,
 }
 
-/// A layout that cannot be.
+/// An invalid layout.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 pub enum LayoutError {
-    /// Cells are in families.
+    /// There are no families, or too many.
     #[error("a wide keyspace has 1 to {FAMILIES_MAX} families, not {0}: name them with --family")]
     Families(usize),
-    /// Not a family's name.
+    /// A family name is invalid.
     #[error("`{0}` is no name of a family: take up to {NAME_BYTES_MAX} letters, digits, - and _")]
     Name(String),
-    /// Retention that keeps nothing, or cannot be counted.
+    /// A retention limit is out of range.
     #[error("{0} keeps 1 to {VERSIONS_MAX} versions, and an age of at least a second")]
     Retention(String),
-    /// Not a row key to split at.
+    /// A split point is invalid or out of order.
     #[error("`{0}` is no split point: give row keys in order, each once, with up to {SPLIT_BYTES_MAX} bytes")]
     Split(String),
-    /// Each range has a partition of its own.
+    /// There are more ranges than partitions. Each range needs its own.
     #[error("{ranges} ranges of rows need as many partitions, and there are {partitions}: take fewer split points")]
     TooManyRanges {
-        /// One more than split points.
+        /// The number of split points plus one.
         ranges: usize,
-        /// Of the cluster, for ever.
+        /// The cluster's fixed partition count.
         partitions: u32,
     },
 }
 
-/// Whether a family can have this name: no byte of it is special in a key.
+/// Validates a family name. Valid names need no escaping in a key.
 pub fn check_family_name(name: &str) -> Result<(), LayoutError> {
     let is_usual = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_');
     let is_name = (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(is_usual);
@@ -82,7 +82,7 @@ pub fn check_family_name(name: &str) -> Result<(), LayoutError> {
 }
 
 impl Layout {
-    /// Whether a cluster with so many partitions can have it.
+    /// Validates the layout for a cluster with this many partitions.
     pub fn check(&self, partitions: u32) -> Result<(), LayoutError> {
         if !(1..=FAMILIES_MAX).contains(&self.families.len()) {
             return Err(LayoutError::Families(self.families.len()));
@@ -108,37 +108,37 @@ impl Layout {
         Ok(())
     }
 
-    /// Whether rows are in the order of their keys, and not of their hashes.
+    /// Whether rows are partitioned by key range instead of by hash.
     pub fn is_ordered(&self) -> bool {
         !self.splits.is_empty()
     }
 
-    /// The range of rows that a key, or the beginning of one, belongs to. A split point has no zero byte: a key of its row begins with it.
+    /// The range that contains a key or key prefix. Split points have no zero byte, so they compare directly with encoded keys.
     pub(crate) fn range_of(&self, key: &[u8]) -> usize {
         self.splits.partition_point(|split| split.as_bytes() <= key)
     }
 
-    /// The same for a key that is the first behind others.
+    /// The last range below an exclusive end key. An empty key means no upper bound.
     pub(crate) fn range_before(&self, key: &[u8]) -> usize {
         if key.is_empty() { self.splits.len() } else { self.splits.partition_point(|split| split.as_bytes() < key) }
     }
 
-    /// Which of so many partitions a range of rows is.
+    /// The partition that stores a range.
     pub(crate) fn partition_of_range(&self, range: usize, partitions: u32) -> u16 {
         (range as u64 * u64::from(partitions) / (self.splits.len() as u64 + 1)) as u16
     }
 
-    /// What a family keeps. One that this node has not heard of yet keeps all.
+    /// A family's retention. A family that this node does not know yet keeps everything.
     pub(super) fn family(&self, name: &str) -> Family {
         self.families.get(name).copied().unwrap_or_default()
     }
 
-    /// Whether a family keeps a number of versions: then newer cells of a column decide about older ones.
+    /// Whether the key's family has a version limit, so that newer cells affect the visibility of older ones.
     pub(crate) fn counts(&self, key: &[u8]) -> bool {
         self.family(Scopes::of(key).family_name(key)).versions.is_some()
     }
 
-    /// Whether there is a cell, or something of them to delete, under a key. A deletion may be of a family that this node has not heard of.
+    /// Validates a key for a write. A deletion may name a family that this node does not know yet.
     pub(crate) fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), NotACell> {
         let scopes = check(key, !is_value)?;
         let name = scopes.family_name(key);

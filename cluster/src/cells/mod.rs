@@ -1,15 +1,15 @@
 //! Wide columns: rows of cells, each addressed by row, family, qualifier and timestamp, as in Bigtable (Chang and others, OSDI 2006).
 //!
 //! ```text
-//!   station-7   readings:temperature   13:05  21.4        key        an address as bytes that sort in this order, the newest first
-//!                                      13:00  21.1        layout     families, what they keep, where ordered rows are split
-//!               readings:wind          13:05  5           selection  which cells are wanted
-//!               about:place            9:12   roof        pick       what of them a reader sees, cell by cell
-//!   station-8   ...                                       reclaim    what nobody will see again
+//!   station-7   readings:temperature   13:05  21.4        key        addresses as bytes that sort in this order, newest first
+//!                                      13:00  21.1        layout     families, retention, split points of ordered rows
+//!               readings:wind          13:05  5           selection  the cells that a read requests
+//!               about:place            9:12   roof        pick       which of those cells are visible
+//!   station-8   ...                                       reclaim    garbage collection
 //! ```
 //!
-//! Each cell is a key of the store, with a value of its own: written, hinted, repaired, moved and backed up like any other. Only reading
-//! differs. Plain functions over keys and stamps: the same on every replica, and where their answers are brought together.
+//! Each cell is an ordinary key with its own value, so writes, hints, repair, streaming and backups need no special handling. Only reads
+//! differ. These are pure functions over keys and timestamps, shared by the replicas and the coordinator that merges their responses.
 
 mod key;
 mod layout;

@@ -1,43 +1,43 @@
-//! What a reader sees, decided cell by cell in the order of their keys. Replicas go through their own cells with it, and whoever asked
-//! them goes through all of their answers again: what was deleted or is too old on one is so for all.
+//! Decides cell visibility in key order. Each replica filters its own cells, and the coordinator filters the merged responses again,
+//! so that a cell deleted or expired on one replica is hidden on all.
 //!
 //! ```text
 //!   column, family keeps 3      13:20   13:15 deleted   13:10   13:05   13:00       latest 1, before 13:12
-//!   newer cells                 0       1               2       3 ─▶ the next column is sought
+//!   newer cells                 0       1               2       3 ─▶ seek to the next column
 //!                               counts  counts          taken
 //! ```
 //!
-//! A deleted cell counts as one of those that a family keeps: what it had pushed out stays away.
+//! A deleted cell still counts towards the family's version limit, so the versions that it displaced do not reappear.
 
 use super::key::{Place, Scopes, behind};
 use super::layout::Layout;
 use super::selection::Selection;
 use crate::versioning::Stamp;
 
-/// What becomes of a cell.
+/// The decision for one cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Picked {
-    /// The reader gets it.
+    /// Returned to the client.
     Taken,
-    /// It is a deletion, or outside the time that is wanted: others depend on it.
+    /// Not returned, but affects other cells: a tombstone, or a version outside the requested time range.
     Counts,
-    /// Nothing depends on it.
+    /// Not returned, and affects no other cell.
     Passed,
 }
 
-/// Goes through cells for a selection.
+/// Filters a stream of cells for a selection.
 #[derive(Debug)]
 pub(crate) struct Picker<'s> {
     selection: &'s Selection,
     layout: &'s Layout,
-    /// By the time of whoever asks, for all replicas.
+    /// The coordinator's time, used by all replicas.
     now_micros: u64,
-    /// Whether columns are read to their ends, however many cells the reader wants.
+    /// Whether to read whole columns, ignoring version limits.
     whole: bool,
-    /// Up to the end of its row, its family and its column, what the last cell began with.
+    /// The last key's prefix, through its row, family and column.
     column: Vec<u8>,
     scopes: Scopes,
-    /// When the row, the family and the column were deleted.
+    /// The stamps of the current row, family and column delete markers.
     deleted: [Option<Stamp>; 3],
     pub(crate) newer: u32,
     pub(crate) taken: u32,
@@ -46,7 +46,7 @@ pub(crate) struct Picker<'s> {
 }
 
 impl<'s> Picker<'s> {
-    /// From the beginning of the selection on.
+    /// Starts at the beginning of the selection.
     pub(crate) fn new(selection: &'s Selection, layout: &'s Layout, now_micros: u64, whole: bool) -> Self {
         let mut picker = Self {
             selection,
@@ -67,32 +67,32 @@ impl<'s> Picker<'s> {
         picker
     }
 
-    /// Whether the last column has given all that is wanted, or kept, of it: there may be more.
+    /// Whether the current column has reached the requested or retained number of versions. It may have more cells.
     pub(crate) fn is_full(&self) -> bool {
         self.is_full
     }
 
-    /// What the keys of the last cell's column begin with.
+    /// The key prefix of the current column.
     pub(crate) fn column(&self) -> &[u8] {
         &self.column[..self.scopes.column]
     }
 
-    /// How many cells of its column are in front of a key.
+    /// How many cells of the key's column precede it: (newer, taken).
     pub(crate) fn counted_before(&self, key: &[u8]) -> (u32, u32) {
         let is_same = self.scopes.column > 0 && key.starts_with(self.column());
         if is_same { (self.newer, self.taken) } else { (0, 0) }
     }
 
-    /// Up to which key nothing is wanted, after the last cell.
+    /// The key to seek to after the last cell, if cells can be skipped.
     pub(crate) fn skip(&mut self) -> Option<Vec<u8>> {
         self.skip.take()
     }
 
-    /// Decides about the next one.
+    /// Decides on the next cell.
     pub(crate) fn pick(&mut self, key: &[u8], stamp: Stamp, is_deletion: bool) -> Picked {
         self.skip = None;
         let scopes = Scopes::of(key);
-        // What is no cell was never written by this program.
+        // Ignore malformed keys, which Stormglass never writes.
         let Some(place) = scopes.place(key) else { return Picked::Passed };
         self.enter(key, scopes);
         if let Some(next) = self.selection.next_wanted(&key[..scopes.row], &key[scopes.row..]) {
@@ -143,7 +143,7 @@ impl<'s> Picker<'s> {
         Picked::Counts
     }
 
-    /// Nothing more of the column is wanted.
+    /// Skips the rest of the column.
     fn leave_column(&mut self, scopes: Scopes) -> Picked {
         let end = behind(&self.column[..scopes.column]);
         let next = self.selection.next_wanted(&end[..scopes.row], &end[scopes.row..]);
@@ -151,7 +151,7 @@ impl<'s> Picker<'s> {
         Picked::Passed
     }
 
-    /// Forgets what was true of another row, family or column. A mark says nothing of what is in it.
+    /// Resets the state on entering a new row, family or column. A marker's key leaves the inner scopes unspecified.
     fn enter(&mut self, key: &[u8], scopes: Scopes) {
         let Scopes { row, family, column } = scopes;
         let is_known = |end: usize, known: usize| end == 0 || (end == known && self.column[..end] == key[..end]);

@@ -1,15 +1,15 @@
-//! What of a replica's cells nobody will see again, found in one pass in the order of their keys, and safe to remove on this replica alone.
+//! Garbage collection of cells. One pass in key order finds the cells that can never be visible again and are safe to remove locally.
 //!
 //! ```text
-//!   deleted with its row, family or column       by a mark that is here
-//!   too old                                      for a while: clocks differ
-//!   pushed out by as many newer cells as its     each of them written later, too: a mark that is on its way, and deletes one of them,
-//!   family keeps                                 deletes this one as well
-//!   deletions, and marks                         once every replica has had them (`replica/floors.rs`) and what they hide is gone
+//!   deleted with its row, family or column       by a delete marker on this replica
+//!   expired                                      after a grace period, to allow for clock skew
+//!   displaced by as many newer cells as its      each of them also written later, so that a marker in flight that deletes one of
+//!   family keeps                                 them deletes this cell too
+//!   tombstones and markers                       once every replica has them (`replica/floors.rs`) and what they hide is gone
 //! ```
 //!
-//! A cell that was written late, with an old timestamp, is pushed out when it is as old as that: until then another replica may know of
-//! a mark between both.
+//! A displaced cell that was written late, with an old timestamp, is removed only once its write is below the GC watermark. Until then
+//! another replica may hold a marker that deletes the newer cells but not this one.
 
 use std::sync::Arc;
 
@@ -19,26 +19,26 @@ use super::key::{Place, Scopes};
 use super::layout::Layout;
 use crate::versioning::Stamp;
 
-/// How long cells stay on disk after their time at least, and at most. In between an eighth of that.
+/// Bounds of the grace period after expiry, which is otherwise an eighth of the age limit.
 const GRACE_MICROS: (u64, u64) = (2_000_000, 600_000_000);
 
-/// Goes through all cells of a partition. `T` says which version of a cell is meant.
+/// Scans all cells of a partition. `T` identifies the stored version of a cell.
 pub(crate) struct Reclaimer<T> {
     layout: Arc<Layout>,
     now_micros: u64,
-    /// Every replica has all that was written before this hybrid time, and deletions before the second may go.
+    /// GC watermarks, in hybrid time: every replica has all writes before `closed`, and tombstones before `purged` may be removed.
     closed: u64,
     purged: u64,
     column: Vec<u8>,
     scopes: Scopes,
-    /// The marks of the row, the family and the column.
+    /// The delete markers of the current row, family and column.
     marks: [Option<(Stamp, Bytes, T)>; 3],
     newer: u32,
-    /// When the newer cells were written, the last first; no more than the family keeps.
+    /// The write stamps of the newer cells, latest first, up to the version limit.
     written: Vec<Stamp>,
-    /// Deletions of the column that every replica has had.
+    /// The column's tombstones that every replica has.
     deletions: Vec<(Bytes, T)>,
-    /// Whether something stays that only they hide.
+    /// Whether a cell remains that only those tombstones hide.
     hides: bool,
     gone: Vec<(Bytes, T)>,
 }
@@ -61,17 +61,17 @@ impl<T> Reclaimer<T> {
         }
     }
 
-    /// What may go, in the order in which it must.
+    /// The removable cells, in the order in which they must be removed.
     pub(crate) fn take_gone(&mut self) -> Vec<(Bytes, T)> {
         std::mem::take(&mut self.gone)
     }
 
-    /// How much that is.
+    /// The number of removable cells.
     pub(crate) fn gone(&self) -> usize {
         self.gone.len()
     }
 
-    /// Looks at the next cell.
+    /// Processes the next cell.
     pub(crate) fn see(&mut self, key: &Bytes, at: T, stamp: Stamp, is_deletion: bool) {
         let scopes = Scopes::of(key);
         let Some(place) = scopes.place(key) else { return };
@@ -109,7 +109,7 @@ impl<T> Reclaimer<T> {
         }
     }
 
-    /// Behind the last cell.
+    /// Call after the last cell.
     pub(crate) fn end(&mut self) {
         self.leave(0);
         (self.column, self.scopes) = (Vec::new(), Scopes::default());
@@ -132,7 +132,7 @@ impl<T> Reclaimer<T> {
         self.scopes = scopes;
     }
 
-    /// The column has ended, and with it perhaps its family and its row.
+    /// Finishes the current column, and also the family if `outermost` is 1, or the family and row if it is 0.
     fn leave(&mut self, outermost: usize) {
         if !std::mem::take(&mut self.hides) {
             self.gone.append(&mut self.deletions);

@@ -1,12 +1,12 @@
-//! Which cells a reader wants: a range of keys, and of each row some families or columns.
+//! The cells that a read requests: a key range, and optionally some families or columns of each row.
 //!
 //! ```text
 //!   rows a..b, readings, about:place          keys    a ─────────────▶ b
-//!                                             behind each row    00 │ about 00 00 00 │ about 00 place 00 01 │ readings 00
-//!                                                                ╰ marks, which tell what of it was deleted
+//!                                             after each row key 00 │ about 00 00 00 │ about 00 place 00 01 │ readings 00
+//!                                                                ╰ delete markers of the row and family
 //! ```
 //!
-//! What stands between two of these is not read, however much it is.
+//! The scan seeks over everything between these prefixes.
 
 use bytes::{BufMut, Bytes};
 use prost::Message as _;
@@ -16,10 +16,10 @@ use super::key::{Scopes, behind, escape, prefix_of_column, prefix_of_family, pre
 /// Most columns that one request may name.
 const COLUMNS_MAX: usize = 1_000;
 
-/// The rows that a reader wants.
+/// The rows to read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Rows {
-    /// This one.
+    /// A single row.
     One(Bytes),
     /// From the first (inclusive) to the second (exclusive; empty for no end).
     Between(Bytes, Bytes),
@@ -30,58 +30,58 @@ pub enum Rows {
 pub struct Column {
     /// The family's name.
     pub family: String,
-    /// Without one all columns of the family are meant.
+    /// The column; `None` selects the whole family.
     pub qualifier: Option<Bytes>,
 }
 
-/// Where a page ended, for the next one.
+/// A paging token.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Resume {
-    /// The first key that was not looked at; backwards the last row that was.
+    /// The first key not yet scanned. In a reverse scan, the last row scanned.
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
-    /// Cells of its column that are newer, deleted ones too.
+    /// The number of newer cells in that column, including deleted ones.
     #[prost(uint32, tag = "2")]
     pub newer: u32,
-    /// Those of them that the reader has got.
+    /// How many of those were returned.
     #[prost(uint32, tag = "3")]
     pub taken: u32,
 }
 
 impl Resume {
-    /// As bytes that a client may keep.
+    /// Encodes the token for a client.
     pub fn to_bytes(&self) -> Bytes {
         self.encode_to_vec().into()
     }
 
-    /// Reads these; `None` when they are something else.
+    /// Decodes a token; `None` if it is malformed.
     pub fn of_bytes(bytes: &[u8]) -> Option<Self> {
         Self::decode(bytes).ok()
     }
 }
 
-/// What a reader wants. Made by [`Selection::of`]; the other fields may be set as they are.
+/// A read of cells. Create it with [`Selection::of`], then set the other fields directly.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Selection {
-    /// First key of interest.
+    /// The inclusive start key.
     #[prost(bytes = "bytes", tag = "1")]
     pub from: Bytes,
-    /// First key not of interest; empty for no end.
+    /// The exclusive end key; empty for no end.
     #[prost(bytes = "bytes", tag = "2")]
     pub until: Bytes,
-    /// What the wanted keys have behind their rows, in order; none for all.
+    /// The sorted key prefixes to read after each row key; empty for all columns.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub columns: Vec<Bytes>,
-    /// Of each column only so many cells, the newest; 0 for all.
+    /// Return only this many of the newest cells per column; 0 for all.
     #[prost(uint32, tag = "4")]
     pub latest: u32,
-    /// No older timestamps.
+    /// The inclusive lower bound on timestamps.
     #[prost(uint64, tag = "5")]
     pub since: u64,
-    /// Only older timestamps; 0 for all.
+    /// The exclusive upper bound on timestamps; 0 for none.
     #[prost(uint64, tag = "6")]
     pub before: u64,
-    /// Cells in the page.
+    /// Maximum number of cells per page.
     #[prost(uint32, tag = "7")]
     pub limit: u32,
     /// See [`Resume`].
@@ -90,13 +90,13 @@ pub struct Selection {
     /// See [`Resume`].
     #[prost(uint32, tag = "9")]
     pub taken: u32,
-    /// From the last row to the first; the cells of each row stay in their order.
+    /// Whether to scan rows in reverse. The cells within a row keep their order.
     #[prost(bool, tag = "10")]
     pub backwards: bool,
 }
 
 impl Selection {
-    /// Cells of these rows and columns; of all columns where none is named.
+    /// Selects these rows and columns. An empty `columns` selects all.
     pub fn of(rows: &Rows, columns: &[Column]) -> Self {
         let mut behind_row: Vec<Bytes> = Vec::new();
         for Column { family, qualifier } in columns {
@@ -121,8 +121,8 @@ impl Selection {
         Self { from, until, columns: behind_row, limit: 1_000, ..Self::default() }.ordered()
     }
 
-    /// The same, whoever made it: a reader goes through the columns in their order, and of one row reads nothing before the first and behind
-    /// the last of them.
+    /// Normalizes a selection from any source: sorts and deduplicates the columns, and narrows a single-row read to the range from
+    /// the first column to the last.
     pub(crate) fn ordered(mut self) -> Self {
         self.columns.sort_unstable();
         let mut before = Bytes::new();
@@ -140,7 +140,7 @@ impl Selection {
             && self.until == behind(&self.from[..row])
         {
             self.until = behind(&[&self.from[..row], last].concat()).into();
-            // The marks in front of it are looked up: mostly a filter knows that there are none.
+            // Earlier delete markers are fetched by point lookups, which a filter usually answers.
             let is_mark = |column: &&Bytes| column[..] == [0] || column.ends_with(&[0, 0, 0]);
             if let Some(first) = self.columns.iter().find(|column| !is_mark(column)).filter(|_| self.from.len() == row)
             {
@@ -150,7 +150,7 @@ impl Selection {
         self
     }
 
-    /// The same from where a page has ended.
+    /// Continues the selection after a page.
     pub fn after(mut self, resume: Resume) -> Self {
         let Resume { key, newer, taken } = resume;
         if self.backwards {
@@ -161,7 +161,7 @@ impl Selection {
         Self { newer, taken, ..self }
     }
 
-    /// Whether a request makes sense.
+    /// Validates the request's limits.
     pub(crate) fn check(&self) -> Result<(), String> {
         if self.limit == 0 || self.limit as usize > crate::limits::MAX_SCAN_ROWS {
             return Err(format!("a page of {} cells: ask for 1 to {}", self.limit, crate::limits::MAX_SCAN_ROWS));
@@ -172,7 +172,7 @@ impl Selection {
         Ok(())
     }
 
-    /// The first key that may be wanted, at `row` and `rest` or behind both; `None` where `rest` itself is.
+    /// The next key after `row` and `rest` that may be selected; `None` if `rest` itself is selected.
     pub(super) fn next_wanted(&self, row: &[u8], rest: &[u8]) -> Option<Vec<u8>> {
         if self.columns.is_empty() {
             return None;

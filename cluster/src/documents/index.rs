@@ -1,15 +1,15 @@
-//! Where documents stand in an index, and what a query finds there.
+//! Secondary indexes on documents: the encoding of index entries, and query matching.
 //!
 //! ```text
 //!   on address.city      {"address":{"city":"London"}}  ─▶ London
 //!   on tags, of each     {"tags":["a","b","a"]}         ─▶ a, b
 //!
-//!   entry    place (its zeros as 00 ff) │ 00 00 │ key        place: the value (`ordered`), cut; without ranges its hash
-//!   place 01 stands before all others: a document with too many values, which every query looks at
+//!   entry    place (00 escaped as 00 ff) │ 00 00 │ key        place: the truncated value (`ordered`); its hash in a non-range index
+//!   place 01 sorts first: the overflow entry of a document with too many values, which every query scans
 //! ```
 //!
-//! A document is found once, at the first of its values that is wanted. Whoever holds a row can say where it stands: replicas that differ are
-//! brought together like those of any other scan, and what comes of it never matches by accident.
+//! A query returns a document once, at its first matching value. A row's entries can be recomputed from the row, so differing
+//! replicas are merged as in any other scan, and the merged result has no false matches.
 
 use std::collections::BTreeSet;
 
@@ -22,44 +22,44 @@ use super::ordered::{kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
 use super::{DocumentError, check};
 
-/// What all entries of one document may measure, in bytes: with those of 64 indexes a row still fits one batch of the engine.
+/// Size limit for all entries of one document, in bytes. With 64 indexes, a row still fits in one engine batch.
 const ENTRIES_BYTES_MAX: usize = 64 << 10;
 
-/// Of longer values the beginning decides where they stand.
+/// Longer values are indexed by a prefix of this length.
 const PLACE_BYTES_MAX: usize = 512;
 
 const ANYWHERE: u8 = 0x01;
 const HASHED: u8 = 0x02;
 const END: [u8; 2] = [0, 0];
 
-/// What an index is on.
+/// The definition of an index.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexOn {
-    /// Where the value is: `address.city`, or `/address/city` where a name has dots.
+    /// The indexed path: `address.city`, or `/address/city` if a name contains dots.
     #[serde(rename = "on")]
     pub path: String,
-    /// Whether it finds ranges, and puts what it finds in order.
+    /// Whether the index supports range queries and returns results in value order.
     #[serde(default)]
     pub range: bool,
-    /// Whether each element of arrays on the way counts.
+    /// Whether every element of arrays along the path is indexed.
     #[serde(default)]
     pub each: bool,
 }
 
 impl IndexOn {
-    /// Refuses what is no path.
+    /// Validates the path.
     pub fn check(&self) -> Result<(), DocumentError> {
         self.pointer().map(drop)
     }
 
-    /// Whether a change of the value at this path may change its entries.
+    /// Whether changing the value at `path` can change this index's entries.
     pub(crate) fn depends_on(&self, path: &str) -> bool {
         let other = Pointer::of_path(path);
         let both = self.pointer().ok().zip(other.ok());
         both.is_some_and(|(own, other)| own == other || own.holds(&other) || other.holds(&own))
     }
 
-    /// Whether it is on this path, however that is written.
+    /// Whether this index is on `path`, in either notation.
     pub(crate) fn is_on(&self, path: &str) -> bool {
         let other = Self { path: path.to_string(), ..self.clone() };
         self.pointer().ok().zip(other.pointer().ok()).is_some_and(|(own, other)| own == other)
@@ -69,11 +69,11 @@ impl IndexOn {
         Pointer::of_path(&self.path)
     }
 
-    /// Every value that counts, in its order among all values. What cannot be asked for has none.
+    /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
     fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
         let mut found = BTreeSet::new();
         if let (Ok(pointer), Ok(text)) = (self.pointer(), json::text(document)) {
-            // More than a patch may look at is no document that anybody changes.
+            // Ignore work limit errors: such a document is too large to patch anyway.
             let _ = collect(&mut Json::of(text), pointer.steps(), self.each, &mut Work::default(), &mut found);
         }
         found
@@ -115,7 +115,7 @@ fn collect(
         }
         (Json::Array(elements), steps) if each => {
             for element in elements {
-                // Arrays in arrays are values of their own, which nobody can ask for.
+                // Nested arrays are not flattened, and cannot be queried.
                 if !matches!(element.open(work)?, Json::Array(_)) {
                     collect(element, steps, each, work, found)?;
                 }
@@ -131,7 +131,7 @@ fn collect(
     Ok(())
 }
 
-/// Where a document stands: its place, whose end no place contains, and its key.
+/// Builds an entry: the escaped place, a terminator that it cannot contain, and the key.
 fn entry(place: &[u8], key: &[u8]) -> Bytes {
     [&escaped(place)[..], &END, key].concat().into()
 }
@@ -140,7 +140,7 @@ fn escaped(place: &[u8]) -> Vec<u8> {
     place.iter().flat_map(|byte| [*byte, u8::MAX].into_iter().take(if *byte == 0 { 2 } else { 1 })).collect()
 }
 
-/// The key in an entry; `None` when it is none.
+/// Extracts the document key from an entry; `None` if the entry is malformed.
 pub(crate) fn key_of(entry: &Bytes) -> Option<Bytes> {
     let mut at = 0;
     while entry.get(at..at + 2)? != END {
@@ -149,27 +149,27 @@ pub(crate) fn key_of(entry: &Bytes) -> Option<Bytes> {
     Some(entry.slice(at + 2..))
 }
 
-/// What is wanted of an index.
+/// An index query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Query {
     on: IndexOn,
-    /// The first value, and the first one behind it that is not wanted.
+    /// The half-open range of encoded values.
     from: Vec<u8>,
     until: Vec<u8>,
 }
 
 impl Query {
-    /// The query that another node has made.
+    /// Rebuilds a query received from another node.
     pub(crate) fn of(on: IndexOn, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
         Self { on, from, until }
     }
 
-    /// The first value that is wanted, and the first one behind it that is not.
+    /// The half-open range of encoded values.
     pub(crate) fn bounds(&self) -> (Vec<u8>, Vec<u8>) {
         (self.from.clone(), self.until.clone())
     }
 
-    /// Documents with this value, or with one in a range of the same kind; each is given as JSON.
+    /// An equality query, or a range query whose bounds have the same type. All values are JSON text.
     pub(crate) fn new(
         on: IndexOn,
         equals: Option<&str>,
@@ -187,7 +187,7 @@ impl Query {
                 return malformed("either one value is wanted, or a range");
             }
             let from = value(equals)?;
-            // Nothing is between a value and itself with a zero behind it.
+            // Appending a zero byte gives the value's immediate successor.
             return Ok(Self { on, until: [&from[..], &[0]].concat(), from });
         }
         if !on.range {
@@ -211,25 +211,25 @@ impl Query {
         self.from[..] <= *value && *value < self.until[..]
     }
 
-    /// The entry at which a document is found; `None` when it is not wanted.
+    /// The entry at which the query finds a document; `None` if it does not match.
     pub(crate) fn place(&self, key: &[u8], document: &[u8]) -> Option<Bytes> {
         let values = self.on.values(document);
         let first = self.on.place(values.iter().find(|value| self.wants(value))?);
-        // Without an entry of its own it is found at that for all.
+        // A document with too many values has only the overflow entry.
         let place = if self.on.places(key, &values).contains(&first) { first } else { vec![ANYWHERE] };
         Some(entry(&place, key))
     }
 
-    /// Whether a document is to be found at this entry.
+    /// Whether the query finds the document at this entry.
     pub(crate) fn finds(&self, at: &Bytes, document: &[u8]) -> bool {
         key_of(at).is_some_and(|key| self.place(&key, document).as_ref() == Some(at))
     }
 
-    /// Where entries may stand that are wanted: from each first on, and before the second.
+    /// The half-open entry ranges to scan: the overflow entries, then the queried values.
     pub(crate) fn ranges(&self) -> [(Bytes, Bytes); 2] {
         let within = |from: &[u8], until: &[u8]| (entry(from, &[]), [&escaped(until)[..], &[0, 1]].concat().into());
         let last = match self.until.split_last() {
-            // Of one value.
+            // An equality query.
             Some((0, value)) if *value == self.from[..] => self.on.place(value),
             _ => self.on.place(&self.until),
         };

@@ -1,4 +1,4 @@
-//! A JSON value of which only what is asked for is taken apart.
+//! A lazily parsed JSON value: only the parts that are accessed are expanded.
 //!
 //! ```text
 //!   Text({"a": 1.0, "b": [1, 2]})  ── open ──▶  Object("a": Text(1.0), "b": Text([1, 2]))  ── write ──▶  {"a":1.0,"b":[1, 2]}
@@ -15,10 +15,10 @@ use super::DocumentError;
 use super::numbers::is_same_number;
 use crate::limits::MAX_VALUE_BYTES;
 
-/// Members and elements that a patch may look at and move: a second or so. A patch that needs more is a new document.
+/// Work limit of a patch, in members and elements visited or moved: about a second. Beyond it, write the whole document.
 const STEPS_MAX: u64 = 100_000_000;
 
-/// What a patch has cost so far.
+/// The work that a patch has done so far.
 #[derive(Debug, Default)]
 pub(super) struct Work(u64);
 
@@ -33,7 +33,7 @@ impl Work {
     }
 }
 
-/// A name with its quotes, as it was written.
+/// A member name in its original form, with quotes and escapes.
 #[derive(Debug, Clone)]
 pub(super) struct Name<'a>(Cow<'a, str>);
 
@@ -50,7 +50,7 @@ impl<'a> Name<'a> {
     }
 }
 
-/// See the module.
+/// A JSON value, either as unparsed text or expanded by one level.
 #[derive(Debug, Clone)]
 pub(super) enum Json<'a> {
     Text(&'a str),
@@ -59,16 +59,16 @@ pub(super) enum Json<'a> {
 }
 
 impl<'a> Json<'a> {
-    /// A value of checked text.
+    /// Wraps text that is already validated.
     pub(super) fn of(text: &'a str) -> Self {
         Self::Text(text.trim_matches([' ', '\t', '\r', '\n']))
     }
 
-    /// Takes apart what it is made of, if it is an array or object.
+    /// Expands an array or object by one level.
     pub(super) fn open(&mut self, work: &mut Work) -> Result<&mut Self, DocumentError> {
         if let Self::Text(text) = *self {
             let malformed = |error: serde_json::Error| DocumentError::Malformed(error.to_string());
-            // Each of its bytes is looked at again.
+            // Expanding rescans every byte.
             let is_open = text.starts_with(['{', '[']);
             work.spend(if is_open { text.len() } else { 0 })?;
             if text.starts_with('{') {
@@ -82,7 +82,7 @@ impl<'a> Json<'a> {
         Ok(self)
     }
 
-    /// The value as text, if a document may be so long.
+    /// Serializes the value. Fails if it exceeds the document size limit.
     pub(super) fn to_text(&self, work: &mut Work) -> Result<String, DocumentError> {
         let mut text = String::new();
         self.write(&mut text, work)?;
@@ -123,7 +123,7 @@ impl<'a> Json<'a> {
         Ok(())
     }
 
-    /// Pays for a copy.
+    /// Clones the value and charges the work.
     pub(super) fn copied(&self, work: &mut Work) -> Result<Self, DocumentError> {
         self.pay(work)?;
         Ok(self.clone())
@@ -138,7 +138,7 @@ impl<'a> Json<'a> {
         }
     }
 
-    /// Whether both are the same value (RFC 6902, section 4.6): the order of members and the way of writing do not matter.
+    /// JSON equality (RFC 6902, section 4.6), ignoring member order and notation.
     pub(super) fn is_same(&mut self, other: &mut Json<'_>, work: &mut Work) -> Result<bool, DocumentError> {
         work.spend(1)?;
         match (self.open(work)?, other.open(work)?) {
@@ -165,7 +165,7 @@ impl<'a> Json<'a> {
                 if one.len() != other.len() {
                     return Ok(false);
                 }
-                // Names are unique, so that in this order equal ones stand side by side.
+                // Names are unique, so sorting aligns equal ones.
                 one.sort_by(|(one, _), (other, _)| one.read().cmp(&other.read()));
                 other.sort_by(|(one, _), (other, _)| one.read().cmp(&other.read()));
                 for ((name, one), (other_name, other)) in one.iter_mut().zip(other) {
@@ -180,7 +180,7 @@ impl<'a> Json<'a> {
     }
 }
 
-/// The members of an object in their order.
+/// Deserializes an object's members in their original order.
 struct Members;
 
 impl<'de> DeserializeSeed<'de> for Members {
@@ -207,7 +207,7 @@ impl<'de> Visitor<'de> for Members {
     }
 }
 
-/// The text of a document or patch, as far as that can be told without reading all of it.
+/// Decodes a document or patch as UTF-8 and strips a byte order mark. Does not validate the JSON.
 pub(super) fn text(bytes: &[u8]) -> Result<&str, DocumentError> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         DocumentError::Malformed(format!("a document is JSON in UTF-8, and byte {} is none", error.valid_up_to()))
@@ -215,7 +215,7 @@ pub(super) fn text(bytes: &[u8]) -> Result<&str, DocumentError> {
     Ok(text.strip_prefix('\u{feff}').unwrap_or(text))
 }
 
-/// Whether these bytes are a document: one JSON value, in which no object has a name twice.
+/// Validates a document: exactly one JSON value, with no duplicate name in any object.
 pub fn check(bytes: &[u8]) -> Result<(), DocumentError> {
     let text = text(bytes)?;
     let mut deserializer = serde_json::Deserializer::from_str(text);
@@ -223,7 +223,7 @@ pub fn check(bytes: &[u8]) -> Result<(), DocumentError> {
     read.map_err(|error| DocumentError::Malformed(format!("this is no JSON document: {error}")))
 }
 
-/// Reads a value and everything in it, and keeps nothing.
+/// Validates a value recursively without storing it.
 #[derive(Clone, Copy)]
 struct Whole;
 

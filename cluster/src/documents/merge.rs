@@ -1,4 +1,4 @@
-//! A document with what changes (RFC 7396).
+//! JSON Merge Patch (RFC 7396).
 //!
 //! ```text
 //!   {"a": 1, "b": {"c": 2, "d": 3}}   with   {"b": {"c": null}, "e": 4}   is   {"a": 1, "b": {"d": 3}, "e": 4}
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::DocumentError;
 use super::json::{Json, Work};
 
-/// Applies a patch to a value. What is no object takes its place as it is.
+/// Applies a merge patch. A patch that is not an object replaces the value.
 pub(super) fn apply<'a>(there: &mut Json<'a>, mut patch: Json<'a>, work: &mut Work) -> Result<(), DocumentError> {
     patch.open(work)?;
     let Json::Object(changes) = patch else {

@@ -1,15 +1,15 @@
-//! Documents: JSON values that are changed in part, and otherwise come back as they were written.
+//! JSON documents that support partial updates, and otherwise keep their original text.
 //!
 //! ```text
-//!   json     a value of which only what is asked for is taken apart         numbers  equal whatever way they are written
+//!   json     lazily parsed values                                             numbers  exact comparison in any notation
 //!   pointer  /address/city (RFC 6901)
-//!   schema   which documents a keyspace takes (JSON Schema)           shape    changes of the shape of all documents
-//!   index    where documents stand in an index, and what a query finds        ordered  values as bytes that sort as they do
+//!   schema   validation (JSON Schema)                                         shape    transformations for migrations
+//!   index    index entries and queries                                        ordered  order-preserving encoding of values
 //!   patch    [{"op": "add", "path": "/tags/-", "value": "new"}] (RFC 6902)    merge    {"address": {"city": null}} (RFC 7396)
 //! ```
 //!
-//! What parses JSON into a tree of maps and floats loses the order of members, the digits of numbers and how letters were escaped. Here
-//! all but the path to a change stays the text that it was. Plain functions over text: who stores it is `client/documents.rs`.
+//! Parsing JSON into maps and floats loses member order, numeric precision and string escapes. Here, everything outside the path to a
+//! change keeps its original text. These are pure functions; `client/documents.rs` stores the results.
 
 mod index;
 mod json;
@@ -33,31 +33,31 @@ pub use self::schema::{MAX_SCHEMA_BYTES, Schema};
 pub use self::shape::Reshape;
 pub(crate) use self::shape::reshaped;
 
-/// A change of a part of a document.
+/// A partial update of a document.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Patch {
-    /// A list of operations (RFC 6902): all are made, or none.
+    /// A JSON Patch (RFC 6902): a list of operations, applied atomically.
     Operations(Bytes),
-    /// A document with what changes; `null` removes (RFC 7396).
+    /// A JSON Merge Patch (RFC 7396), in which `null` removes a member.
     Merge(Bytes),
 }
 
-/// Why a document or patch is not taken.
+/// Why a document or patch is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DocumentError {
-    /// The text itself is wrong, whatever it is applied to.
+    /// The input is invalid in itself, regardless of the target document.
     #[error("{0}")]
     Malformed(String),
-    /// The document is not as the patch expects it.
+    /// The patch does not apply to the current document.
     #[error("{0}")]
     Conflict(String),
-    /// More than a document may be, or a patch may cost.
+    /// A size or work limit is exceeded.
     #[error("{0}")]
     TooLarge(String),
 }
 
 impl Patch {
-    /// Whether it can be applied to some document: a patch that makes no sense is refused before anything is read.
+    /// Validates the patch alone, so that a malformed one is rejected before any read.
     pub fn check(&self) -> Result<(), DocumentError> {
         match self {
             Self::Operations(text) => patch::operations(json::text(text)?).map(drop),
@@ -72,7 +72,7 @@ impl Patch {
         }
     }
 
-    /// The document with this patch applied. A merge patch makes one where there is none.
+    /// Applies the patch. A merge patch creates the document if it does not exist.
     pub fn apply(&self, document: Option<&[u8]>) -> Result<Bytes, DocumentError> {
         let mut work = Work::default();
         let changed = match (self, document) {

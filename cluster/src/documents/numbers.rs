@@ -1,4 +1,4 @@
-//! Numbers as JSON writes them, compared digit by digit: no float would tell 9007199254740993 from its neighbour.
+//! Exact, digit-wise comparison of JSON numbers. An `f64` cannot distinguish 9007199254740993 from its neighbour.
 //!
 //! ```text
 //!   1.50   =   15e-1   =   0.15E1        -0 = 0
@@ -9,7 +9,8 @@ pub(super) fn is_same_number(one: &str, other: &str) -> bool {
     one == other || parts(one).zip(parts(other)).is_some_and(|(one, other)| one == other)
 }
 
-/// Sign, digits without zeros at either end, and the power of ten of the last one. `None` when the exponent is beyond all reason: such a number equals only itself.
+/// Splits a number into sign, significant digits and the exponent of the last digit. Returns `None` if the exponent overflows;
+/// such a number equals only identical text.
 pub(super) fn parts(text: &str) -> Option<(bool, String, i64)> {
     let (is_negative, text) = text.strip_prefix('-').map_or((false, text), |text| (true, text));
     let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));

@@ -1,12 +1,12 @@
-//! JSON values as bytes that sort the way the values do: what an index keeps, and finds ranges in.
+//! An order-preserving byte encoding of JSON scalars, used for index entries and range queries.
 //!
 //! ```text
 //!   null 10 │ false 20 │ true 21 │ numbers 30..32 │ text 40, UTF-8
 //!
-//!   -12.5  30 │ ones' complement of what 12.5 has, and ff      0  31      12.5  32 │ where its point is (8) │ its digits 125
+//!   -12.5  30 │ ones' complement of 12.5's bytes, then ff      0  31      12.5  32 │ decimal point position (8) │ digits 125
 //! ```
 //!
-//! Numbers are compared digit by digit, as `numbers` does: 1.50 and 15e-1 are one place, and no two integers fall together.
+//! Numbers are compared digit by digit, as in `numbers`: 1.50 and 15e-1 encode equally, and distinct integers never collide.
 
 use std::ops::RangeInclusive;
 
@@ -20,11 +20,11 @@ const ZERO: u8 = 0x31;
 const POSITIVE: u8 = 0x32;
 const TEXT: u8 = 0x40;
 
-/// What an array, an object or a value beyond all reason has no place in: text with half a character, numbers with exponents of twenty digits.
+/// A scalar that cannot be encoded: a string with an unpaired surrogate, or a number whose exponent overflows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Unordered;
 
-/// The place of a value in the order of all; `None` for arrays and objects.
+/// Encodes a scalar; `None` for arrays and objects.
 pub(super) fn ordered(json: &str) -> Result<Option<Vec<u8>>, Unordered> {
     Ok(Some(match json.as_bytes().first() {
         Some(b'n') => vec![NULL],
@@ -40,12 +40,12 @@ pub(super) fn ordered(json: &str) -> Result<Option<Vec<u8>>, Unordered> {
                 return Ok(Some(vec![ZERO]));
             }
             let point = exponent.checked_add(digits.len() as i64).ok_or(Unordered)?;
-            // As an unsigned number it sorts as the signed one does.
+            // Flip the sign bit, so that unsigned order matches signed order.
             let point = (point as u64) ^ (1 << 63);
             let mut bytes = [&point.to_be_bytes(), digits.as_bytes()].concat();
             if is_negative {
                 bytes.iter_mut().for_each(|byte| *byte = !*byte);
-                // Fewer digits are nearer to zero, and so come later.
+                // With fewer digits, a negative number is closer to zero and must sort later.
                 bytes.push(u8::MAX);
             }
             bytes.insert(0, if is_negative { NEGATIVE } else { POSITIVE });
@@ -55,7 +55,7 @@ pub(super) fn ordered(json: &str) -> Result<Option<Vec<u8>>, Unordered> {
     }))
 }
 
-/// The first bytes of all values that are of the same kind as this one.
+/// The range of tag bytes for this value's type.
 pub(super) fn kind(ordered: &[u8]) -> RangeInclusive<u8> {
     match ordered.first() {
         Some(&(NEGATIVE..=POSITIVE)) => NEGATIVE..=POSITIVE,

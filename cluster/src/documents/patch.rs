@@ -1,4 +1,4 @@
-//! A list of operations (RFC 6902), made one after the other; if one cannot be made, none is.
+//! JSON Patch (RFC 6902). Operations are applied in order; if one fails, none takes effect.
 //!
 //! ```text
 //!   test /version 3   add /tags/- "new"   replace /name "n"   remove /old   move /a -> /b   copy /a -> /b
@@ -13,7 +13,7 @@ use super::DocumentError;
 use super::json::{Json, Name, Work, check};
 use super::pointer::{Pointer, missing, place};
 
-/// One of them, as it is written.
+/// An operation in its JSON form.
 #[derive(Deserialize)]
 struct Written<'a> {
     #[serde(borrow)]
@@ -22,7 +22,7 @@ struct Written<'a> {
     path: Cow<'a, str>,
     #[serde(borrow)]
     from: Option<Cow<'a, str>>,
-    /// `null` is a value too.
+    /// `null` is a value, distinct from an absent field.
     #[serde(borrow, default, deserialize_with = "present")]
     value: Option<&'a RawValue>,
 }
@@ -41,7 +41,7 @@ pub(super) enum Operation<'a> {
     Copy { from: Pointer, to: Pointer },
 }
 
-/// Reads a patch.
+/// Parses a patch.
 pub(super) fn operations(text: &str) -> Result<Vec<Operation<'_>>, DocumentError> {
     check(text.as_bytes())?;
     let written: Vec<Written<'_>> = serde_json::from_str(text).map_err(|error| {
@@ -96,7 +96,7 @@ fn make<'a>(root: &mut Json<'a>, operation: Operation<'a>, work: &mut Work) -> R
             add(root, &to, moved, work)
         }
         Operation::Copy { from, to } => {
-            // Copies of copies grow fast: each must fit a document.
+            // Repeated copies grow exponentially, so check each against the document size limit.
             let copied = from.find(root, work)?;
             copied.to_text(work)?;
             let copied = copied.copied(work)?;

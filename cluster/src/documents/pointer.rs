@@ -1,13 +1,13 @@
-//! Where in a document (RFC 6901).
+//! JSON Pointer (RFC 6901).
 //!
 //! ```text
-//!   /tags/0   the first of tags      /a~1b   the name a/b      /m~0n   the name m~n      nothing: the whole
+//!   /tags/0   the first of tags      /a~1b   the name a/b      /m~0n   the name m~n      empty: the whole document
 //! ```
 
 use super::DocumentError;
 use super::json::{Json, Work};
 
-/// The names and places on the way, outermost first.
+/// Member names and array indexes, outermost first.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Pointer(Vec<String>);
 
@@ -27,7 +27,7 @@ impl Pointer {
         steps.map(Self).ok_or_else(|| wrong("`~` is written `~0`, and `/` in a name `~1`"))
     }
 
-    /// A path as people write it: `address.city`, or a pointer where a name has dots.
+    /// Parses a dotted path such as `address.city`, or a pointer if a name contains dots.
     pub(super) fn of_path(path: &str) -> Result<Self, DocumentError> {
         match path {
             "" => Err(DocumentError::Malformed("a path names a value, as address.city does".to_string())),
@@ -36,28 +36,27 @@ impl Pointer {
         }
     }
 
-    /// Its steps, outermost first.
     pub(super) fn steps(&self) -> &[String] {
         &self.0
     }
 
-    /// What holds the target, and the last step; `None` for the whole document.
+    /// The parent pointer and the last step; `None` for the root.
     pub(super) fn split(&self) -> Option<(Self, &str)> {
         let (last, before) = self.0.split_last()?;
         Some((Self(before.to_vec()), last))
     }
 
-    /// Whether the other is somewhere within this.
+    /// Whether `other` is a strict descendant of this pointer.
     pub(super) fn holds(&self, other: &Self) -> bool {
         other.0.len() > self.0.len() && other.0.starts_with(&self.0)
     }
 
-    /// Whether both name the same value, or one names a part of the other's.
+    /// Whether the pointers are equal, or one is an ancestor of the other.
     pub(super) fn overlaps(&self, other: &Self) -> bool {
         self.0.starts_with(&other.0) || other.0.starts_with(&self.0)
     }
 
-    /// The value that is there.
+    /// Resolves the pointer in a document.
     pub(super) fn find<'j, 'a>(
         &self,
         root: &'j mut Json<'a>,
@@ -82,7 +81,7 @@ impl Pointer {
     }
 }
 
-/// A place in an array: digits without a zero before them.
+/// Parses an array index: digits without a leading zero.
 pub(super) fn place(step: &str) -> Option<usize> {
     let is_number = step.bytes().all(|digit| digit.is_ascii_digit()) && (step == "0" || !step.starts_with('0'));
     is_number.then(|| step.parse().ok()).flatten()

@@ -1,11 +1,11 @@
-//! JSON Schema: which documents a keyspace takes, or warns of.
+//! JSON Schema validation, with which a keyspace rejects or warns about documents.
 //!
 //! ```text
 //!   {"properties": {"age": {"type": "integer"}}}      {"age": "x"} ─▶ /age: "x" is not of type "integer"
 //! ```
 //!
-//! The drafts from 4 to 2020-12 are known by `$schema`, which is the last one unless it is said. A schema refers to nothing outside of
-//! itself: no node asks the network for one. Numbers are compared as the validator has them: whole up to 64 bits, others as floats.
+//! `$schema` selects a draft from 4 to 2020-12; the default is 2020-12. External references are rejected, so no node fetches a schema
+//! from the network. The validator compares integers exactly up to 64 bits, and other numbers as floats.
 
 use std::fmt::{Formatter, Result as FmtResult};
 
@@ -14,16 +14,16 @@ use serde_json::Value;
 
 use super::{DocumentError, json};
 
-/// What a schema may measure, in bytes.
+/// The maximum size of a schema, in bytes.
 pub const MAX_SCHEMA_BYTES: usize = 64 << 10;
 
-/// Faults that are told of one document.
+/// Maximum number of violations reported per document.
 const FAULTS_MAX: usize = 5;
 
-/// The longest sentence about a fault, in characters: it repeats what the document has.
+/// Maximum length of a violation message, in characters. Messages quote the document.
 const FAULT_CHARS_MAX: usize = 200;
 
-/// A schema that documents are held against.
+/// A compiled JSON Schema.
 pub struct Schema(Validator);
 
 impl std::fmt::Debug for Schema {
@@ -33,7 +33,7 @@ impl std::fmt::Debug for Schema {
 }
 
 impl Schema {
-    /// Reads a schema; refuses what is none, and what refers to something outside.
+    /// Compiles a schema. Rejects invalid schemas and external references.
     pub fn new(text: &str) -> Result<Self, DocumentError> {
         if text.len() > MAX_SCHEMA_BYTES {
             let why = format!("a schema has at most {MAX_SCHEMA_BYTES} bytes, and this one {}", text.len());
@@ -45,7 +45,7 @@ impl Schema {
         built.map(Self).map_err(|error| wrong(format!("{}: {error}", error.instance_path())))
     }
 
-    /// What is wrong with a document, each fault with its place: the first few.
+    /// The document's first few violations, each with its path. Empty if it is valid.
     pub fn faults(&self, document: &[u8]) -> Vec<String> {
         let read = json::text(document).map_err(|error| error.to_string());
         let read = read.and_then(|text| serde_json::from_str::<Value>(text).map_err(|error| error.to_string()));
@@ -53,7 +53,7 @@ impl Schema {
             Ok(document) => document,
             Err(error) => return vec![error],
         };
-        // Most documents are right, and that is told faster than what is wrong.
+        // Most documents are valid, and checking is faster than collecting errors.
         if self.0.is_valid(&document) {
             return Vec::new();
         }

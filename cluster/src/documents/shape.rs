@@ -1,4 +1,4 @@
-//! Changes of the shape that documents have, each of which can be undone: what a migration is made of.
+//! Reversible document transformations, the building blocks of a migration.
 //!
 //! ```text
 //!   {"move": {"from": "town", "to": "address.city"}}                          {"town": "Oslo"}      <─▶ {"address": {"city": "Oslo"}}
@@ -6,8 +6,8 @@
 //!   {"split": {"at": "name", "by": " ", "into": ["first", "last"]}}           {"name": "Ada Byron"} <─▶ {"name": {"first": "Ada", "last": "Byron"}}
 //! ```
 //!
-//! Which shape a document has shows in the document itself, so that a change may be applied to either: old and new writers go on side by side,
-//! and a step that is interrupted begins again from anywhere. Where a change does not fit, the document stays as it is.
+//! A document's shape can be recognized from its content, so a transformation can be applied to either shape. Old and new writers can
+//! coexist, and an interrupted migration can restart anywhere. A document that a transformation does not fit is left unchanged.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -16,55 +16,55 @@ use super::DocumentError;
 use super::json::{self, Json, Name, Work};
 use super::pointer::Pointer;
 
-/// Changes that one step of a migration may have.
+/// Maximum number of transformations in one migration step.
 const CHANGES_MAX: usize = 16;
 
 /// How many objects and arrays a document may nest: the limit of the JSON parser.
 const DEPTH_MAX: usize = 127;
 
-/// A change, and its opposite.
+/// A reversible transformation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Reshape {
-    /// A value gets another place; objects on the way are made, and go when they are left empty.
+    /// Moves a value, creating missing parent objects and removing those left empty.
     Move {
-        /// Where documents of the old shape have it.
+        /// The old path.
         from: String,
-        /// Where those of the new one have it.
+        /// The new path.
         to: String,
     },
-    /// A value becomes an array of one.
+    /// Wraps a value in a one-element array.
     Wrap {
-        /// Where it is.
+        /// The value's path.
         at: String,
     },
-    /// An array of one becomes its element; others stay.
+    /// Replaces a one-element array with its element. Other arrays are unchanged.
     Unwrap {
-        /// Where it is.
+        /// The value's path.
         at: String,
     },
-    /// A text becomes an object of its parts. The last one has all that is left.
+    /// Splits a string into an object of named parts. The last part gets the remainder.
     Split {
-        /// Where it is.
+        /// The value's path.
         at: String,
-        /// What stands between two parts.
+        /// The separator.
         by: String,
         /// The names of the parts.
         into: Vec<String>,
     },
-    /// An object of texts becomes one text.
+    /// Joins an object of strings into one string.
     Join {
-        /// Where it is.
+        /// The value's path.
         at: String,
-        /// What comes between two parts.
+        /// The separator.
         by: String,
-        /// The names of the parts; an object with others stays.
+        /// The names of the parts. An object with other members is unchanged.
         of: Vec<String>,
     },
 }
 
 impl Reshape {
-    /// Reads the changes of a step.
+    /// Parses and validates the transformations of a step.
     pub fn read(text: &str) -> Result<Vec<Self>, DocumentError> {
         let malformed = |why: String| DocumentError::Malformed(why);
         let changes: Vec<Self> = serde_json::from_str(text).map_err(|error| {
@@ -111,7 +111,7 @@ impl Reshape {
         matches!((earlier, self), (Self::Move { to, .. }, Self::Wrap { at }) if to == at)
     }
 
-    /// Refuses a step that could not be undone.
+    /// Rejects a step that could not be undone.
     pub fn check(changes: &[Self]) -> Result<(), DocumentError> {
         let refuse = |why: &str| Err(DocumentError::Malformed(why.to_string()));
         if changes.is_empty() || changes.len() > CHANGES_MAX {
@@ -143,7 +143,6 @@ impl Reshape {
         }
     }
 
-    /// What undoes it.
     pub(crate) fn inverse(&self) -> Self {
         match self.clone() {
             Self::Move { from, to } => Self::Move { from: to, to: from },
@@ -154,14 +153,14 @@ impl Reshape {
         }
     }
 
-    /// The value in its new shape; `None` when it has that already, or has none of both.
+    /// The transformed value; `None` if it already has the new shape, or has neither shape.
     fn value(&self, value: &str) -> Option<String> {
         match self {
             Self::Move { .. } => Some(value.to_string()),
             Self::Wrap { .. } => (!value.starts_with('[')).then(|| format!("[{value}]")),
             Self::Unwrap { .. } => {
                 let elements: Vec<&serde_json::value::RawValue> = serde_json::from_str(value).ok()?;
-                // Of an array of arrays the shape could not be told any more.
+                // Nested arrays stay wrapped, or the two shapes could no longer be distinguished.
                 let [element] = elements[..] else { return None };
                 (!element.get().starts_with('[')).then(|| element.get().to_string())
             }
@@ -175,7 +174,7 @@ impl Reshape {
             }
             Self::Join { by, of, .. } => {
                 let parts: serde_json::Map<String, serde_json::Value> = serde_json::from_str(value).ok()?;
-                // In their order, without a gap: otherwise something would be lost.
+                // The parts must be a prefix of the names, or joining would lose information.
                 let known: Option<Vec<&str>> =
                     of.iter().take(parts.len()).map(|name| parts.get(name)?.as_str()).collect();
                 Some(serde_json::Value::from(known.filter(|known| !known.is_empty())?.join(by)).to_string())
@@ -209,7 +208,7 @@ fn is_too_deep(text: &str) -> bool {
     text.bytes().filter(|byte| matches!(byte, b'[' | b'{')).count() > DEPTH_MAX && json::check(text.as_bytes()).is_err()
 }
 
-/// Puts a value where a path leads, and makes the objects on the way; `false` when something else is there.
+/// Stores a value at a path, creating missing objects. Returns `false` if a non-object is in the way.
 fn place<'a>(there: &mut Json<'a>, steps: &[String], value: Json<'a>, work: &mut Work) -> Result<bool, DocumentError> {
     let [step, rest @ ..] = steps else {
         *there = value;
@@ -225,7 +224,7 @@ fn place<'a>(there: &mut Json<'a>, steps: &[String], value: Json<'a>, work: &mut
     place(&mut members[found].1, rest, value, work)
 }
 
-/// Removes what a path leads to, and objects that are left empty.
+/// Removes the value at a path, and any objects left empty.
 fn take(there: &mut Json<'_>, steps: &[String], work: &mut Work) -> Result<(), DocumentError> {
     let ([step, rest @ ..], Json::Object(members)) = (steps, there.open(work)?) else { return Ok(()) };
     if let Some(found) = members.iter().position(|(name, _)| name.read() == *step) {
@@ -241,7 +240,7 @@ fn take(there: &mut Json<'_>, steps: &[String], work: &mut Work) -> Result<(), D
     Ok(())
 }
 
-/// The document after these changes; `None` when it has that shape already.
+/// Applies the transformations; `None` if the document is unchanged.
 pub(crate) fn reshaped(document: &Bytes, changes: &[Reshape]) -> Option<Bytes> {
     let mut text = std::borrow::Cow::Borrowed(json::text(document).ok()?);
     for change in changes {
