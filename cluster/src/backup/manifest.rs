@@ -1,11 +1,11 @@
-//! The manifest of a cluster backup: which cluster, nodes and placement it is of, and whether it is complete.
+//! The manifest of a cluster backup: its cluster, nodes and placement, and whether it is complete.
 //!
 //! ```text
 //!   backups/n1/cluster-0000000007.json    written before the node's part counts, with "is_committed": false
 //!                                         replaced once every node has its part
 //! ```
 //!
-//! A backup without a manifest is one of a single directory, or an earlier version made it.
+//! A backup has no manifest if it is of a single directory or was made by an earlier version.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Manifest;
 
-/// What the client asks of a node. Each names the id of the manifest.
+/// A backup request to a node. Each carries the manifest's id.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum BackupRequest {
     #[serde(rename = "backup_checkpoint")]
@@ -31,7 +31,7 @@ impl BackupRequest {
     }
 }
 
-/// How far a node is with a request.
+/// The status of a request on a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum BackupReply {

@@ -29,8 +29,8 @@ pub(crate) enum Content {
     IndexEntries(u32),
 }
 
-/// The region that `key` lies in, and the first key after it. Keys in no region need no rebuild: they are of dropped keyspaces, or
-/// CASPaxos promises, which the new epoch has made void.
+/// The region that contains `key`, and the first key after it. Keys in no region need no rebuild: they belong to dropped keyspaces,
+/// or are CASPaxos promises that the new epoch has invalidated.
 pub(crate) fn region(
     key: &[u8],
     layout: &BTreeMap<u32, Content>,

@@ -36,7 +36,7 @@ use crate::world::ClusterWorld;
 /// The minimum time between two progress records. Each is an entry in the metadata log.
 const RECORD_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The number of rejected rows after which a keyspace is given up.
+/// The number of rejected rows after which the restore of a keyspace is aborted.
 const REJECTED_MAX: u64 = 100;
 
 /// What happens to a key that has a value in both the cluster and the backup.
@@ -134,7 +134,7 @@ pub enum RestoreError {
     Cluster(#[from] Failure),
 }
 
-/// Restores `source` into the cluster of `clients`, with one request in flight for each client. `scratch` is an empty folder with room
+/// Restores `source` into the cluster of `clients`, with one request in flight per client. `scratch` is an empty directory with space
 /// for a copy of the backup; the caller removes it afterwards. `release_name` is called before a keyspace is created, and must free its
 /// name if a dropped keyspace had it ([`crate::metadata::Command::release_keyspace_name`]).
 ///

@@ -4,7 +4,7 @@
 //!   one page of each node ─▶ all copies of the smallest key ─▶ resolve ─▶ cell tombstones and retention, open migration ─▶ batch
 //! ```
 //!
-//! The placement is not consulted: a node that it does not name for a partition may hold the only copy of a write.
+//! The placement is ignored, because a node that is not a replica of a partition may still hold the only copy of a write.
 
 use std::collections::VecDeque;
 
@@ -91,7 +91,7 @@ impl<'a, W: World> PartitionRows<'a, W> {
             next: Some(Bytes::new()),
         };
         let picker = match &keyspace.kind {
-            // At time 0 no cell has expired: the cluster applies age limits, and this machine's clock has no say.
+            // At time 0 no cell has expired, so the cluster applies age limits instead of this machine's clock.
             Kind::Wide(layout) => Some(Picker::new(selection, layout, 0, false)),
             _ => None,
         };

@@ -1,6 +1,6 @@
-//! Reads and changes the metadata of the cluster that is restored into.
+//! Reads and changes the metadata of the restore's target cluster.
 //!
-//! A change with an unknown outcome is repeated only if it is idempotent. Otherwise the definition is read again, and `plan` decides anew.
+//! A change with an unknown outcome is retried only if it is idempotent. Otherwise the definition is reread and `plan` decides again.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Latencies in buckets whose width grows with them: four for each power of two, so that a percentile is right to within a fifth.
+//! A log-scale latency histogram with four buckets per power of two, so percentiles are accurate to within a fifth.
 //!
 //! ```text
 //!   0 1 2 3 4 5 6 7 8-9 10-11 12-13 14-15 16-19 20-23 ... microseconds, up to an hour
@@ -9,18 +9,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// Up to 2^32 microseconds, more than an hour.
 const BUCKETS: usize = 4 * 31;
 
-/// How many requests took how long, since the node was started.
+/// A cumulative latency histogram, since the node started.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LatencyHistogram {
     /// Latencies in microseconds, and how many requests took at most that long.
     pub at_most: Vec<(u64, u64)>,
-    /// All requests.
+    /// The number of requests.
     pub count: u64,
-    /// All their latencies together, in microseconds.
+    /// The sum of their latencies, in microseconds.
     pub sum_micros: u64,
 }
 
-/// See the module.
+/// A lock-free latency recorder.
 #[derive(Debug)]
 pub(super) struct Latencies {
     buckets: Box<[AtomicU64]>,
@@ -41,7 +41,7 @@ fn bucket_of(micros: u64) -> usize {
     (4 * (power - 1) + (micros >> (power - 2)) as usize % 4).min(BUCKETS - 1)
 }
 
-/// The longest latency of a bucket, in microseconds.
+/// The inclusive upper bound of a bucket, in microseconds.
 fn end_of(bucket: usize) -> u64 {
     if bucket < 4 {
         return bucket as u64;
@@ -56,7 +56,7 @@ impl Latencies {
         self.sum_micros.fetch_add(micros, Ordering::Relaxed);
     }
 
-    /// With a step for each power of two from 64 microseconds to a minute.
+    /// Exports one bucket per power of two, from 64 microseconds to about a minute.
     pub(super) fn histogram(&self) -> LatencyHistogram {
         let counts = self.counts().0;
         let until =
@@ -70,23 +70,23 @@ impl Latencies {
     }
 }
 
-/// The buckets at some moment.
+/// A snapshot of the bucket counts.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Counts(Vec<u64>);
 
 impl Counts {
-    /// Those that have come since `earlier`.
+    /// The counts added since `earlier`.
     pub(crate) fn since(&self, earlier: &Self) -> Self {
         let before = |bucket| earlier.0.get(bucket).copied().unwrap_or(0);
         Self(self.0.iter().enumerate().map(|(bucket, count)| count.saturating_sub(before(bucket))).collect())
     }
 
-    /// All of them.
+    /// The total count.
     pub(crate) fn all(&self) -> u64 {
         self.0.iter().sum()
     }
 
-    /// What so many of a thousand took at the most, in microseconds; `None` when there were no requests.
+    /// The latency at this quantile (in thousandths), in microseconds; `None` if there were no requests.
     pub(crate) fn permille(&self, permille: u64) -> Option<u64> {
         let wanted = (self.all() * permille).div_ceil(1_000).max(1);
         let mut passed = 0;

@@ -1,12 +1,12 @@
-//! What a node records of its own work, for the system tables: latencies, slow requests, samples of the last hour.
+//! The metrics that a node records for its system tables: latencies, slow requests, and samples of the last hour.
 //!
 //! ```text
-//!   a request ends ─▶ requests.rs   latencies in buckets, and the request itself if it was slow
-//!   every 5 s      ─▶ samples.rs    what has changed since the last sample: an hour of them
+//!   a request ends ─▶ requests.rs   latency histograms, and the request itself if it was slow
+//!   every 5 s      ─▶ samples.rs    changes since the last sample, kept for an hour
 //!   stormglass system TABLE, GET /v1/system/TABLE ─▶ node/catalogue.rs ─▶ rows
 //! ```
 //!
-//! Recording a request takes one atomic addition; everything else is computed when somebody reads it.
+//! Recording a request takes two atomic additions. Everything else is computed on read.
 
 mod latencies;
 mod requests;
@@ -17,7 +17,7 @@ pub(crate) use requests::{Ended, Requests, add_key};
 pub use samples::Sample;
 pub(crate) use samples::{Samples, Totals};
 
-/// The system tables, each with what its rows are.
+/// The names and descriptions of the system tables.
 pub const TABLES: [(&str, &str); 15] = [
     ("summary", "the node in one row: state, pressure, the latest sample, hints, repair"),
     ("samples", "figures of the last hour, one row every 5 seconds"),

@@ -1,4 +1,4 @@
-//! The latencies of clients' requests, and the slow requests themselves: where the time of each went.
+//! Client request latencies, and a slow request log that shows where the time went.
 //!
 //! ```text
 //!   get k3 at quorum    182 ms    n1 2 ms, n2 180 ms, n3 no answer    "n2 answered after 180 ms, and 2 answers were needed"
@@ -16,13 +16,13 @@ use serde_json::{Map, Value, json};
 use super::latencies::{Counts, Latencies, LatencyHistogram};
 use crate::outcome::{ConsistencyReport, Failure, Said};
 
-/// From here on a request is slow, in microseconds.
+/// The slow request threshold, in microseconds.
 const SLOW_MICROS: u64 = 100_000;
 
 /// How long the reason of a failure is shown.
 const FAILURE_MICROS: u64 = 15_000_000;
 
-/// Slow requests that are kept, and the bytes of their keys.
+/// Limits of the slow request log: entries, and bytes kept of each key.
 const KEPT_MAX: usize = 256;
 const KEY_BYTES_MAX: usize = 256;
 
@@ -46,13 +46,13 @@ struct Slow {
     at: WallTime,
 }
 
-/// See the module.
+/// Latency histograms and the slow request log.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
     reads: Latencies,
     writes: Latencies,
     slow: Mutex<VecDeque<Slow>>,
-    /// Why the last request that failed did, and when.
+    /// The time and reason of the last failure.
     failure: Mutex<Option<(WallTime, String)>>,
 }
 
@@ -136,7 +136,7 @@ fn said(said: &Said) -> &'static str {
     }
 }
 
-/// A key as text, or in base64 where it is none.
+/// Adds a key to a row, as text or, if it is not UTF-8, as base64.
 pub(crate) fn add_key(row: &mut Map<String, Value>, key: &[u8]) {
     match std::str::from_utf8(key) {
         Ok(text) => row.insert("key".to_string(), text.into()),
@@ -144,7 +144,7 @@ pub(crate) fn add_key(row: &mut Map<String, Value>, key: &[u8]) {
     };
 }
 
-/// What a request waited for.
+/// Explains what a request waited for.
 pub(crate) fn because(report: &ConsistencyReport) -> String {
     let millis = |micros: u64| format!("{:.1} ms", micros as f64 / 1_000.0);
     let Some((decisive, node)) = report.decisive() else {

@@ -1,4 +1,4 @@
-//! Figures of the last hour, kept by the node itself, so that whoever looks at it sees what happened before.
+//! The last hour of metrics, kept on the node so that an operator can see recent history.
 //!
 //! ```text
 //!   totals at 12:00:00 ── difference ─▶ sample 12:00:05: 312 reads a second, p99 4 ms, debt 40%
@@ -14,7 +14,7 @@ use super::latencies::Counts;
 /// An hour, with a sample every five seconds.
 const KEPT_MAX: usize = 720;
 
-/// What has been counted since the node was started.
+/// Cumulative counters since the node started.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Totals {
     pub(crate) at_micros: u64,
@@ -29,14 +29,14 @@ pub(crate) struct Totals {
     pub(crate) user_bytes_written: u64,
 }
 
-/// What a node did and held in a few seconds. Latencies are right to within a fifth.
+/// A node's metrics over one sampling interval. Latencies are accurate to within a fifth.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Sample {
-    /// When they ended, in microseconds since 1970.
+    /// The end of the interval, in microseconds since the Unix epoch.
     pub at_micros: u64,
-    /// How long they were.
+    /// The length of the interval.
     pub seconds: f64,
-    /// Reads of clients through this node.
+    /// Client reads coordinated by this node.
     pub reads_per_second: f64,
     /// Writes and deletions.
     pub writes_per_second: f64,
@@ -44,21 +44,21 @@ pub struct Sample {
     pub not_applied_per_second: f64,
     /// Requests whose outcome is unknown.
     pub unknown_per_second: f64,
-    /// Half of the reads took at most this long; nothing without reads.
+    /// Read latency, p50; `None` if there were no reads.
     pub read_micros_p50: Option<u64>,
-    /// 99 of 100 reads.
+    /// Read latency, p99.
     pub read_micros_p99: Option<u64>,
-    /// Half of the writes.
+    /// Write latency, p50.
     pub write_micros_p50: Option<u64>,
-    /// 99 of 100 writes.
+    /// Write latency, p99.
     pub write_micros_p99: Option<u64>,
-    /// How near the engine is to slowing writers down: from 100 on it does.
+    /// How close the engine is to throttling writes, which starts at 100.
     pub pressure_percent: u64,
-    /// Bytes to compact until the tree has the shape that is wanted.
+    /// Compaction debt: bytes to compact until the LSM tree reaches its target shape.
     pub debt_bytes: u64,
-    /// How long writers had to wait for the engine, in all, in a second.
+    /// Total write stall time per second.
     pub delayed_micros_per_second: f64,
-    /// Blocks that were in the cache, of those that were looked for; nothing when none was.
+    /// Block cache hit ratio; `None` if there were no lookups.
     pub cache_hit_ratio: Option<f64>,
     /// Bytes written to the disk.
     pub disk_bytes_per_second: f64,
@@ -68,21 +68,21 @@ pub struct Sample {
     pub table_bytes: u64,
     /// Memory of memtables, cached blocks and requests.
     pub memory_bytes: u64,
-    /// Writes kept for nodes that are away.
+    /// Size of the hints stored for nodes that are down.
     pub hints_bytes: u64,
 }
 
-/// See the module.
+/// The previous totals and a ring buffer of samples.
 #[derive(Debug, Default)]
 pub(crate) struct Samples(Mutex<(Totals, VecDeque<Sample>)>);
 
 impl Samples {
-    /// Adds a sample: `present` has what the node holds now, and the rest is computed. The first call has nothing to compare with.
+    /// Adds a sample. `present` supplies the gauges, and rates come from `totals`. The first call only sets the baseline.
     pub(crate) fn take(&self, totals: Totals, present: Sample) {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let before = std::mem::replace(&mut kept.0, totals.clone());
         let elapsed = totals.at_micros.saturating_sub(before.at_micros);
-        // The clock was set, or two looks came at once.
+        // The clock jumped, or two samples were taken back to back.
         if before.at_micros == 0 || !(100_000..600_000_000).contains(&elapsed) {
             return;
         }

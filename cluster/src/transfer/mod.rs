@@ -1,4 +1,4 @@
-//! Streaming rows to a replica: which sources to read, from where on, and when that is enough.
+//! Streaming rows to a replica: which sources to read, where to resume, and when the transfer is complete.
 //!
 //! ```text
 //!   set.rs    one replica set: a cursor for each source, and whether the receiver may serve
@@ -15,20 +15,20 @@ use std::fmt;
 pub(crate) use plan::{Plan, Saved, SetId};
 pub(crate) use set::{Cursor, Setback};
 
-/// How far the filling of a disk is.
+/// The progress of streaming to a disk.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// Partitions, those of each keyspace counted by themselves.
+    /// Partitions to stream, counted once per keyspace.
     pub partitions: usize,
-    /// Those that are filled.
+    /// Partitions completed.
     pub filled: usize,
     /// Rows that were missing.
     pub rows: usize,
     /// Bytes that were read.
     pub bytes: u64,
-    /// Why it does not go on, if it does not.
+    /// Why streaming is blocked, if it is.
     pub obstacle: Option<String>,
-    /// Whether that is because nobody else has all that was acknowledged: an operator must decide.
+    /// Whether it is blocked because too many disks are lost to recover every acknowledged write. An operator must decide.
     pub is_hopeless: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Everything that one disk must read in one epoch, and how far it is.
+//! Everything that one disk must stream in one epoch, and its progress.
 //!
 //! ```text
 //!   placement, keyspaces ─▶ a transfer for each replica set ─▶ all ready ─▶ DiskFilled or PartitionsFilled, with the unread sources
@@ -43,7 +43,7 @@ struct SavedSet {
     failures: BTreeMap<NodeId, u32>,
 }
 
-/// See the module.
+/// One disk's transfers in one epoch.
 #[derive(Debug)]
 pub(crate) struct Plan {
     own: Disk,
@@ -136,7 +136,7 @@ impl Plan {
         self.sets.iter().filter_map(|(id, set)| Some((*id, set.cursors.get(&source)?.clone()?))).collect()
     }
 
-    /// The keyspaces of a set, from this one on.
+    /// The keyspaces of a set, starting at id `first`.
     pub(crate) fn keyspaces_from(&self, (factor, _): SetId, first: u32) -> Vec<u32> {
         self.groups[&factor].keyspaces.range(first..).copied().collect()
     }

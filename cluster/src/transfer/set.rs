@@ -1,7 +1,7 @@
 //! The transfer of one replica set to one receiver.
 //!
 //! ```text
-//!   n1  read to its end        every source that answers is read
+//!   n1  read to its end        every source that responds is read
 //!   n2  keyspace 4, key "k"    N - majority + 1 sources are the minimum: together they have every majority write
 //!   n3  stalled                beyond the minimum, a stalled source is left pending
 //! ```
@@ -16,7 +16,7 @@ use crate::world::NodeId;
 /// Consecutive refusals after which a source counts as stalled.
 const REFUSALS_MAX: u32 = 3;
 
-/// Where reading goes on. The keyspaces of a set are read in the order of their ids.
+/// The position to resume from. The keyspaces of a set are read in id order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Cursor {
     pub(crate) keyspace: u32,
@@ -45,7 +45,7 @@ pub(super) enum Readiness {
     Lost(BTreeSet<NodeId>),
 }
 
-/// See the module.
+/// The transfer state of one replica set.
 #[derive(Debug)]
 pub(super) struct SetTransfer {
     pub(super) configuration: Configuration,
@@ -57,7 +57,7 @@ pub(super) struct SetTransfer {
 }
 
 impl SetTransfer {
-    /// Reads the serving members. `disk_of` names the present disk of a node.
+    /// Reads the serving members. `disk_of` returns a node's current disk.
     pub(super) fn fill(configuration: Configuration, receiver: NodeId, disk_of: impl Fn(NodeId) -> Disk) -> Self {
         let intact = configuration.serving().iter().filter(|disk| disk_of(disk.node) == **disk);
         let cursors = intact.map(|disk| (disk.node, (disk.node != receiver).then(Cursor::default))).collect();
