@@ -1,5 +1,5 @@
-//! What can be typed, and the help that teaches it. Values are parsed here as far as they can be without looking at the world;
-//! clap refuses the rest with exit code 2.
+//! Command-line arguments and their help text.
+//! Values are parsed here as far as possible without I/O; clap rejects invalid ones with exit code 2.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,18 +16,18 @@ use crate::operator_arguments::{
     Backup, Backups, Checkpoint, ExplainKey, Inspect, Maintain, Restore, Statistics, Verify,
 };
 
-/// The node that is asked unless another one is named.
+/// The default for `--node`.
 pub(crate) const USUAL_NODE: &str = "127.0.0.1:7101";
 
-/// The variable that names another one for all commands; a flag wins.
+/// The environment variable that overrides the default node. A flag takes precedence.
 pub(crate) const NODE_VARIABLE: &str = "STORMGLASS_NODE";
 
-/// What `--node` is when it was not given, for commands in which only a flag counts as given.
+/// The default node, for commands that must know whether `--node` was given as a flag.
 pub(crate) fn usual_node() -> String {
     std::env::var(NODE_VARIABLE).unwrap_or_else(|_| USUAL_NODE.to_string())
 }
 
-/// A Dynamo-style database node, and its operator's tools.
+/// A Dynamo-style database node and its administration tools.
 #[derive(Debug, Parser)]
 #[command(
     name = "stormglass",
@@ -39,7 +39,7 @@ pub(crate) fn usual_node() -> String {
     a flag wins."
 )]
 pub(crate) struct Arguments {
-    /// Print JSON, one value a line, for programs.
+    /// Print JSON, one value per line.
     #[arg(long, global = true)]
     pub(crate) json: bool,
     #[command(subcommand)]
@@ -58,67 +58,67 @@ pub(crate) enum Command {
     Delete(Delete),
     /// List keys in order.
     Scan(Scan),
-    /// Read and change JSON documents, also a part of them.
+    /// Read, write, patch and query JSON documents.
     #[command(subcommand)]
     Document(crate::documents::Document),
-    /// Read and change cells: rows of families, with versions by time.
+    /// Read and write timestamped cells in wide-column keyspaces.
     #[command(subcommand)]
     Cell(crate::cells::CellCommand),
     /// Show a node's state and counters; the exit code says whether it can write.
     Status(Health),
     /// Check whether a node can write; the exit code is the answer.
     Health(Health),
-    /// Found a cluster, see how it is, change its members.
+    /// Initialize a cluster, show its status and change its membership.
     #[command(subcommand)]
     Cluster(Cluster),
-    /// See and change what all nodes agree on.
+    /// Read and change the cluster metadata.
     #[command(subcommand)]
     Metadata(Metadata),
-    /// Make, change, remove and list keyspaces.
+    /// Create, alter, drop and list keyspaces.
     #[command(subcommand)]
     Keyspace(Keyspace),
-    /// Make all replicas equal now, which nodes also do by themselves, and show when they were.
+    /// Run anti-entropy repair now, or show the results of the last repair.
     Repair(crate::repairing::Repair),
-    /// Show which keys and partitions are asked for most, and what helps.
+    /// Show the most requested keys and partitions, with advice.
     Hot(crate::hot::Hot),
-    /// Show how the cluster is: whether writes are safe, which node is unwell and why.
+    /// Show cluster health: whether writes are safe, which nodes are unhealthy and why.
     Top(crate::console::top::Top),
-    /// Say why reading a key is slow: coordinator, replicas and their engines in one answer.
+    /// Diagnose a slow read across the coordinator, the replicas and their storage engines.
     Why(crate::console::why::Why),
-    /// Show the system tables of a node: levels, compactions, slow requests, figures of the last hour.
+    /// Show a node's system tables: levels, compactions, slow requests, metrics for the last hour.
     System(crate::console::tables::System),
-    /// Explain where keys live.
+    /// Show how keys are placed on the ring.
     #[command(subcommand)]
     Ring(Ring),
-    /// Look at files on disk, damage pointed at. Reads only; works beside a running node.
+    /// Dump on-disk files and locate corruption. Read-only; safe while the node is running.
     #[command(subcommand)]
     Inspect(Inspect),
-    /// Read everything of a data directory, and say whether it is sound.
+    /// Check a whole data directory for corruption.
     Verify(Verify),
-    /// Say why reading a key costs what it costs, source by source.
+    /// Break down the cost of reading a key by memtable and table.
     Explain(ExplainKey),
-    /// Tell what a data directory holds: levels, memory, amplification, cache, filters.
+    /// Show statistics for a data directory: levels, memory, amplification, cache, filters.
     #[command(visible_alias = "stats")]
     Statistics(Statistics),
-    /// Write everything that is only in the log to a table.
+    /// Flush all data that is only in the write-ahead log to a table.
     Flush(Maintain),
-    /// Merge everything into the last level: no old version, no tombstone is left.
+    /// Compact everything into the last level, dropping old versions and tombstones.
     Compact(crate::operator_maintenance::Compact),
     /// Check a running node's tables, and rebuild corrupt blocks from the other replicas.
     Scrub(crate::operator_maintenance::Scrub),
-    /// Make a copy of a data directory by links.
+    /// Copy a data directory using hard links.
     Checkpoint(Checkpoint),
-    /// Copy what is new in a data directory into a folder of backups.
+    /// Back up a data directory incrementally.
     Backup(Backup),
-    /// List the backups in a folder, verify or remove them.
+    /// List, verify or remove the backups in a folder.
     Backups(Backups),
-    /// Make a data directory of a backup, every byte checked.
+    /// Restore a backup into a new data directory, verifying all checksums.
     Restore(Restore),
-    /// Break and heal a cluster of real processes on this machine, on a page in your browser.
+    /// Run a local cluster and inject failures from a page in your browser.
     Demo(crate::demo::Arguments),
-    /// Generate load, note what was acknowledged, and verify it later.
+    /// Generate load, record acknowledged writes, and verify them later.
     Bench(Bench),
-    /// Show on this machine what the engine promises: each experiment's --help says what it teaches.
+    /// Measure the database's behavior on this machine. Each experiment's --help says what it shows.
     #[command(subcommand)]
     Experiment(crate::experiment::Experiment),
 }
@@ -136,22 +136,21 @@ pub(crate) enum Command {
     changes nothing."
 )]
 pub(crate) struct Serve {
-    /// The node's configuration.
+    /// The node's configuration file.
     #[arg(long, value_name = "FILE")]
     pub(crate) config: PathBuf,
-    /// Keep the backups that `stormglass cluster backup` asks for in a folder of the node's name in this one; default: `backups` beside
-    /// the data.
+    /// Store backups from `stormglass cluster backup` in DIR/NODE [default: `backups` next to the data directory].
     #[arg(long, value_name = "DIR")]
     pub(crate) backups: Option<PathBuf>,
-    /// Remember this much of what another node misses while it is away, for each of them. Of what is beyond only the partitions are
-    /// remembered: they are compared first when the node is back. 0: nothing else.
+    /// Hinted handoff limit for each node that is down. Beyond it, only the affected partitions are recorded, and they are repaired first
+    /// when the node returns. 0 records only partitions.
     #[arg(long, value_name = "SIZE", default_value = "128MiB", value_parser = engine::quantity::bytes)]
     pub(crate) hints: u64,
-    /// Serve HTTP and JSON here too, as in 127.0.0.1:8101. Whoever reaches this address can read and change everything.
+    /// Also serve the HTTP/JSON API at this address, such as 127.0.0.1:8101. There is no authentication: anyone who can reach it can read
+    /// and change all data.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) http: Option<String>,
-    /// Stop when standard input ends, as at SIGTERM. A program that starts nodes and keeps the other end of the pipe takes them with it,
-    /// however it ends.
+    /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
     #[arg(long)]
     pub(crate) end_with_input: bool,
 }
@@ -159,25 +158,26 @@ pub(crate) struct Serve {
 /// The node, or the directory, that a command works on.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Target {
-    /// The node to ask, as HOST:PORT; any node serves any key.
+    /// The node to connect to; any node can serve any key.
     #[arg(long, value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub(crate) node: String,
-    /// KEY is written in base64, as in key_base64 of --json output: for keys that are not text.
+    /// KEY is base64, as in the key_base64 field of --json output. Use this for binary keys.
     #[arg(long)]
     pub(crate) key_base64: bool,
-    /// Work on this directory without a server (created when missing by put).
+    /// Use this data directory without a server (put creates it if it is missing).
     #[arg(long, value_name = "DIR")]
     pub(crate) data: Option<PathBuf>,
-    /// The keyspace, made with `stormglass keyspace create`; default: the unnamed one.
+    /// A keyspace created with `stormglass keyspace create` [default: the default keyspace].
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true, conflicts_with = "data")]
     pub(crate) keyspace: String,
-    /// How many replicas must answer: one, quorum, local_quorum (of the asked node's data centre), all, or a number; without it, what the keyspace says, and else quorum.
+    /// Consistency level: one, quorum, local_quorum (in the coordinator's data centre), all, or a number [default: the keyspace's level, or
+    /// quorum].
     #[arg(long, value_name = "LEVEL")]
     pub(crate) consistency: Option<Level>,
-    /// How long the node may try before it gives up.
+    /// Request timeout at the coordinator.
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
     pub(crate) timeout: Duration,
-    /// Show each replica's answer: when it came, with which version, and whether the replica was repaired.
+    /// Show each replica's response: latency, version, and whether it was read-repaired.
     #[arg(long)]
     pub(crate) report: bool,
     #[command(flatten)]
@@ -212,16 +212,16 @@ pub(crate) struct Put {
     /// The value: at most 4 MiB.
     #[arg(required_unless_present = "file", allow_hyphen_values = true)]
     pub(crate) value: Option<String>,
-    /// Take the value from this file instead; `-` is standard input.
+    /// Read the value from this file instead; `-` is standard input.
     #[arg(long, value_name = "FILE", conflicts_with = "value")]
     pub(crate) file: Option<PathBuf>,
-    /// Put the value in the place of those that `get` showed with this context, where the keyspace keeps siblings; without one it stands
-    /// beside them.
+    /// Replace the siblings that `get` returned with this causal context. In a keyspace that keeps siblings, a put without a context adds a
+    /// sibling.
     #[arg(long, value_name = "CONTEXT", conflicts_with = "data", value_parser = crate::values::context)]
     pub(crate) context: Option<Bytes>,
     #[command(flatten)]
     pub(crate) condition: crate::conditions::OfPut,
-    /// Let the value expire after this time, such as 10s or 1h (with --data).
+    /// Expire the value after this time, such as 10s or 1h (with --data).
     #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "data")]
     pub(crate) ttl: Option<Duration>,
     #[command(flatten)]
@@ -233,7 +233,7 @@ pub(crate) struct Delete {
     /// The key.
     #[arg(allow_negative_numbers = true)]
     pub(crate) key: String,
-    /// Delete the values that `get` showed with this context, where the keyspace keeps siblings; others stay.
+    /// Delete only the siblings that `get` returned with this causal context (in a keyspace that keeps siblings).
     #[arg(long, value_name = "CONTEXT", conflicts_with = "data", value_parser = crate::values::context)]
     pub(crate) context: Option<Bytes>,
     #[command(flatten)]
@@ -251,22 +251,22 @@ pub(crate) struct Delete {
     as {\"more\": true, \"from\": KEY}, or \"until\" with --reverse."
 )]
 pub(crate) struct Scan {
-    /// The first key of interest.
+    /// Start key, inclusive.
     #[arg(long, value_name = "KEY", default_value = "", allow_negative_numbers = true)]
     pub(crate) from: String,
-    /// The first key not of interest; empty for no end.
+    /// End key, exclusive; empty for no limit.
     #[arg(long, value_name = "KEY", default_value = "", allow_negative_numbers = true)]
     pub(crate) until: String,
-    /// Only keys that begin like this.
+    /// Only keys with this prefix.
     #[arg(long, value_name = "PREFIX", default_value = "", allow_negative_numbers = true)]
     pub(crate) prefix: String,
-    /// From the last key to the first (with --data).
+    /// Scan in descending key order (with --data).
     #[arg(long, requires = "data")]
     pub(crate) reverse: bool,
-    /// Most rows.
+    /// Maximum number of rows.
     #[arg(long, value_name = "N", default_value_t = 100)]
     pub(crate) limit: usize,
-    /// All rows, however many there are.
+    /// Return all rows.
     #[arg(long, conflicts_with = "limit")]
     pub(crate) all: bool,
     #[command(flatten)]
@@ -281,17 +281,17 @@ pub(crate) struct Scan {
     \"reason\": \"...\", ...}"
 )]
 pub(crate) struct Health {
-    /// The node to ask, as HOST:PORT.
+    /// The node to connect to.
     #[arg(long, value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub(crate) node: String,
-    /// How long the node may wait for the other replicas.
+    /// How long the node waits for the other replicas.
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
     pub(crate) timeout: Duration,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Ring {
-    /// Show for a key: hash -> token -> partition -> nodes.
+    /// Show a key's placement: hash -> token -> partition -> nodes.
     Explain(Explain),
 }
 
@@ -306,13 +306,13 @@ pub(crate) struct Explain {
     /// The key.
     #[arg(allow_negative_numbers = true)]
     pub(crate) key: String,
-    /// KEY is written in base64, as in key_base64 of --json output.
+    /// KEY is base64, as in the key_base64 field of --json output.
     #[arg(long)]
     pub(crate) key_base64: bool,
-    /// A node.yaml of the cluster.
+    /// The node.yaml of any node in the cluster.
     #[arg(long, value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
-    /// The node to ask, as HOST:PORT [env: STORMGLASS_NODE] [default: 127.0.0.1:7101].
+    /// The node to connect to [env: STORMGLASS_NODE] [default: 127.0.0.1:7101].
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) node: Option<String>,
 }
@@ -327,73 +327,72 @@ pub(crate) struct Explain {
     read-modify-writes\nWhat a workload reads is loaded first when it is not there. Values cannot be compressed unless \
     --compressible says so.")]
 pub(crate) struct Bench {
-    /// The nodes to ask, as HOST:PORT; give it several times to spread the clients over them [env: STORMGLASS_NODE]
-    /// [default: 127.0.0.1:7101].
+    /// A node to connect to; repeat to spread the clients over several nodes [env: STORMGLASS_NODE] [default: 127.0.0.1:7101].
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) node: Vec<String>,
-    /// How many operations in all; 10,000 unless --time is given.
+    /// Total number of operations; 10,000 unless --time is given.
     #[arg(long, value_name = "N")]
     pub(crate) operations: Option<u64>,
-    /// How long, instead of how many operations.
+    /// Run for this long instead of a fixed number of operations.
     #[arg(long, value_name = "TIME", value_parser = parse_duration, conflicts_with_all = ["operations", "verify"])]
     pub(crate) time: Option<Duration>,
-    /// Clients, each with one operation in flight.
+    /// Number of clients, each with one operation in flight.
     #[arg(long, value_name = "N", default_value_t = 16)]
     pub(crate) clients: u64,
-    /// Different keys. On nodes, 0 gives every write a key of its own; on a directory, 0 is 100,000.
+    /// Number of distinct keys. Against nodes, 0 gives every write a new key; with --data, 0 means 100,000.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) keys: u64,
-    /// Bytes of each value.
+    /// Value size in bytes.
     #[arg(long, value_name = "N", default_value_t = 100)]
     pub(crate) value_bytes: usize,
-    /// Reads in a hundred operations (needs --keys).
+    /// Percentage of operations that are reads (requires --keys).
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub(crate) reads: u8,
-    /// How many replicas must answer: one, quorum, local_quorum, all, or a number.
+    /// Consistency level: one, quorum, local_quorum, all, or a number.
     #[arg(long, value_name = "LEVEL", default_value = "quorum")]
     pub(crate) consistency: Level,
-    /// How long a node may try before it gives up.
+    /// Request timeout at the coordinator.
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
     pub(crate) timeout: Duration,
-    /// Note here every key that is sent, and every one that is acknowledged. On nodes, each key is its own (--keys 0).
+    /// Record every key sent and every key acknowledged in this file. Against nodes, requires unique keys (--keys 0).
     #[arg(long, value_name = "FILE")]
     pub(crate) acked: Option<PathBuf>,
-    /// Do not write: check that everything acknowledged in this file is there, and nothing that was never sent.
+    /// Instead of writing, check that every write acknowledged in this file exists, and that no unsent write does.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["acked", "history"])]
     pub(crate) verify: Option<PathBuf>,
-    /// Write the history of all operations as JSON lines, in the laboratory's format.
+    /// Write the operation history as JSON lines, in the format that `storm check` reads.
     #[arg(long, value_name = "FILE")]
     pub(crate) history: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) embedded: EmbeddedBench,
 }
 
-/// Load on a directory.
+/// Options for benchmarking a data directory.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "On a directory, with --data")]
 pub(crate) struct EmbeddedBench {
-    /// Work on this directory without a server; made when missing.
+    /// Use this data directory without a server; created if missing.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["node", "verify", "history", "reads"])]
     pub(crate) data: Option<PathBuf>,
-    /// What to do.
+    /// The workload to run.
     #[arg(long, value_name = "NAME", default_value = "fill-random", requires = "data")]
     pub(crate) workload: Workload,
-    /// Tasks, each with one operation in flight.
+    /// Number of tasks, each with one operation in flight.
     #[arg(long, value_name = "N", default_value_t = 1, requires = "data")]
     pub(crate) threads: u64,
-    /// Writes in a batch, in the fills and in overwrite.
+    /// Writes per batch, in the fill and overwrite workloads.
     #[arg(long, value_name = "N", default_value_t = 1, requires = "data")]
     pub(crate) batch: u64,
-    /// Keys that seek and workload e read behind the one they look for.
+    /// Keys to read after each seek, in the seek and e workloads.
     #[arg(long, value_name = "N", default_value_t = 10, requires = "data")]
     pub(crate) scan: u64,
-    /// How much of each value is the same byte, in percent.
+    /// Percentage of each value that is one repeated byte.
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=100), requires = "data")]
     pub(crate) compressible: u8,
-    /// Log segments go on in a new file at about this length.
+    /// Approximate size at which the WAL starts a new segment.
     #[arg(long, value_name = "SIZE", value_parser = parse_bytes, requires = "data")]
     pub(crate) segment: Option<usize>,
-    /// What the keys and values are drawn from.
+    /// Random seed for keys and values.
     #[arg(long, value_name = "N", default_value_t = 1, requires = "data")]
     pub(crate) seed: u64,
     #[command(flatten)]

@@ -1,9 +1,9 @@
-//! `stormglass cell`: rows of families, with versions by time.
+//! `stormglass cell`: timestamped cells in wide-column keyspaces.
 //!
 //! ```text
 //!   cell put station-7 readings:temperature 21.4       ok VERSION
 //!   cell get station-7 readings --latest 1             readings:temperature   2026-12-22T13:05:00.000000Z   21.4
-//!   cell scan --prefix station- --column readings      the same behind each row's key
+//!   cell scan --prefix station- --column readings      the same, preceded by the row key
 //! ```
 
 use std::collections::BTreeMap;
@@ -27,14 +27,14 @@ use crate::output::{Failed, harmless, is_unread, not_read, print, readable, say}
 use crate::scan::narrowed;
 use crate::values::{add_bytes, context, context_text, row_text, typed_key};
 
-/// Read and change cells of wide keyspaces.
+/// Read and write cells of wide-column keyspaces.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CellCommand {
-    /// Store a value in a column of a row, at a time.
+    /// Write a timestamped value to a column of a row.
     Put(PutCell),
-    /// Read cells of a row, the newest of each column first.
+    /// Read the cells of a row, newest first within each column.
     Get(GetCells),
-    /// Read cells of many rows in the order of their keys.
+    /// Read the cells of a range of rows, in key order.
     Scan(ScanCells),
     /// Delete a row, a family, a column, or one cell.
     Delete(DeleteCells),
@@ -57,35 +57,35 @@ pub(crate) struct PutCell {
     /// The value: at most 4 MiB.
     #[arg(allow_hyphen_values = true)]
     value: String,
-    /// When it is from; default: now, by this machine's clock.
+    /// The cell's timestamp [default: now, by this machine's clock].
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<u64>,
     #[command(flatten)]
     target: Target,
 }
 
-/// Which cells of the rows are read.
+/// Cell filters shared by `get` and `scan`.
 #[derive(Debug, Args)]
 struct Wanted {
     /// Only the newest N cells of each column.
     #[arg(long, value_name = "N")]
     latest: Option<u32>,
-    /// Only cells from this time on: a moment, an age such as 1h, or microseconds since 1970.
+    /// Only cells at or after this time: a timestamp, an age such as 1h, or microseconds since 1970.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     since: Option<u64>,
-    /// Only cells from before this time.
+    /// Only cells before this time.
     #[arg(long, value_name = "TIME", value_parser = moment)]
     before: Option<u64>,
-    /// Most cells.
+    /// Maximum number of cells.
     #[arg(long, value_name = "N", default_value_t = 100)]
     limit: usize,
-    /// All cells, however many there are.
+    /// Return all cells.
     #[arg(long, conflicts_with = "limit")]
     all: bool,
-    /// Go on where a read has ended that was cut.
+    /// Resume from the position printed by a read that reached its limit.
     #[arg(long, value_name = "PLACE", value_parser = place)]
     after: Option<Resume>,
-    /// Tell what each replica has read for it: cells, blocks, bytes.
+    /// Show how many cells, blocks and bytes each replica read.
     #[arg(long)]
     explain: bool,
 }
@@ -100,7 +100,7 @@ pub(crate) struct GetCells {
     /// The row's key.
     #[arg(allow_negative_numbers = true)]
     row: String,
-    /// FAMILY or FAMILY:QUALIFIER; without one, all columns.
+    /// FAMILY or FAMILY:QUALIFIER [default: all columns].
     #[arg(value_name = "COLUMN", value_parser = column)]
     columns: Vec<Column>,
     #[command(flatten)]
@@ -117,19 +117,19 @@ pub(crate) struct GetCells {
     in; otherwise each node reads its part of it."
 )]
 pub(crate) struct ScanCells {
-    /// The first row of interest.
+    /// Start row, inclusive.
     #[arg(long, value_name = "ROW", default_value = "", allow_negative_numbers = true)]
     from: String,
-    /// The first row not of interest; empty for no end.
+    /// End row, exclusive; empty for no limit.
     #[arg(long, value_name = "ROW", default_value = "", allow_negative_numbers = true)]
     until: String,
-    /// Only rows that begin like this.
+    /// Only rows with this prefix.
     #[arg(long, value_name = "PREFIX", default_value = "", allow_negative_numbers = true)]
     prefix: String,
-    /// FAMILY or FAMILY:QUALIFIER; may be given several times.
+    /// FAMILY or FAMILY:QUALIFIER; can be repeated.
     #[arg(long = "column", value_name = "COLUMN", value_parser = column)]
     columns: Vec<Column>,
-    /// From the last row to the first.
+    /// Scan in descending row order.
     #[arg(long)]
     reverse: bool,
     #[command(flatten)]
@@ -149,44 +149,44 @@ pub(crate) struct DeleteCells {
     /// The row's key.
     #[arg(allow_negative_numbers = true)]
     row: String,
-    /// FAMILY or FAMILY:QUALIFIER; without one, the whole row.
+    /// FAMILY or FAMILY:QUALIFIER [default: the whole row].
     #[arg(value_name = "COLUMN", value_parser = column)]
     column: Option<Column>,
-    /// Only the cell of this time.
+    /// Delete only the cell with this timestamp.
     #[arg(long, value_name = "TIME", value_parser = moment, requires = "column")]
     at: Option<u64>,
     #[command(flatten)]
     target: Target,
 }
 
-/// What makes a keyspace a wide one.
+/// The keyspace kind, and the options for wide-column keyspaces.
 #[derive(Debug, Args)]
 pub(crate) struct OfWide {
-    /// What its values are [default: kv].
+    /// The data model [default: kv].
     #[arg(long, value_enum)]
     kind: Option<KindName>,
-    /// A family of a wide keyspace, and what it keeps of each column: readings, or readings:versions=3,age=7d. May be given several times.
+    /// A column family of a wide keyspace, with optional retention per column: readings, or readings:versions=3,age=7d. Can be repeated.
     #[arg(long = "family", value_name = "NAME[:versions=N,age=TIME]", value_parser = family)]
     families: Vec<(String, Family)>,
-    /// Keep the rows in order, split at this row key; may be given several times, and is settled for ever. Rows that are written in order then
-    /// all go to one partition: `stormglass hot` shows it.
+    /// Partition by row range, with a split at this row key. Can be repeated; cannot be changed after creation. Sequential row keys then
+    /// all go to one partition, which `stormglass hot` shows.
     #[arg(long = "split", value_name = "ROW")]
     splits: Vec<String>,
 }
 
-/// What can be typed of kinds.
+/// The values of `--kind`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum KindName {
-    /// Any bytes.
+    /// Arbitrary bytes.
     Kv,
-    /// JSON, which is checked, patched and indexed. Writes are agreed on (`--conflict linearizable`) unless it says otherwise.
+    /// JSON documents, which can be validated, patched and indexed. Defaults to `--conflict linearizable`.
     Document,
-    /// Cells in rows of families, with versions by time: see `stormglass cell`.
+    /// Timestamped cells in rows and column families; see `stormglass cell`.
     Wide,
 }
 
 impl OfWide {
-    /// The kind of a new keyspace, if one was named.
+    /// The kind of a new keyspace; `None` for plain key-value.
     pub(crate) fn kind(&self) -> Result<Option<Kind>, Failed> {
         let Self { kind, splits, .. } = self;
         if *kind == Some(KindName::Wide) {
@@ -217,7 +217,7 @@ impl OfWide {
         Ok(())
     }
 
-    /// Families with what they keep.
+    /// The column families and their retention rules.
     pub(crate) fn families(&self) -> BTreeMap<String, Family> {
         self.families.iter().cloned().collect()
     }
@@ -251,7 +251,7 @@ pub(crate) fn column(text: &str) -> Result<Column, String> {
     Ok(Column { family: family.to_string(), qualifier })
 }
 
-/// The column of one cell.
+/// Parses the column of a single cell, which needs a qualifier.
 pub(crate) fn column_of_cell(text: &str) -> Result<Column, String> {
     column(text).and_then(|column| match column.qualifier {
         Some(_) => Ok(column),
@@ -259,7 +259,7 @@ pub(crate) fn column_of_cell(text: &str) -> Result<Column, String> {
     })
 }
 
-/// A moment in microseconds since 1970: as such, as text, or as how long ago it is.
+/// Parses microseconds since 1970, an RFC 3339 timestamp or an age into microseconds since 1970.
 pub(crate) fn moment(text: &str) -> Result<u64, String> {
     if let Ok(micros) = text.parse() {
         return Ok(micros);
@@ -279,13 +279,13 @@ pub(crate) fn place(text: &str) -> Result<Resume, String> {
     place.ok_or_else(|| format!("`{text}` is no place at which a read has ended"))
 }
 
-/// Where the next page begins, as text.
+/// Encodes the position of the next page for `--after`.
 pub(crate) fn place_text(place: &Resume) -> String {
     context_text(&place.to_bytes())
 }
 
 fn time_text(micros: u64) -> String {
-    // The calendar of the library ends in the year 9999.
+    // humantime cannot format dates after the year 9999.
     let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_micros(micros));
     match time.filter(|_| micros < 253_402_300_800_000_000) {
         Some(time) => humantime::format_rfc3339_micros(time).to_string(),
@@ -353,7 +353,7 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
     }
 }
 
-/// Prints the cells of a selection; returns how many there are.
+/// Prints the selected cells and returns their count.
 async fn read(
     selection: Selection,
     wanted: &Wanted,
@@ -414,7 +414,7 @@ fn tell(cost: &CellsCost, json: bool) {
     ));
 }
 
-/// What a replica has read, for programs.
+/// A replica's read cost as JSON.
 pub(crate) fn cost_json(cost: &CellsCost) -> Value {
     json!({
         "node": NodeId(cost.node as u16).to_string(), "looked_at": cost.looked_at, "sent": cost.sent, "skips": cost.skips,
@@ -422,7 +422,7 @@ pub(crate) fn cost_json(cost: &CellsCost) -> Value {
     })
 }
 
-/// A cell, for programs.
+/// A cell as JSON.
 pub(crate) fn cell_json(cell: &Cell) -> Value {
     let Cell { address: Address { row, family, qualifier, timestamp }, value } = cell;
     let mut fields = Map::new();

@@ -1,5 +1,5 @@
-//! get, put and delete through a node. Each connects, asks once and says honestly what came of it: nothing is retried, because
-//! only the user knows whether a write may be applied twice.
+//! `get`, `put` and `delete` through a node. Each connects, sends one request and reports the outcome. Nothing is retried, because only the
+//! user knows whether a write is safe to apply twice.
 
 use std::io::{IsTerminal, Read};
 use std::process::ExitCode;
@@ -21,7 +21,7 @@ pub(crate) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, F
     Ok(Client::new(world, node))
 }
 
-/// A client for the keys that are meant.
+/// A client for the target's node and keyspace.
 pub(crate) async fn connect_to(target: &Target) -> Result<Client<RealClusterWorld>, Failed> {
     Ok(connect(&target.node).await?.in_keyspace(&target.keyspace))
 }
@@ -57,7 +57,7 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// What was read of a key, for programs.
+/// A read result as JSON fields.
 pub(crate) fn read_fields(key: &[u8], read: &Values, report: Option<&ConsistencyReport>) -> Map<String, Value> {
     let mut fields = object_of_key(key);
     fields.insert("version".to_string(), read.version.map(|version| version.to_string()).into());
@@ -82,7 +82,7 @@ fn add_value(fields: &mut Map<String, Value>, value: Option<&[u8]>) {
     }
 }
 
-/// Prints what was read of a key as JSON; without a value the exit code is 1.
+/// Prints a read result as JSON. The exit code is 1 if the key has no value.
 pub(crate) fn print_read(mut fields: Map<String, Value>, value: Option<&[u8]>) -> ExitCode {
     add_value(&mut fields, value);
     print(&Value::Object(fields).to_string());
@@ -91,7 +91,7 @@ pub(crate) fn print_read(mut fields: Map<String, Value>, value: Option<&[u8]>) -
 
 pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let (key, value) = (typed_key(&put.key, put.target.key_base64)?, value_to_put(put)?);
-    // Refused here, so that no connection is needed to say so.
+    // Checked before connecting, so that the error needs no running node.
     cluster::limits::check_value(&value).map_err(|error| Failed::usage(error.to_string()))?;
     let mut client = connect_to(&put.target).await?;
     let context = put.context.clone().unwrap_or_default();
@@ -100,7 +100,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     written(completed, &key, &put.target, json)
 }
 
-/// Says what is wrong with the document that was just written, by the schema of its keyspace.
+/// Prints the schema validation warnings for the document just written.
 pub(crate) fn tell_warnings(client: &mut Client<RealClusterWorld>, json: bool) {
     for warning in client.take_warnings() {
         say(&if json { json!({ "warning": warning }).to_string() } else { format!("stormglass: warning: {warning}") });
@@ -111,7 +111,7 @@ pub(crate) fn tell_warnings(client: &mut Client<RealClusterWorld>, json: bool) {
 pub(crate) fn value_to_put(put: &Put) -> Result<Bytes, Failed> {
     let Some(file) = &put.file else { return Ok(Bytes::from(put.value.clone().unwrap_or_default())) };
     let mut value = Vec::new();
-    // One byte more than is allowed is enough to know that there is too much.
+    // Reading one byte past the limit is enough to detect an oversized value.
     let most = cluster::limits::MAX_VALUE_BYTES as u64 + 1;
     let read = if file.as_os_str() == "-" {
         std::io::stdin().lock().take(most).read_to_end(&mut value)

@@ -1,5 +1,5 @@
-//! What can be typed about the cluster as a whole: its members, its metadata, its keyspaces. Any node may be asked; whoever leads
-//! decides.
+//! Arguments of the `cluster`, `metadata` and `keyspace` commands.
+//! Any node accepts these requests; the metadata leader decides them.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -20,14 +20,14 @@ pub(crate) struct Asked {
     /// Any node of the cluster, as HOST:PORT.
     #[arg(long = "node", value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub(crate) address: String,
-    /// How long the cluster may take to answer.
+    /// How long to wait for the cluster to respond.
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_duration)]
     pub(crate) timeout: Duration,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
-    /// Found a cluster out of nodes that belong to none.
+    /// Initialize a cluster from nodes that do not belong to one yet.
     #[command(
         after_help = "Start every node with a node.yaml that says who it is, where its data is and where it listens:\n\n  \
         node: n1\n  data: ./data/n1\n  listen: 127.0.0.1:7101\n\nand then, once:\n\n  stormglass cluster init \
@@ -35,28 +35,28 @@ pub(crate) enum Cluster {
         is refused. Nodes that come later are added with `stormglass cluster add`."
     )]
     Init(Init),
-    /// Show the leader, and of each member its state and how much of the log it has.
+    /// Show the metadata leader, and each member's state and Raft log position.
     Status(Asked),
-    /// Make a node a member. It holds nothing until `stormglass cluster rebalance`.
+    /// Add a node to the cluster. It holds no data until `stormglass cluster rebalance`.
     Add(Add),
     /// Move data until every node holds its share.
     Rebalance(Rebalance),
-    /// Have a node hold more, or less, than the others: larger and smaller machines.
+    /// Set a node's weight, so that it holds more or less data than the others.
     #[command(
         after_help = "Nothing moves before `stormglass cluster rebalance`, whose --plan shows what would.\n\nExample:\n  stormglass cluster weigh \
         n4 200          # twice as much as a usual node"
     )]
     Weigh(Weigh),
-    /// Wait until a member that has lost its disk is taken back, which the cluster does by itself.
+    /// Wait until the cluster automatically readmits a member that lost its disk.
     Readmit(OfNode),
-    /// Give up what only the lost disk of a node had, so that transfers stop waiting for it. DATA LOSS.
+    /// Stop waiting for a node's lost disk. DATA LOSS: writes held only by that disk are discarded.
     #[command(
         after_help = "A rebuild or a move waits while too few replicas of a partition can be read, and `stormglass cluster status` names \
         the node. Bring its disk back if you can. Otherwise this command lets those partitions go on with the rows that survive; all \
         others are copied in full. The node must have a new disk, or be down.\n\nExample:\n  stormglass cluster accept-loss n3"
     )]
     AcceptLoss(OfNode),
-    /// Go on with one node's knowledge of members and settings when most voters are gone for good.
+    /// Force a new metadata quorum from one surviving node after permanent quorum loss. May lose recent metadata changes.
     #[command(
         after_help = "The metadata group changes nothing while most of its voters are away, and takes no lost disk back. If they will \
         return, wait. If their disks are lost, ask a node that still has its own: it goes on as the group, takes the others back with \
@@ -64,7 +64,7 @@ pub(crate) enum Cluster {
         Of nodes that were restored from backups, the one with the latest metadata goes on with those that are there."
     )]
     Recover(Asked),
-    /// Say in which zone a node is that holds nothing: replicas are spread over zones.
+    /// Set the zone of a node that holds no data. Replicas are spread across zones.
     #[command(
         after_help = "Nodes in one zone are likely to fail together. `eu/a` is the zone a of the data centre eu; `eu` is both. A zone decides \
         where data lives, so it is said when a cluster is founded, when a node is added, or here, of a node that holds \
@@ -72,22 +72,22 @@ pub(crate) enum Cluster {
         stormglass cluster zone n4 eu/b\n  stormglass cluster drain n4 --abort\n  stormglass cluster rebalance"
     )]
     Zone(Zone),
-    /// Tell the cluster where a member is reached now.
+    /// Change a member's address.
     #[command(
         after_help = "A member that comes back at another address says so itself, if the cluster knew it where it listened. Behind a \
         mapped port, or under a name that means another machine now, it needs this command.\n\nExample:\n  stormglass cluster move n3 \
         10.0.0.9:7101 --node 10.0.0.1:7101"
     )]
     Move(Move),
-    /// Take a node out: it votes no more, gets nothing new, and what it holds moves to the others.
+    /// Drain a node: it stops voting, receives no new partitions, and its data moves to other nodes.
     #[command(
         after_help = "The command returns at once; `stormglass cluster rebalance` waits until the data has moved.\n\nExample:\n  \
         stormglass cluster drain n3"
     )]
     Drain(Drain),
-    /// Remove a drained node. If it is down, rows that it has not handed over are given up.
+    /// Remove a drained node. If it is down, rows that it has not handed over are lost.
     Remove(OfNode),
-    /// Have a new node take the place of another one, which may be dead.
+    /// Replace a node, which may be down, with a new one.
     Replace(Replace),
     /// Change the replication factor of the default keyspace, and of keyspaces created later.
     #[command(
@@ -99,9 +99,9 @@ pub(crate) enum Cluster {
     /// Raise the cluster version once every node runs this build. Older builds cannot rejoin afterwards.
     #[command(after_help = "Example:\n  stormglass cluster upgrade\n\nExit code 1: some node runs an older build.")]
     Upgrade(Asked),
-    /// Make another voter the leader, as before a restart.
+    /// Transfer metadata leadership to another voter, for example before a restart.
     TransferLeader(OfNode),
-    /// Back up all nodes while they serve, each on its own machine.
+    /// Back up all nodes while they are running, each to its own machine.
     Backup(BackupCluster),
     /// Restore a backup into the data directories of stopped nodes, or into a running cluster.
     Restore(RestoreCluster),
@@ -126,13 +126,13 @@ pub(crate) struct BackupCluster {
 #[derive(Debug, Args)]
 #[command(after_help = crate::cluster_restore::HELP)]
 pub(crate) struct RestoreCluster {
-    /// The configurations of the nodes.
+    /// The configuration files of the nodes.
     #[arg(required_unless_present = "into", value_name = "CONFIG")]
     pub(crate) configs: Vec<PathBuf>,
-    /// The folder with a folder of backups for each node, as `serve --backups` had it; default: `backups` beside the data.
+    /// The folder with one backup folder per node, as given to `serve --backups` [default: `backups` next to the data directory].
     #[arg(long, value_name = "DIR")]
     pub(crate) backups: Option<PathBuf>,
-    /// Which; default: the latest complete one that all of these nodes have.
+    /// The backup to restore [default: the latest complete one that all of these nodes have].
     #[arg(long, value_name = "NUMBER")]
     pub(crate) backup: Option<u32>,
     /// Also restore a cluster backup that is INCOMPLETE. DATA LOSS: it may lack acknowledged writes.
@@ -144,19 +144,19 @@ pub(crate) struct RestoreCluster {
 
 #[derive(Debug, Args)]
 pub(crate) struct Init {
-    /// The first members, each with its address: n1=10.0.0.1:7101.
+    /// The initial members and their addresses, such as n1=10.0.0.1:7101.
     #[arg(required = true, value_name = "NODE=HOST:PORT", value_parser = parse_member)]
     pub(crate) members: Vec<(NodeId, String)>,
-    /// The zone of a member: n1=eu/a. Each key is in as many zones as there are; `stormglass cluster zone --help` says more.
+    /// A member's zone, such as n1=eu/a. Replicas are spread over as many zones as possible; see `stormglass cluster zone --help`.
     #[arg(long = "zone", value_name = "NODE=ZONE", value_parser = parse_zone)]
     pub(crate) zones: Vec<(NodeId, String)>,
-    /// Replicas of each key; 3, or as many as there are nodes.
+    /// Replication factor [default: 3, or the number of nodes if that is less].
     #[arg(long, value_name = "N")]
     pub(crate) replication: Option<usize>,
-    /// Equal arcs of the ring, a power of two; for ever.
+    /// Number of equal partitions of the ring; a power of two. Cannot be changed later.
     #[arg(long, value_name = "N", default_value_t = 64)]
     pub(crate) partitions: u32,
-    /// How long the nodes may take.
+    /// How long to wait for the nodes to respond.
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_duration)]
     pub(crate) timeout: Duration,
 }
@@ -172,7 +172,7 @@ fn parse_zone(text: &str) -> Result<(NodeId, String), String> {
     Ok((node.parse().map_err(|error| format!("{error}"))?, parse_zone_name(zone)?))
 }
 
-/// Empty for a zone of its own.
+/// An empty name puts the node in a zone of its own.
 fn parse_zone_name(name: &str) -> Result<String, String> {
     if name.is_empty() || cluster::ring::is_zone_name(name) {
         return Ok(name.to_string());
@@ -188,16 +188,16 @@ fn parse_zone_name(name: &str) -> Result<String, String> {
     does."
 )]
 pub(crate) struct Add {
-    /// Its name.
+    /// The new node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
-    /// Where it listens.
+    /// The new node's address, as HOST:PORT.
     #[arg(value_name = "ADDRESS")]
     pub(crate) listens: String,
-    /// Its zone, such as eu/a: `stormglass cluster zone --help` says what that means. Without it, one of its own.
+    /// The new node's zone, such as eu/a; see `stormglass cluster zone --help` [default: a zone of its own].
     #[arg(long, value_name = "ZONE", default_value = "", hide_default_value = true, value_parser = parse_zone_name)]
     pub(crate) zone: String,
-    /// Do not ask the node first: where only the cluster can reach it, and not this machine.
+    /// Skip the check of the new node. Use this if the cluster can reach it but this machine cannot.
     #[arg(long)]
     pub(crate) unchecked: bool,
     #[command(flatten)]
@@ -216,13 +216,13 @@ pub(crate) struct Rebalance {
     /// Only show what would move.
     #[arg(long, conflicts_with_all = ["pause", "stop", "detach"])]
     pub(crate) plan: bool,
-    /// Let what is on its way arrive, and begin nothing new.
+    /// Finish the moves in progress, and start no new ones.
     #[arg(long, conflicts_with_all = ["stop", "detach"])]
     pub(crate) pause: bool,
-    /// Leave what is on its way where it was, and begin nothing new.
+    /// Cancel the moves in progress, and start no new ones.
     #[arg(long, conflicts_with = "detach")]
     pub(crate) stop: bool,
-    /// Begin, and do not wait for the end.
+    /// Start the rebalance and return without waiting.
     #[arg(long)]
     pub(crate) detach: bool,
     #[command(flatten)]
@@ -237,16 +237,16 @@ pub(crate) struct Rebalance {
     cluster replace n2 n6 10.0.0.6:7101"
 )]
 pub(crate) struct Replace {
-    /// The node that leaves.
+    /// The node to remove.
     #[arg(value_name = "OLD")]
     pub(crate) old: NodeId,
-    /// The one that takes its place.
+    /// The replacement node.
     #[arg(value_name = "NEW")]
     pub(crate) new: NodeId,
-    /// Where that listens.
+    /// The replacement's address, as HOST:PORT.
     #[arg(value_name = "ADDRESS")]
     pub(crate) listens: String,
-    /// Do not ask the new node first: where only the cluster can reach it, and not this machine.
+    /// Skip the check of the new node. Use this if the cluster can reach it but this machine cannot.
     #[arg(long)]
     pub(crate) unchecked: bool,
     #[command(flatten)]
@@ -255,7 +255,7 @@ pub(crate) struct Replace {
 
 #[derive(Debug, Args)]
 pub(crate) struct OfNode {
-    /// Which.
+    /// The node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
     #[command(flatten)]
@@ -264,7 +264,7 @@ pub(crate) struct OfNode {
 
 #[derive(Debug, Args)]
 pub(crate) struct Replication {
-    /// Replicas of each key.
+    /// The new replication factor.
     #[arg(value_name = "N")]
     pub(crate) replication: usize,
     #[command(flatten)]
@@ -273,10 +273,10 @@ pub(crate) struct Replication {
 
 #[derive(Debug, Args)]
 pub(crate) struct Zone {
-    /// Which.
+    /// The node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
-    /// Such as eu/a; '' for one of its own.
+    /// The zone, such as eu/a; '' for a zone of its own.
     #[arg(value_name = "ZONE", value_parser = parse_zone_name)]
     pub(crate) zone: String,
     #[command(flatten)]
@@ -285,10 +285,10 @@ pub(crate) struct Zone {
 
 #[derive(Debug, Args)]
 pub(crate) struct Move {
-    /// Which.
+    /// The node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
-    /// Where the others reach it.
+    /// The address at which other nodes reach it, as HOST:PORT.
     #[arg(value_name = "ADDRESS")]
     pub(crate) to: String,
     #[command(flatten)]
@@ -297,10 +297,10 @@ pub(crate) struct Move {
 
 #[derive(Debug, Args)]
 pub(crate) struct Weigh {
-    /// Which.
+    /// The node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
-    /// How much it is to hold, in percent of a usual node: 100 is usual.
+    /// The weight, as a percentage of the default share (100).
     #[arg(value_name = "PERCENT")]
     pub(crate) percent: u32,
     #[command(flatten)]
@@ -309,10 +309,10 @@ pub(crate) struct Weigh {
 
 #[derive(Debug, Args)]
 pub(crate) struct Drain {
-    /// Which.
+    /// The node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
-    /// Keep it after all.
+    /// Cancel the drain and keep the node.
     #[arg(long)]
     pub(crate) abort: bool,
     #[command(flatten)]
@@ -321,22 +321,22 @@ pub(crate) struct Drain {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Metadata {
-    /// Print what all nodes agree on, as of every change before.
+    /// Print the cluster metadata, including all committed changes.
     Get(GetMetadata),
-    /// Change a setting of the whole cluster.
+    /// Change a cluster-wide setting.
     Set(Set),
-    /// Print what has changed, when, and in which epoch.
+    /// Print past metadata changes with their time and epoch.
     History(History),
-    /// Print changes as they are made, until interrupted.
+    /// Print metadata changes as they happen, until interrupted.
     Watch(History),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct GetMetadata {
-    /// Only names that begin like this: member/, placement, keyspace/, setting/.
+    /// Only names with this prefix, such as member/, placement, keyspace/ or setting/.
     #[arg(default_value = "")]
     pub(crate) prefix: String,
-    /// What the asked node has will do: it may be old, and is there without a leader, too.
+    /// Read the node's local copy, which may be out of date but is available without a leader.
     #[arg(long)]
     pub(crate) stale: bool,
     #[command(flatten)]
@@ -347,15 +347,15 @@ pub(crate) struct GetMetadata {
 #[command(after_help = "Examples:\n  stormglass metadata set motd 'back at noon'\n  stormglass metadata set owner me \
     --if-absent              # a lock, of those who agree on its name\n  stormglass metadata set owner --if-value me")]
 pub(crate) struct Set {
-    /// Its name.
+    /// The setting's name.
     pub(crate) name: String,
-    /// Its value; without one, the setting is removed.
+    /// The new value; omit it to remove the setting.
     #[arg(allow_negative_numbers = true)]
     pub(crate) value: Option<String>,
-    /// Only if there is none of that name.
+    /// Only if the setting does not exist.
     #[arg(long)]
     pub(crate) if_absent: bool,
-    /// Only if it has this value.
+    /// Only if the setting has this value.
     #[arg(long, value_name = "VALUE", conflicts_with = "if_absent")]
     pub(crate) if_value: Option<String>,
     #[command(flatten)]
@@ -364,7 +364,7 @@ pub(crate) struct Set {
 
 #[derive(Debug, Args)]
 pub(crate) struct History {
-    /// Only changes behind this entry.
+    /// Only changes after this Raft log index.
     #[arg(long, value_name = "ENTRY", default_value_t = 0)]
     pub(crate) after: u64,
     #[command(flatten)]
@@ -373,11 +373,11 @@ pub(crate) struct History {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Keyspace {
-    /// Make a keyspace. Its keys are apart from all others.
+    /// Create a keyspace: a separate namespace for keys.
     Create(OfKeyspace),
-    /// Give a keyspace other settings; what is left out stays as it is.
+    /// Change a keyspace's settings. Omitted options keep their values.
     Alter(OfKeyspace),
-    /// Remove a keyspace and all its keys. Its name can be used again while all nodes are up.
+    /// Drop a keyspace and all its keys. Reusing its name requires all nodes to be up.
     Drop(Named),
     /// Delete all keys of a keyspace, and keep its settings, indexes and schema.
     #[command(
@@ -385,22 +385,22 @@ pub(crate) enum Keyspace {
         truncate sessions"
     )]
     Truncate(Named),
-    /// List them.
+    /// List the keyspaces.
     List(Asked),
-    /// Make, drop and list the indexes of documents.
+    /// Create, drop and list secondary indexes on documents.
     #[command(subcommand)]
     Index(Indexes),
-    /// Give documents another shape while clients read and write them.
+    /// Change the structure of documents while clients read and write them.
     #[command(subcommand)]
     Migration(Migrations),
-    /// Hold documents against a schema.
+    /// Validate documents against a JSON Schema.
     #[command(subcommand)]
     Schema(Schemas),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Named {
-    /// Its name.
+    /// The keyspace's name.
     pub(crate) name: String,
     #[command(flatten)]
     pub(crate) asked: Asked,
@@ -408,20 +408,20 @@ pub(crate) struct Named {
 
 #[derive(Debug, Args)]
 pub(crate) struct OfKeyspace {
-    /// Its name.
+    /// The keyspace's name.
     pub(crate) name: String,
-    /// Replicas of each key [default: the cluster's]. `alter` waits until the data is copied.
+    /// Replication factor [default: the cluster's]. `alter` waits until the data is copied.
     #[arg(long, value_name = "N")]
     pub(crate) replication: Option<usize>,
-    /// How versions that do not know of each other are brought together [default: lww].
+    /// How concurrent writes are resolved [default: lww].
     #[arg(long, value_enum)]
     pub(crate) conflict: Option<Conflict>,
     #[command(flatten)]
     pub(crate) wide: crate::cells::OfWide,
-    /// The level of writes that name none [default: quorum].
+    /// Default consistency level for writes [default: quorum].
     #[arg(long, value_name = "LEVEL")]
     pub(crate) write: Option<String>,
-    /// The level of reads that name none [default: quorum].
+    /// Default consistency level for reads [default: quorum].
     #[arg(long, value_name = "LEVEL")]
     pub(crate) read: Option<String>,
     #[command(flatten)]
@@ -430,11 +430,11 @@ pub(crate) struct OfKeyspace {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Conflict {
-    /// The newest stamp wins.
+    /// Last write wins: the version with the highest timestamp is kept.
     Lww,
-    /// All are kept.
+    /// Concurrent versions are all kept as siblings.
     Siblings,
-    /// Writes of a key are agreed on, one after the other: `put` and `delete` take conditions, such as --if-absent.
+    /// Writes to a key are ordered by consensus; `put` and `delete` accept conditions such as --if-absent.
     Linearizable,
 }
 

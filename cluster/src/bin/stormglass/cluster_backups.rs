@@ -1,4 +1,4 @@
-//! Backups of a whole cluster, under one number, and back from them.
+//! Backup and offline restore of a whole cluster. All nodes use the same backup number.
 //!
 //! ```text
 //!   backup    connect to every member ─▶ `cluster::client::back_up_cluster` ─▶ the result of each node, and the coverage
@@ -137,7 +137,7 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
     Ok(ExitCode::SUCCESS)
 }
 
-/// What a node has backups of; its data directory must be free before anything is made.
+/// Lists a node's backups. Fails if its data directory is not empty, before anything is restored.
 async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed> {
     let config = load_config(file)?;
     if std::fs::read_dir(&config.data).is_ok_and(|mut entries| entries.next().is_some()) {
@@ -208,7 +208,7 @@ async fn require_one_backup(nodes: &[Restored], number: u32) -> Result<(), Faile
     Ok(())
 }
 
-/// The backup that was asked for, or the latest that all have.
+/// The requested backup, or the latest one that all nodes have.
 fn choose(nodes: &[Restored], wanted: Option<u32>) -> Result<u32, Failed> {
     let has_all = |number: &u32| nodes.iter().all(|node| node.numbers.contains(number));
     let number = match wanted {

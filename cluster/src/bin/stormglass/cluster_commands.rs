@@ -1,5 +1,5 @@
-//! The cluster as a whole: founding it, its members, its metadata, its keyspaces. Every step that takes long says on standard
-//! error what it waits for; results go to standard output.
+//! The `cluster` and `metadata` commands: initialization, status, membership and settings. Slow steps report what they are waiting for on
+//! standard error; results go to standard output.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -24,10 +24,10 @@ use crate::roster::Roster;
 use crate::wiring::dial;
 use crate::{cluster_backups, cluster_moving};
 
-/// Between two looks at something that takes its time.
+/// Polling interval.
 const LOOK: Duration = Duration::from_millis(20);
 
-/// What one node may take to say how it is, where others may be asked as well.
+/// Timeout of one status request, when it is one of several.
 const STATUS: Duration = Duration::from_secs(1);
 
 pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, Failed> {
@@ -117,7 +117,7 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
     }
 }
 
-/// One document of the metadata.
+/// Reads one metadata document.
 pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> Result<Option<T>, Failed> {
     let read = Request::Read { prefix: name.to_string(), after: String::new(), stale: false };
     match connect(&asked.address).await?.metadata(&read, asked.timeout).await? {
@@ -129,12 +129,12 @@ pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> 
     }
 }
 
-/// Makes a change and says which entry did.
+/// Commits a metadata change and prints its Raft log index.
 pub(crate) async fn change(command: Command, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     Ok(print_entry(commit(command, asked).await?, json))
 }
 
-/// Makes a change; returns its entry.
+/// Commits a metadata change and returns its Raft log index.
 pub(crate) async fn commit(command: Command, asked: &Asked) -> Result<u64, Failed> {
     match connect(&asked.address).await?.metadata(&Request::Change(command), asked.timeout).await? {
         Answer::Changed { index } => Ok(index),
@@ -170,7 +170,7 @@ async fn found(init: &Init, json: bool) -> Result<ExitCode, Failed> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Makes a cluster of nodes that belong to none, and waits for its leader; returns its number, and who leads.
+/// Initializes a cluster and waits for a leader. Returns the cluster id and the leader.
 pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> {
     let mut members = BTreeMap::new();
     for (node, address) in &init.members {
@@ -226,7 +226,7 @@ pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> 
     Ok((founding.cluster, leader))
 }
 
-/// Looks until there is something, or the time is up.
+/// Polls until `look` returns a value or the timeout expires.
 pub(crate) async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -> Option<T>) -> Option<T> {
     let until = tokio::time::Instant::now() + timeout;
     loop {
@@ -238,7 +238,7 @@ pub(crate) async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -
     }
 }
 
-/// Where members listen, as far as the asked node knows.
+/// The members according to the connected node's local metadata, which may be stale.
 pub(crate) async fn members(
     client: &mut Client<RealClusterWorld>,
     timeout: Duration,
@@ -257,7 +257,7 @@ async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
     let own = status_of(&mut client, asked.timeout).await?;
     let members = members(&mut client, asked.timeout).await?;
-    // What the leader knows of the others, only it can say; and each says for itself what it has applied, and how far its disk is.
+    // Query every node: only the leader knows the followers' log positions, and only each node its applied index and rebuild progress.
     let mut all: BTreeMap<NodeId, GroupStatus> = BTreeMap::new();
     let mut filling: BTreeMap<NodeId, String> = BTreeMap::new();
     let mut corruption: BTreeMap<NodeId, String> = BTreeMap::new();
@@ -294,7 +294,7 @@ async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let leads = leader.as_ref().map_or("nobody leads".to_string(), |leader| format!("{} leads", leader.node));
     print(&format!("cluster {:016x}, epoch {}, term {}: {leads}", seen.cluster, seen.epoch, seen.term));
     seen.elected.iter().for_each(|elected| print(&format!("last election: {elected}")));
-    // Where nobody speaks of zones, there is nothing to show.
+    // Omit the zone column if no member has a zone.
     let widest = members.values().map(|member| member.zone.len()).max().unwrap_or(0);
     let zone =
         |name: &str| if widest == 0 { String::new() } else { format!("{name:<width$}", width = widest.max(4) + 2) };
@@ -366,20 +366,20 @@ fn state(
 async fn add(add: &Add, json: bool) -> Result<ExitCode, Failed> {
     let Add { member, listens, zone, unchecked, asked } = add;
     let mut client = connect(&asked.address).await?;
-    // Of a member that there is already, the cluster says so.
+    // For an existing member, the cluster reports the error.
     if !members(&mut client, asked.timeout).await?.contains_key(member) {
         check_newcomer(&mut client, *member, listens, *unchecked, asked).await?;
     }
     change(added(*member, listens, zone), asked, json).await
 }
 
-/// What makes a node a member.
+/// The metadata command that adds a node.
 pub(crate) fn added(node: NodeId, address: &str, zone: &str) -> Command {
     let (address, zone) = (address.to_string(), zone.to_string());
     if zone.is_empty() { Command::AddNode { node, address } } else { Command::AddNodeInZone { node, address, zone } }
 }
 
-/// Refuses an address at which the node that is to be added does not answer, or belongs to another cluster.
+/// Fails unless the node to be added answers at `address`, runs a compatible build and belongs to no other cluster.
 pub(crate) async fn check_newcomer(
     client: &mut Client<RealClusterWorld>,
     node: NodeId,
@@ -419,7 +419,7 @@ pub(crate) async fn check_newcomer(
     }
 }
 
-/// Waits until the cluster has taken a node back with its new disk.
+/// Waits until the cluster has readmitted a node with its new disk.
 async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
     let members = members(&mut client, asked.timeout).await?;
@@ -445,7 +445,7 @@ async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fa
 
 async fn transfer(to: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
-    // Asked for twice, it is still done.
+    // Repeating the command succeeds.
     if status_of(&mut client, asked.timeout).await?.leader != Some(to) {
         client.metadata(&Request::Transfer { to }, asked.timeout).await?;
     }
@@ -458,7 +458,7 @@ async fn transfer(to: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fai
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints documents, a page after the other; returns how many.
+/// Prints metadata documents page by page and returns their count.
 pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Failed> {
     let mut client = connect(&get.asked.address).await?;
     let (mut after, mut printed) = (String::new(), 0);
@@ -469,7 +469,7 @@ pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Fa
         };
         let Some(last) = documents.keys().next_back().cloned() else { return Ok(printed) };
         for (name, document) in documents {
-            // Who was answered what is for retries alone.
+            // `client/` documents only deduplicate retries.
             if name.starts_with("client/") && !get.prefix.starts_with("client/") {
                 continue;
             }
@@ -484,7 +484,7 @@ pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Fa
     }
 }
 
-/// Prints the changes behind an entry; returns the last one.
+/// Prints the changes after a Raft log index and returns the last index.
 async fn history(
     client: &mut Client<RealClusterWorld>,
     after: u64,

@@ -110,7 +110,8 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
     Ok(ExitCode::SUCCESS)
 }
 
-/// Changes the factor of a keyspace, or the default one for an empty name, and waits until it is in effect; returns the entry.
+/// Changes the replication factor of a keyspace (the default one for an empty name) and waits until it is in effect. Returns the Raft log
+/// index.
 pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Asked) -> Result<u64, Failed> {
     if replication == 0 {
         return Err(Failed::usage("each key needs at least one replica"));
@@ -140,7 +141,7 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
     }
 }
 
-/// Accepts the loss, and follows the node's rebuild for as long as it makes progress; returns the entry.
+/// Accepts the loss, and follows the node's rebuild for as long as it makes progress. Returns the Raft log index.
 pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
     let is_upgraded = is_upgraded(asked).await?;
     let entry = commit(Command::AcceptLoss { node }, asked).await?;
@@ -163,7 +164,7 @@ pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Fail
     Ok(entry)
 }
 
-/// Removes a drained node: after its hand-over if it runs, at once if it is down. Returns the entry.
+/// Removes a drained node: after its hand-over if it is running, at once if it is down. Returns the Raft log index.
 pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
     let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
     loop {

@@ -1,9 +1,9 @@
-//! Moving data to where it belongs: what would move, and what does.
+//! `cluster rebalance` and `cluster replace`: planning data movement and following its progress.
 //!
 //! ```text
-//!   rebalance --plan   the documents of the placement ─▶ who gets how many replicas, and what they measure
-//!   rebalance          the group moves partitions, a few at a time ─▶ how far that is, until every node holds its share
-//!   replace n2 n6      add n6 ─▶ drain n2 ─▶ until it holds nothing ─▶ remove n2
+//!   rebalance --plan   placement metadata ─▶ replicas that each node gains and loses, and their size
+//!   rebalance          the metadata group moves a few partitions at a time ─▶ progress, until every node holds its share
+//!   replace n2 n6      add n6 ─▶ drain n2 ─▶ wait until it is empty ─▶ remove n2
 //! ```
 
 use std::collections::BTreeMap;
@@ -24,10 +24,10 @@ use crate::cluster_commands::{added, change, check_newcomer, members, wait_for};
 use crate::cluster_durability::{Ticker, remove};
 use crate::output::{Failed, print, say, size};
 
-/// Between two looks at how far it is.
+/// Polling interval.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// How long a node that was added may take to answer the cluster.
+/// How long a newly added node may take to contact the cluster.
 const MEETING: Duration = Duration::from_secs(10);
 
 pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitCode, Failed> {
@@ -54,7 +54,7 @@ pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitC
     follow(&mut client, asked, json).await
 }
 
-/// Takes a node out, dead or alive, and another one in: what the first held goes to the second.
+/// Replaces a node, up or down, with a new one that takes over its partitions.
 pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, Failed> {
     let Replace { old, new, listens, unchecked, asked } = replace;
     let mut client = connect(&asked.address).await?;
@@ -62,10 +62,10 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     if !before.contains_key(old) {
         return Err(Failed::usage(format!("{old} is not a member: see `stormglass cluster status`")));
     }
-    // Interrupted and asked for again, it goes on.
+    // Repeating an interrupted command resumes it.
     if !before.contains_key(new) {
         check_newcomer(&mut client, *new, listens, *unchecked, asked).await?;
-        // Where the old one was.
+        // The new node joins the old node's zone.
         let add = added(*new, listens, &before[old].zone);
         client.metadata(&Request::Change(add), asked.timeout).await?;
         say(&format!("{new} is a member, and is waited for"));
@@ -108,13 +108,13 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     Ok(ExitCode::SUCCESS)
 }
 
-/// What nodes say of what they hold.
+/// Data sizes and streaming rate, as reported by the nodes.
 #[derive(Default)]
 struct Holdings {
-    /// Of one replica of one partition, on average.
+    /// Average size of one partition replica.
     bytes: f64,
     rows: f64,
-    /// How fast data has come to the slowest node that knows; 0 when none does.
+    /// The lowest streaming rate that any node has measured; 0 if none has.
     bytes_per_second: f64,
 }
 
@@ -144,7 +144,7 @@ async fn show(
 ) -> Result<ExitCode, Failed> {
     let Holdings { bytes, rows, bytes_per_second } = holdings(client, asked).await?;
     let copied: usize = planned.nodes.values().map(|node| node.arrive).sum();
-    // Nodes are filled at the same time: whoever gets most takes longest.
+    // Nodes stream in parallel, so the one that receives the most determines the duration.
     let most = planned.nodes.values().map(|node| node.arrive).max().unwrap_or(0) as f64 * bytes;
     let seconds = (bytes_per_second > 0.0).then(|| (most / bytes_per_second).ceil() as u64);
     let (bytes, rows) = ((bytes * copied as f64) as u64, (rows * copied as f64) as u64);
@@ -185,7 +185,7 @@ async fn show(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Shows how far it is until nothing is left to move, or somebody pauses it.
+/// Shows progress until the rebalance finishes or is paused.
 async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let is_shown = !json && std::io::stderr().is_terminal();
     let bar = if is_shown { ProgressBar::new(0) } else { ProgressBar::hidden() };
@@ -226,7 +226,7 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
     }
 }
 
-/// Says so where nothing moves away from a node that was just told to leave.
+/// Warns if data movement is paused, because a drain then makes no progress.
 pub(crate) async fn warn_if_paused(asked: &Asked) {
     let Ok(mut client) = connect(&asked.address).await else { return };
     if client.topology(asked.timeout, true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
@@ -234,7 +234,7 @@ pub(crate) async fn warn_if_paused(asked: &Asked) {
     }
 }
 
-/// Who is being filled, and what it waits for.
+/// One line with the progress of every node that is receiving partitions.
 pub(crate) async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<String, Failed> {
     let mut all = Vec::new();
     for (node, member) in members(client, asked.timeout).await? {

@@ -1,4 +1,4 @@
-//! `put` and `delete` on a condition: of two that change the same value one is told so.
+//! Conditional `put` and `delete` (compare-and-set): of two conflicting writes, one fails.
 //!
 //! ```text
 //!   put leader n1 --if-absent             ok 1790000000.123456+0@n2                                        exit code 0
@@ -19,12 +19,11 @@ use crate::client_commands::{connect_to, show_report, tell_warnings, value_to_pu
 use crate::output::{Failed, print, readable, report_json};
 use crate::values::{add_bytes, object_of_key, typed_key};
 
-/// What must hold of a key that is there.
+/// Conditions on an existing key.
 #[derive(Debug, Clone, Args)]
 #[group(id = "conditions", multiple = false)]
 pub(crate) struct Conditions {
-    /// Only if this is still the key's version, as get --json, put and delete show it: nobody has written since. For keyspaces made with
-    /// --conflict linearizable.
+    /// Only if the key still has this version, as printed by get --json, put and delete. Requires a keyspace with --conflict linearizable.
     #[arg(long, value_name = "VERSION", conflicts_with_all = ["data", "context"])]
     if_version: Option<Stamp>,
     /// Only if the key has this value.
@@ -32,10 +31,10 @@ pub(crate) struct Conditions {
     if_value: Option<String>,
 }
 
-/// The same for a put, which may also want a new key.
+/// Conditions for a put, which can also require the key to be absent.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct OfPut {
-    /// Only if the key has no value. For keyspaces made with --conflict linearizable.
+    /// Only if the key has no value. Requires a keyspace with --conflict linearizable.
     #[arg(long, conflicts_with_all = ["data", "context", "conditions"])]
     if_absent: bool,
     #[command(flatten)]
@@ -57,7 +56,7 @@ impl OfPut {
 
 pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let (key, value) = (typed_key(&put.key, put.target.key_base64)?, value_to_put(put)?);
-    // Refused here, so that no connection is needed to say so.
+    // Checked before connecting, so that the error needs no running node.
     cluster::limits::check_value(&value).map_err(|error| Failed::usage(error.to_string()))?;
     let (mut client, target) = (connect_to(&put.target).await?, &put.target);
     let condition = put.condition.condition();

@@ -1,8 +1,8 @@
-//! `stormglass document`: JSON values, and changes of a part of them.
+//! `stormglass document`: reads, writes and patches of JSON documents.
 //!
 //! ```text
-//!   document put ada '{"name": "Ada", "visits": 1}'      what is no JSON is refused, and comes back as it was written
-//!   document patch ada --merge '{"visits": 2}'           ok VERSION; with --report what that cost
+//!   document put ada '{"name": "Ada", "visits": 1}'      rejects invalid JSON; reads return the same bytes
+//!   document patch ada --merge '{"visits": 2}'           ok VERSION; --report adds the cost
 //! ```
 
 use std::process::ExitCode;
@@ -25,15 +25,15 @@ use crate::{client_commands, conditions};
 /// Read and change documents.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Document {
-    /// Read a document: it comes back as it was written.
+    /// Read a document exactly as it was written.
     Get(Get),
-    /// Store a document under a key, in the place of what was there.
+    /// Store a document under a key, replacing any existing one.
     Put(Put),
-    /// Change a part of a document, atomically, whoever else changes it.
+    /// Change part of a document atomically, even with concurrent writers.
     Patch(PatchDocument),
     /// Delete a document.
     Delete(Delete),
-    /// Find documents by a value in them, through an index.
+    /// Find documents by a field's value, using an index.
     Query(QueryDocuments),
 }
 
@@ -48,13 +48,13 @@ pub(crate) struct PatchDocument {
     /// The document's key.
     #[arg(allow_negative_numbers = true)]
     key: String,
-    /// The operations, as JSON.
+    /// JSON Patch operations.
     #[arg(required_unless_present = "merge")]
     operations: Option<String>,
-    /// A document with what changes, in the place of operations.
+    /// A JSON Merge Patch to apply instead of operations.
     #[arg(long, value_name = "JSON", conflicts_with = "operations")]
     merge: Option<String>,
-    /// Only if this is still the document's version.
+    /// Only if the document still has this version.
     #[arg(long, value_name = "VERSION")]
     if_version: Option<Stamp>,
     #[command(flatten)]
@@ -73,7 +73,7 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
     match command {
         Document::Get(get) => client_commands::get(&get, json).await,
         Document::Put(put) => {
-            // Read once: standard input has it only the first time.
+            // Standard input can be read only once.
             let document = value_to_put(&put)?;
             check(&document).map_err(|error| Failed::usage(error.to_string()))?;
             let document = String::from_utf8(document.to_vec()).expect("what was checked is text");
@@ -133,7 +133,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
     }
 }
 
-/// What changing a part has cost, for programs: documents are written whole.
+/// The cost of a patch as JSON. The whole document is rewritten.
 pub(crate) fn cost(patch: &Patch, document: &Bytes, begun_again: u32) -> Value {
     json!({ "bytes_asked": patch.bytes(), "bytes_written": document.len(), "begun_again": begun_again })
 }

@@ -1,5 +1,5 @@
-//! get, put and delete on a directory, without a server; explain, statistics, flush and compact on one of any owner.
-//! Each opens the engine, does one thing, and closes it so that the next one has nothing to recover.
+//! Commands that work on a directory without a server: `get`, `put` and `delete` on an embedded database, and `explain`, `statistics`,
+//! `flush` and `compact` on a node's directory too. Each closes the engine cleanly, so the next needs no recovery.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -60,7 +60,7 @@ pub(crate) async fn delete(data: &Path, delete: &Delete, json: bool) -> Result<E
     written(&key, json)
 }
 
-/// The key that was typed, if there can be such a one.
+/// Parses and validates a key argument.
 fn checked_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
     let key = typed_key(text, is_base64)?;
     cluster::limits::check_key(&key).map_err(|error| Failed::usage(error.to_string()))?;
@@ -72,7 +72,7 @@ fn written(key: &[u8], json: bool) -> Result<ExitCode, Failed> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Opens a directory of whatever owner for reading, beside whoever has it open.
+/// Opens an embedded database's or a node's directory read-only, even if another process has it open.
 async fn look(data: &Path, engine: &EngineArguments) -> Result<Db<RealWorld>, Failed> {
     let (db, _) = Db::open_read_only(RealWorld::new(), data, engine.options(false)).await?;
     Ok(db)
@@ -92,7 +92,7 @@ pub(crate) async fn explain(explain: &ExplainKey, json: bool) -> Result<ExitCode
 }
 
 pub(crate) async fn flush(flush: &Maintain, json: bool) -> Result<ExitCode, Failed> {
-    // Only what was asked for: nothing is merged on the way.
+    // Flush only; do not compact.
     let options = Options { compaction_jobs: 0, ..flush.engine.options(false) };
     let (db, _) = Db::open(RealWorld::new(), &flush.data, options).await?;
     db.flush().await?;
@@ -105,7 +105,7 @@ pub(crate) async fn compact(compact: &Maintain, json: bool) -> Result<ExitCode, 
     tidied(&db, json).await
 }
 
-/// Closes, and tells what was written for it.
+/// Closes the database and prints what was flushed and compacted.
 async fn tidied(db: &Db<RealWorld>, json: bool) -> Result<ExitCode, Failed> {
     db.close().await?;
     let statistics = db.statistics();
@@ -136,7 +136,7 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
     let strategy = wanted.engine.options(false).strategy;
     let tree = match engine::inspect::tree(world.disk(), &wanted.data, &strategy, wanted.count, readable).await {
         Ok(tree) => Some(tree),
-        // A directory of the first format has a log and nothing else.
+        // A directory in the first format has only a WAL.
         Err(engine::Error::NotThis { .. }) => None,
         Err(error) => return Err(checked(error)),
     };
@@ -180,7 +180,7 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
     Ok(ExitCode::SUCCESS)
 }
 
-/// Reads every key in order, and up to ten thousand of them once more one by one; returns how many there are.
+/// Scans all keys, then reads an evenly spaced sample of fewer than 20,000 with point reads. Returns the key count.
 async fn read_everything(db: &Db<RealWorld>) -> Result<u64, Failed> {
     const SAMPLED: u64 = 10_000;
     let (mut rows, mut sample) = (0, Vec::new());

@@ -1,8 +1,8 @@
-//! How an embedded engine is opened, as it can be typed: one set of options for every command that opens a directory.
+//! Engine options, shared by every command that opens a data directory.
 //!
 //! ```text
 //!   --strategy leveled            the defaults of a strategy
-//!   --strategy tiered,runs=6      one field of it changed: the names and units are those of the engine's documentation
+//!   --strategy tiered,runs=6      overrides one field; names and units are as in the engine's documentation
 //!   --memory 256MiB               bytes, or KiB, MiB, GiB
 //! ```
 
@@ -11,7 +11,7 @@ use cluster::config::parse_durability;
 use engine::compaction::Strategy;
 use engine::{CachePolicy, Compression, Durability, Options};
 
-/// How blocks are compressed.
+/// Block compression algorithm.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum CompressionName {
     None,
@@ -19,42 +19,42 @@ pub(crate) enum CompressionName {
     Zstd,
 }
 
-/// How the block cache chooses what to keep.
+/// Block cache eviction policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum CacheName {
     S3Fifo,
     Lru,
 }
 
-/// How the engine is opened. What is not said keeps the engine's default.
+/// Engine options. Omitted options keep the engine's defaults.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Engine, with --data")]
 pub(crate) struct EngineArguments {
-    /// leveled, tiered, lazy-leveled or fifo; fields may follow, as in leveled,fanout=8,table_bytes=33554432.
+    /// Compaction strategy: leveled, tiered, lazy-leveled or fifo, with optional fields, as in leveled,fanout=8,table_bytes=33554432.
     #[arg(long, requires = "data", value_name = "NAME", value_parser = parse_strategy)]
     pub(crate) strategy: Option<Strategy>,
-    /// Memory for memtables, cache, filters and indexes together.
+    /// Total memory budget for memtables, block cache, filters and indexes.
     #[arg(long, requires = "data", value_name = "SIZE", value_parser = parse_bytes)]
     pub(crate) memory: Option<usize>,
-    /// Memory at which a memtable is written to a table.
+    /// Size at which a memtable is flushed.
     #[arg(long, requires = "data", value_name = "SIZE", value_parser = parse_bytes)]
     pub(crate) memtable: Option<usize>,
-    /// Uncompressed bytes of a data block.
+    /// Uncompressed size of a data block.
     #[arg(long, requires = "data", value_name = "SIZE", value_parser = parse_bytes)]
     pub(crate) block: Option<usize>,
-    /// How blocks are compressed.
+    /// Block compression algorithm.
     #[arg(long, requires = "data", value_name = "NAME")]
     pub(crate) compression: Option<CompressionName>,
-    /// Bits of filter a key, such as 10 or 7.5; 0 for no filters.
+    /// Filter bits per key, such as 10 or 7.5; 0 disables filters.
     #[arg(long, requires = "data", value_name = "BITS", value_parser = parse_bits)]
     pub(crate) filter_bits: Option<u32>,
-    /// How the block cache chooses what to keep.
+    /// Block cache eviction policy.
     #[arg(long, requires = "data", value_name = "NAME")]
     pub(crate) cache: Option<CacheName>,
-    /// When a write is on the disk: always, "interval 10ms", none.
+    /// When the WAL is synced: always, "interval 10ms" or none.
     #[arg(long, requires = "data", value_name = "WHEN", value_parser = parse_durability)]
     pub(crate) durability: Option<Durability>,
-    /// Compactions that run at once; 0 for none but what compact asks for.
+    /// Maximum concurrent compactions; 0 disables automatic compaction.
     #[arg(long, requires = "data", value_name = "N")]
     pub(crate) compaction_jobs: Option<usize>,
 }
@@ -64,7 +64,7 @@ impl EngineArguments {
     pub(crate) fn options(&self, create_if_missing: bool) -> Options {
         let default = Options::default();
         let memtable_bytes = self.memtable.unwrap_or(default.memtable_bytes);
-        // A small memory alone is enough to say: the memtable then takes a quarter, as it does by default.
+        // With only `--memory`, cap the memtable at a quarter of it, which is the default ratio.
         let memtable_bytes = match (self.memory, self.memtable) {
             (Some(memory), None) => memtable_bytes.min(memory / 4),
             _ => memtable_bytes,
@@ -94,7 +94,7 @@ impl EngineArguments {
     }
 }
 
-/// Reads a strategy's name, and fields of it behind commas.
+/// Parses a strategy name followed by comma-separated fields.
 pub(crate) fn parse_strategy(text: &str) -> Result<Strategy, String> {
     let mut parts = text.split(',').map(str::trim);
     let kind = parts.next().unwrap_or_default().replace('-', "_");
@@ -117,7 +117,7 @@ pub(crate) fn parse_bytes(text: &str) -> Result<usize, String> {
     usize::try_from(engine::quantity::bytes(text)?).map_err(|_| format!("`{text}` is more than there can be"))
 }
 
-/// Reads bits a key, as thousandths.
+/// Parses bits per key into thousandths of a bit.
 fn parse_bits(text: &str) -> Result<u32, String> {
     let wrong = || format!("`{text}` is not a number of bits between 0 and 32, with at most three decimals");
     let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));

@@ -1,5 +1,5 @@
-//! `stormglass status` and `stormglass health`: what a node says of itself. Of both, the exit code says whether it can write:
-//! 0 it can, 1 it cannot, 3 no node answers.
+//! `stormglass status` and `stormglass health`: a node's report on itself.
+//! For both, the exit code is 0 if the node can write, 1 if it cannot and 3 if it does not respond.
 
 use std::process::ExitCode;
 
@@ -9,7 +9,6 @@ use crate::arguments::Health;
 use crate::client_commands::connect;
 use crate::output::{Failed, print, say};
 
-/// What a node has answered.
 struct Answer {
     facts: Vec<(String, String)>,
 }
@@ -37,7 +36,7 @@ pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Faile
     Ok(answer.conclude(json))
 }
 
-/// A node that is asked and says nothing is as good as none: no question can have changed anything.
+/// A timeout gives exit code 3, not 4, because the request changes nothing.
 async fn ask(asked: &Health) -> Result<Answer, Failed> {
     let mut client = connect(&asked.node).await?;
     let facts = client.health(asked.timeout).await.map_err(|failure| {
@@ -51,7 +50,7 @@ impl Answer {
         self.facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
     }
 
-    /// Why the node cannot write, if it cannot. A node of an older build says only how its engine is.
+    /// Why the node cannot write, if it cannot. Older builds report only the engine state.
     fn obstacle(&self) -> Option<&str> {
         match self.fact("can_write") {
             Some("yes") => None,
@@ -60,7 +59,7 @@ impl Answer {
         }
     }
 
-    /// The exit code; people get the reason, programs have it in their object.
+    /// Returns the exit code, and prints the reason unless the JSON output already has it.
     fn conclude(&self, json: bool) -> ExitCode {
         let Some(obstacle) = self.obstacle() else { return ExitCode::SUCCESS };
         if !json {

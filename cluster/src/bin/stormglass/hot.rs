@@ -1,8 +1,8 @@
-//! `stormglass hot`: the keys and partitions that clients ask for most, through all nodes, and what can be done about it.
+//! `stormglass hot`: the most requested keys and partitions across all nodes, with advice.
 //!
 //! ```text
-//!   every member: what did you count? ─▶ summed up, as requests a second ─▶ the highest, and their part of all
-//!                                                                        ╰▶ a keyspace as a picture: ▁▁▂▁█▁▁▁, or SVG
+//!   sampled counts of each member ─▶ summed as requests per second ─▶ the highest rates and their shares
+//!                                                                  ╰▶ a chart per keyspace: ▁▁▂▁█▁▁▁, or SVG
 //! ```
 
 use std::collections::BTreeMap;
@@ -22,23 +22,23 @@ use crate::cluster_commands::members;
 use crate::output::{Failed, print, readable, wrapped};
 use crate::values::object_of_key;
 
-/// Lines of each kind.
+/// Maximum rows per table.
 const SHOWN: usize = 10;
 
-/// A key with less than this share of all requests is not worth a line.
+/// Keys below this share of all requests are not listed.
 const SHARE_LEAST: f64 = 0.005;
 
-/// A key with more than this share is worth a word.
+/// Keys above this share get advice.
 const SHARE_HOT: f64 = 0.05;
 
-/// A partition with more than this share of the requests of its keyspace, and so many times what would be even, is worth one, too.
+/// A partition gets advice if its share of its keyspace's requests exceeds both this and `TIMES_EVEN_HOT` times an even share.
 const PARTITION_SHARE_HOT: f64 = 0.25;
 const TIMES_EVEN_HOT: f64 = 4.0;
 
-/// Partitions in one letter of a strip, at least.
+/// Maximum width of a sparkline, in characters.
 const STRIP_LETTERS: usize = 64;
 
-/// Fewer requests say nothing.
+/// Minimum number of samples for a meaningful report.
 const COUNTED_LEAST: u64 = 100;
 
 #[derive(Debug, Args)]
@@ -48,14 +48,14 @@ const COUNTED_LEAST: u64 = 100;
     .keys\n  stormglass hot --svg hot.svg      # requests of each partition, as a picture"
 )]
 pub(crate) struct Hot {
-    /// Draw the partitions of each keyspace into this file.
+    /// Write an SVG chart of each keyspace's partitions to this file.
     #[arg(long, value_name = "FILE")]
     svg: Option<PathBuf>,
     #[command(flatten)]
     asked: Asked,
 }
 
-/// Requests a second of a key or partition.
+/// Requests per second for a key or partition.
 #[derive(Debug, Clone, Copy, Default)]
 struct Rate {
     reads: f64,
@@ -68,7 +68,7 @@ impl Rate {
     }
 }
 
-/// What all nodes counted.
+/// The combined counts of all nodes.
 #[derive(Default)]
 struct Seen {
     all: f64,
@@ -94,7 +94,7 @@ impl Seen {
     }
 }
 
-/// The highest, as many as are shown.
+/// The `SHOWN` highest rates.
 fn highest<K: Clone + Ord>(rates: &BTreeMap<K, Rate>) -> Vec<(K, Rate)> {
     let mut rates: Vec<(K, Rate)> = rates.iter().map(|(of, rate)| (of.clone(), *rate)).collect();
     rates.sort_by(|one, other| other.1.all().total_cmp(&one.1.all()).then_with(|| one.0.cmp(&other.0)));
@@ -221,7 +221,7 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Of each keyspace the requests a second of all partitions, in their order.
+/// Requests per second of each partition, in partition order, by keyspace.
 fn strips(seen: &Seen, partitions: usize) -> BTreeMap<String, Vec<f64>> {
     let mut strips: BTreeMap<String, Vec<f64>> = BTreeMap::new();
     for ((keyspace, partition), rate) in &seen.partitions {
@@ -233,7 +233,7 @@ fn strips(seen: &Seen, partitions: usize) -> BTreeMap<String, Vec<f64>> {
     strips
 }
 
-/// One letter for each partition, or for as many neighbours as it takes.
+/// A sparkline with one character per partition or group of adjacent partitions.
 fn strip(rates: &[f64]) -> String {
     const HEIGHTS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
     let sums: Vec<f64> =
@@ -242,7 +242,7 @@ fn strip(rates: &[f64]) -> String {
     sums.iter().map(|sum| HEIGHTS[(sum / most * 7.0).ceil() as usize]).collect()
 }
 
-/// Bars for the partitions of each keyspace, all of one scale within it.
+/// An SVG bar chart of the partitions, scaled per keyspace.
 fn picture(strips: &BTreeMap<String, Vec<f64>>) -> String {
     const WIDTH: f64 = 640.0;
     const HEIGHT: f64 = 100.0;

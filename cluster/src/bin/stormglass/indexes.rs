@@ -1,8 +1,8 @@
-//! `stormglass keyspace index`: make, drop and look at the indexes of a keyspace of documents.
+//! `stormglass keyspace index`: creates, drops and lists the indexes of a document keyspace.
 //!
 //! ```text
 //!   create people by-city --on address.city     waits until every node has built it
-//!   list people                                 what each costs (all nodes together), and whether anybody asks it
+//!   list people                                 the write overhead and usage of each, summed over all nodes
 //! ```
 
 use std::collections::BTreeMap;
@@ -23,16 +23,16 @@ use crate::cluster_commands::change;
 use crate::output::{Failed, is_unread, print, say, size};
 use crate::repairing::{Clients, nodes};
 
-/// Between two looks at how far the nodes are.
+/// Polling interval.
 const LOOK: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Indexes {
-    /// Make an index, and wait until every node has built it. Clients read and write meanwhile.
+    /// Create an index and wait until every node has built it. Reads and writes continue meanwhile.
     Create(Create),
     /// Drop an index.
     Drop(OfIndex),
-    /// List the indexes of a keyspace: what they cost, and how often they are asked.
+    /// List a keyspace's indexes with their write overhead and usage.
     List(List),
 }
 
@@ -45,23 +45,23 @@ pub(crate) enum Indexes {
 pub(crate) struct Create {
     #[command(flatten)]
     of: OfIndex,
-    /// The path of the value: address.city, or /address/city where a name has dots.
+    /// The path of the field: address.city, or /address/city if a name contains dots.
     #[arg(long, value_name = "PATH")]
     on: String,
-    /// Find ranges too, in order. Entries are as long as the values then.
+    /// Also support ordered range queries. Index entries are then as long as the values.
     #[arg(long)]
     range: bool,
     /// Index each element of the arrays on the path.
     #[arg(long)]
     each: bool,
-    /// Return at once: queries are refused until enough nodes have built it.
+    /// Return immediately. Queries are rejected until enough nodes have built the index.
     #[arg(long)]
     no_wait: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct OfIndex {
-    /// The keyspace, made with `--kind document`.
+    /// A keyspace created with `--kind document`.
     keyspace: String,
     /// The name of the index.
     name: String,
@@ -97,7 +97,7 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
     }
 }
 
-/// Waits until every node that answers has built an index.
+/// Waits until every reachable node has built the index.
 async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
     let (mut nodes, away) = nodes(&of.asked).await?;
     let bar = if json || !std::io::stderr().is_terminal() { ProgressBar::hidden() } else { ProgressBar::new(0) };
@@ -114,7 +114,7 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
                 ))
             })?;
             let state = states.iter().find(|state| state.name == of.name);
-            // A node that has not heard of it yet has it to do.
+            // A node that does not know the index yet still has to build it.
             let (built, to_build) = state.map_or((0, 1), |state| (state.partitions_built, state.partitions_to_build));
             (done, all) = (done + u64::from(built), all + u64::from(to_build));
             left.retain(|other| other != node || to_build > 0);

@@ -1,4 +1,4 @@
-//! `stormglass inspect wal|table|manifest|tree`: what is on the disk, with damage pointed at. The log, for example:
+//! `stormglass inspect wal|table|manifest|tree`: dumps on-disk files and locates corruption. For example, a WAL:
 //!
 //! ```text
 //!   data/n1/wal-00000000000000000001.log, 246 bytes
@@ -8,8 +8,8 @@
 //!   CORRUPT in data/n1/wal-00000000000000000001.log at offset 136, 110 bytes: ...
 //! ```
 //!
-//! The columns are the engine's; the names of the keys are the cluster's, who knows what they are made of. The size is that of
-//! the stored row: the value, its stamp and its framing.
+//! The engine defines the columns, and the cluster layer decodes the keys. The size is that of the stored row: value, timestamp and
+//! framing.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -23,12 +23,12 @@ use serde_json::json;
 use crate::operator_arguments::{TableDump, TreeDump};
 use crate::output::{Failed, checked, print};
 
-/// A line of a dump, for people or for programs.
+/// Prints one line of a dump as text or JSON.
 fn show<L: std::fmt::Display + serde::Serialize>(line: &L, json: bool) {
     print(&if json { serde_json::to_string(line).expect("a line is plain values") } else { line.to_string() });
 }
 
-/// The end of a dump.
+/// Prints a dump's summary and returns the exit code.
 fn conclude<S: std::fmt::Display + serde::Serialize>(summary: &S, is_whole: bool, json: bool) -> ExitCode {
     print(&if json { json!({ "line": "summary", "summary": summary }).to_string() } else { summary.to_string() });
     if is_whole { ExitCode::SUCCESS } else { ExitCode::from(1) }

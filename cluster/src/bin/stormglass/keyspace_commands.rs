@@ -51,7 +51,7 @@ pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode,
     }
 }
 
-/// What was typed, and for the rest what is usual.
+/// The settings given as options, with the rest taken from `usual`.
 fn settings(of: &OfKeyspace, usual: Settings) -> Settings {
     Settings {
         id: usual.id,
@@ -62,10 +62,10 @@ fn settings(of: &OfKeyspace, usual: Settings) -> Settings {
     }
 }
 
-/// Returns the last entry that it made.
+/// Returns the Raft log index of the last change.
 async fn alter(of: &OfKeyspace) -> Result<u64, Failed> {
     let OfKeyspace { name, asked, .. } = of;
-    // If there is none, the cluster says so.
+    // If the keyspace does not exist, the cluster reports the error.
     let before: Option<Settings> = document(&format!("keyspace/{name}"), asked).await?;
     if before.is_some() {
         of.wide.require_same(&document(&format!("kind/{name}"), asked).await?.unwrap_or_default())?;

@@ -7,8 +7,8 @@
 //!   any task ─▶ queue ─▶ one thread ─▶ standard error
 //! ```
 //!
-//! Writing is the business of a thread of its own: a reader that is slow, gone or a full disk holds up no request and ends no
-//! node. Lines that find the queue full are counted, and the next line that gets through says how many are missing.
+//! A dedicated thread writes the log, so a slow or closed reader or a full disk neither blocks requests nor stops the node. Lines are
+//! dropped when the queue is full, and a later line reports how many.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -20,10 +20,10 @@ use serde_json::json;
 
 use crate::output::harmless;
 
-/// Lines that wait for a slow reader.
+/// Queue capacity, in lines.
 const WAITING_MAX: usize = 1_024;
 
-/// How long the end of the process waits for lines that were not written yet.
+/// How long the process waits for queued lines when it exits.
 const LAST_WORDS: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Clone, Copy)]
@@ -35,7 +35,7 @@ enum Level {
 
 enum Entry {
     Line(String),
-    /// Everything before it is written.
+    /// Signals that all earlier entries have been written.
     Flushed(SyncSender<()>),
 }
 
@@ -48,7 +48,7 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    /// Starts the thread that writes.
+    /// Starts the writer thread.
     pub(crate) fn start(json: bool) -> io::Result<Self> {
         let (queue, entries) = sync_channel(WAITING_MAX);
         let log = Self { queue, lost: Arc::default(), json };
@@ -57,17 +57,17 @@ impl Log {
         Ok(log)
     }
 
-    /// What an operator may want to know.
+    /// Logs a routine event.
     pub(crate) fn info(&self, message: &str) {
         self.add(Level::Info, message);
     }
 
-    /// What an operator should look at.
+    /// Logs something that an operator should investigate.
     pub(crate) fn warn(&self, message: &str) {
         self.add(Level::Warn, message);
     }
 
-    /// What an operator must do something about.
+    /// Logs something that an operator must fix.
     pub(crate) fn error(&self, message: &str) {
         self.add(Level::Error, message);
     }
@@ -78,11 +78,11 @@ impl Log {
         }
     }
 
-    /// Waits until everything is written, for a moment at most.
+    /// Waits up to `LAST_WORDS` for queued lines to be written.
     pub(crate) fn flush(&self) {
         let (done, flushed) = sync_channel(1);
         if self.queue.try_send(Entry::Flushed(done)).is_ok() {
-            // A reader that takes nothing gets nothing more.
+            // Give up if the reader is stalled.
             let _ = flushed.recv_timeout(LAST_WORDS);
         }
     }
@@ -101,12 +101,12 @@ fn write(entries: &Receiver<Entry>, lost: &AtomicU64, json: bool) {
     }
 }
 
-/// Nothing can be said where even this fails.
+/// Ignores write errors: there is nowhere to report them.
 fn put(line: &str) {
     let _ = io::stderr().lock().write_all(line.as_bytes());
 }
 
-/// One entry, with its line end.
+/// Formats one entry, including the newline.
 fn line(level: Level, message: &str, json: bool) -> String {
     let time = humantime::format_rfc3339_millis(SystemTime::now());
     let level = match level {

@@ -1,8 +1,7 @@
-//! `stormglass`: the production node and the operator's command line. One of the two places that wire a concrete world
-//! (the other is the laboratory's).
+//! `stormglass`: the production node and the operator's command line. This is one of the two places that choose a concrete `World`
+//! implementation; the other is the simulator.
 //!
-//! Exit codes: 0 done; 1 a check failed or the key has no value; 2 bad input or usage; 3 the environment failed; 4 unknown
-//! whether it happened.
+//! Exit codes: 0 success; 1 a check failed or the key has no value; 2 invalid input or usage; 3 environment failure; 4 outcome unknown.
 
 #![allow(
     clippy::disallowed_methods,
@@ -60,7 +59,7 @@ use arguments::{Arguments, Command, Ring};
 use operator_arguments::Inspect;
 use output::Failed;
 
-/// Requests are many small allocations, freed on other threads than those that made them.
+/// Requests make many small allocations that are freed on other threads.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

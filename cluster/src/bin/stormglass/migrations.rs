@@ -1,4 +1,4 @@
-//! `stormglass keyspace migration`: documents get another shape while clients read and write them.
+//! `stormglass keyspace migration`: changes the structure of documents while clients read and write them.
 //!
 //! ```text
 //!   begin ─▶ status ... done ─▶ close          undo ─▶ status ... done ─▶ close          pause, resume
@@ -19,17 +19,17 @@ use crate::repairing::nodes;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Migrations {
-    /// Begin a step: from now on every read has the new shape, and documents are rewritten one after the other.
+    /// Start a migration. Reads return the new structure at once, and documents are rewritten in the background.
     Begin(Begin),
-    /// Show how far the open step is.
+    /// Show the progress of the open migration.
     Status(Named),
-    /// Let rewriting rest. Reads have the new shape all the same.
+    /// Pause the backfill. Reads still return the new structure.
     Pause(Named),
-    /// Go on rewriting.
+    /// Resume the backfill.
     Resume(Named),
-    /// Give documents their old shape back; the same again gives them the new one.
+    /// Roll back to the old structure. Run it again to reapply the migration.
     Undo(Named),
-    /// End a step that is done: documents are served as they are stored.
+    /// Close a finished migration. Documents are then served as stored.
     Close(Named),
 }
 
@@ -43,7 +43,7 @@ pub(crate) enum Migrations {
     changes must be dropped before, and made again when the step is closed."
 )]
 pub(crate) struct Begin {
-    /// The keyspace, made with `--kind document`.
+    /// A keyspace created with `--kind document`.
     keyspace: String,
     /// A list of changes, as JSON.
     changes: String,
@@ -75,7 +75,7 @@ pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitC
     change(Command::Migrate { keyspace: named.name.clone(), step }, &named.asked, json).await
 }
 
-/// What the node says that rewrites, or else any; `None` when no step is open.
+/// The state reported by the node that runs the backfill, or else by any node; `None` if no migration is open.
 async fn state(Named { name, asked }: &Named) -> Result<Option<MigrationState>, Failed> {
     let (mut nodes, mut found) = (nodes(asked).await?.0, None);
     for client in nodes.values_mut() {

@@ -1,5 +1,5 @@
-//! What can be typed around a data directory: looking into it, checking it, copying it, tidying it up. Each help text ends
-//! with examples, and with what the answer means.
+//! Arguments of the commands that inspect, verify, copy and maintain a data directory.
+//! Each help text ends with examples and explains the output.
 
 use std::path::PathBuf;
 
@@ -12,11 +12,11 @@ use crate::engine_arguments::{EngineArguments, parse_strategy};
 pub(crate) enum Inspect {
     /// Dump a write-ahead log record by record.
     Wal(Wal),
-    /// Show a table: what it says of itself, its parts, every damaged block; with --keys its rows.
+    /// Show a table's properties, layout and corrupt blocks; with --keys, also its rows.
     Table(TableDump),
-    /// Dump a manifest edit by edit: tables that come and go, the log, keyspaces.
+    /// Dump a manifest edit by edit: tables added and removed, the WAL, keyspaces.
     Manifest(ManifestDump),
-    /// Show the tree: levels, runs, sizes, key ranges, overlap, debt.
+    /// Show the LSM tree: levels, runs, sizes, key ranges, overlap and compaction debt.
     Tree(TreeDump),
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct Wal {
     length, the rows of the others are shown; the exit code is then 1."
 )]
 pub(crate) struct TableDump {
-    /// A table file, of a data directory or of a folder of backups.
+    /// A table file from a data directory or a backup folder.
     pub(crate) path: PathBuf,
     /// Also show every row: each version of each key, tombstones, range tombstones.
     #[arg(long)]
@@ -49,7 +49,7 @@ pub(crate) struct TableDump {
     ./data/manifest-00000000000000000003.log\n\nThe first edit says everything, the others what changed. A torn end is \
     what a crash leaves; CORRUPT makes opening refuse, and the exit code 1.")]
 pub(crate) struct ManifestDump {
-    /// A manifest, or a data directory for the one that holds.
+    /// A manifest file, or a data directory for its current manifest.
     pub(crate) path: PathBuf,
 }
 
@@ -63,13 +63,13 @@ pub(crate) struct ManifestDump {
 pub(crate) struct TreeDump {
     /// The data directory.
     pub(crate) path: PathBuf,
-    /// The strategy whose debt to tell: leveled, tiered, lazy-leveled or fifo, with fields as in leveled,fanout=8.
+    /// The strategy for which to compute compaction debt: leveled, tiered, lazy-leveled or fifo, with fields as in leveled,fanout=8.
     #[arg(long, value_name = "NAME", default_value = "leveled", value_parser = parse_strategy)]
     pub(crate) strategy: Strategy,
     /// Also list the tables.
     #[arg(long)]
     pub(crate) tables: bool,
-    /// Also read every table, and count what lives, old versions and tombstones.
+    /// Also read every table and count live keys, old versions and tombstones.
     #[arg(long)]
     pub(crate) count: bool,
 }
@@ -81,7 +81,7 @@ pub(crate) struct TreeDump {
     database. Nothing is changed. Exit code 0: sound; 1: damaged, each place with file, offset, length and what to do."
 )]
 pub(crate) struct Verify {
-    /// The data directory; nobody need have it open, and somebody may.
+    /// The data directory, which may be in use.
     pub(crate) directory: PathBuf,
 }
 
@@ -91,9 +91,9 @@ pub(crate) struct Verify {
     not copied: it takes no time and no room until the original has changed. For another disk, use backup."
 )]
 pub(crate) struct Checkpoint {
-    /// The data directory, which no node may have open.
+    /// The data directory, which must not be in use.
     pub(crate) directory: PathBuf,
-    /// The copy to make: must not exist, on the same file system.
+    /// The directory to create. It must not exist, and must be on the same file system.
     pub(crate) new: PathBuf,
 }
 
@@ -105,9 +105,9 @@ pub(crate) struct Checkpoint {
     and keyspaces of its cluster are in the backup, too. The node must not run: `stormglass cluster backup` has nodes do it while they serve."
 )]
 pub(crate) struct Backup {
-    /// The data directory, which no node may have open.
+    /// The data directory, which must not be in use.
     pub(crate) directory: PathBuf,
-    /// The folder of backups; made when missing.
+    /// The backup folder; created if missing.
     pub(crate) backups: PathBuf,
 }
 
@@ -117,12 +117,12 @@ pub(crate) struct Backup {
     backups /mnt/backups --remove 3\n\nExit code 1: a backup is damaged or incomplete; its line says why."
 )]
 pub(crate) struct Backups {
-    /// The folder of backups.
+    /// The backup folder.
     pub(crate) backups: PathBuf,
     /// Also read every byte of every backup.
     #[arg(long, conflicts_with = "remove")]
     pub(crate) verify: bool,
-    /// Remove this backup, and the tables that no other one names.
+    /// Remove this backup, and the tables that no other backup references.
     #[arg(long, value_name = "N")]
     pub(crate) remove: Option<u32>,
 }
@@ -135,11 +135,11 @@ pub(crate) struct Backups {
     together. A single node that is restored beside others is filled by them."
 )]
 pub(crate) struct Restore {
-    /// The folder of backups.
+    /// The backup folder.
     pub(crate) backups: PathBuf,
-    /// The data directory to make: must be missing or empty.
+    /// The data directory to create; must be missing or empty.
     pub(crate) new: PathBuf,
-    /// Which one; the latest without.
+    /// The backup to restore [default: the latest].
     #[arg(long, value_name = "N")]
     pub(crate) backup: Option<u32>,
     /// Also restore a cluster backup that is INCOMPLETE. DATA LOSS: it may lack acknowledged writes.
@@ -156,7 +156,7 @@ pub(crate) struct Restore {
 pub(crate) struct ExplainKey {
     /// The key.
     pub(crate) key: String,
-    /// KEY is written in base64, as in key_base64 of --json output.
+    /// KEY is base64, as in the key_base64 field of --json output.
     #[arg(long)]
     pub(crate) key_base64: bool,
     /// The data directory.
@@ -179,7 +179,7 @@ pub(crate) struct Statistics {
     /// The data directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) data: PathBuf,
-    /// Read everything, and tell what lives and what reading it took.
+    /// Read all data, and report the live data size and the cost of reading it.
     #[arg(long)]
     pub(crate) count: bool,
     #[command(flatten)]
@@ -188,7 +188,7 @@ pub(crate) struct Statistics {
 
 #[derive(Debug, Args)]
 pub(crate) struct Maintain {
-    /// The data directory, which no node may have open.
+    /// The data directory, which must not be in use.
     #[arg(long, value_name = "DIR")]
     pub(crate) data: PathBuf,
     #[command(flatten)]

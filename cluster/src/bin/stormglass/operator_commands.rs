@@ -1,9 +1,9 @@
-//! verify, checkpoint, backup, backups and restore: whether a directory is sound, and copies of it.
+//! `verify`, `checkpoint`, `backup`, `backups` and `restore`: checking and copying a data directory.
 //!
 //! ```text
-//!   verify       reads everything, changes nothing; beside a running node, too
-//!   checkpoint   links, on the same file system
-//!   backup       copies what is new ─▶ backups: lists, verifies, removes ─▶ restore: every byte checked
+//!   verify       reads everything and changes nothing; safe while the node is running
+//!   checkpoint   hard links, on the same file system
+//!   backup       incremental copy ─▶ backups: list, verify, remove ─▶ restore: verifies every byte
 //! ```
 
 use std::io::IsTerminal;
@@ -20,7 +20,7 @@ use serde_json::json;
 use crate::operator_arguments::{Backup, Backups, Checkpoint, Restore, Verify};
 use crate::output::{Failed, checked, print, say, size};
 
-/// What to do with a node's backup of an earlier version.
+/// Advice for restoring a node backup that an earlier version made without metadata.
 const WITHOUT_METADATA: &str = "stormglass: an earlier version made this backup, without its cluster's members and keyspaces. Beside nodes \
                                 that live, start the node: it is taken back and filled. If all nodes are restored, found the cluster anew \
                                 with the same names, `--replication` and `--partitions`, then create every keyspace that there ever was, in \
@@ -66,7 +66,7 @@ pub(crate) async fn verify(verify: &Verify, json: bool) -> Result<ExitCode, Fail
     Ok(if report.is_sound() { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// Opens a directory of whatever owner to copy it: nothing is merged on the way.
+/// Opens an embedded database's or a node's directory for copying, with compaction disabled.
 async fn open(directory: &Path) -> Result<Db<RealWorld>, Failed> {
     let options = Options { create_if_missing: false, compaction_jobs: 0, ..Options::default() };
     let (db, _) = Db::open(RealWorld::new(), directory, options).await?;

@@ -1,8 +1,7 @@
-//! What people and programs get to read, and the exit codes: one place where every error of the crates below becomes a
-//! number that scripts can rely on.
+//! Text and JSON output, and the mapping from every library error to a stable exit code.
 //!
-//! Nothing here panics when standard output or standard error is closed or full. A reader that has gone away (`| head`) is no
-//! error; output that a full disk did not take is one, and the exit code says so.
+//! Nothing here panics when standard output or standard error is closed or full. A closed pipe (`| head`) is not an error; output lost to a
+//! full disk is, and the exit code reports it.
 
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
@@ -15,7 +14,7 @@ use serde_json::{Value, json};
 /// The first failure to write to standard output.
 static UNWRITTEN: OnceLock<io::Error> = OnceLock::new();
 
-/// A command that did not do what it was asked, with its exit code.
+/// A command failure, with its exit code.
 #[derive(Debug)]
 pub(crate) struct Failed {
     code: u8,
@@ -23,7 +22,7 @@ pub(crate) struct Failed {
 }
 
 impl Failed {
-    /// 1: a check failed, or there is nothing there.
+    /// 1: a check failed, or nothing was found.
     pub(crate) fn check(message: impl Into<String>) -> Self {
         Self { code: 1, message: message.into() }
     }
@@ -48,7 +47,7 @@ impl Failed {
         ExitCode::from(self.code)
     }
 
-    /// Whether nobody was there, or something else around this program failed.
+    /// Whether this is an environment failure, such as an unreachable node.
     pub(crate) fn is_of_environment(&self) -> bool {
         self.code == 3
     }
@@ -64,7 +63,7 @@ impl Failed {
     }
 }
 
-/// The failure of a request that changes nothing: there is nothing of which one could not know whether it was applied.
+/// Converts the failure of a read. The message does not say whether it was applied, because a read changes nothing.
 pub(crate) fn not_read(failure: Failure) -> Failed {
     let message = format!("not read: {}", failure.reason);
     Failed { message, ..Failed::from(failure) }
@@ -103,13 +102,13 @@ impl From<engine::Error> for Failed {
     }
 }
 
-/// Whether the path that was given is what is wrong.
+/// Whether the error means that the user gave a wrong path.
 fn is_a_wrong_path(kind: engine::world::DiskErrorKind) -> bool {
     use engine::world::DiskErrorKind::{AlreadyExists, IsADirectory, NotADirectory, NotFound};
     matches!(kind, NotFound | NotADirectory | IsADirectory | AlreadyExists)
 }
 
-/// The failure of a command that looks for damage, or must not go on with it: finding it is a check that failed.
+/// Converts an engine error for a command that verifies data: corruption counts as a failed check.
 pub(crate) fn checked(error: engine::Error) -> Failed {
     match error {
         engine::Error::Corrupt { .. } | engine::Error::MarkerDamaged { .. } => Failed::check(error.to_string()),
@@ -126,32 +125,32 @@ impl From<StartError> for Failed {
     }
 }
 
-/// Prints one line of what was asked for to standard output.
+/// Prints one line of results to standard output.
 pub(crate) fn print(line: &str) {
     if let Err(error) = write_line(&mut io::stdout().lock(), line) {
-        // Only the first failure says why.
+        // Keep only the first error.
         let _ = UNWRITTEN.set(error);
     }
 }
 
-/// Prints one line about the work itself to standard error; nothing can be said where even this fails.
+/// Prints one diagnostic line to standard error, ignoring write errors.
 pub(crate) fn say(line: &str) {
     let _ = write_line(&mut io::stderr().lock(), line);
 }
 
-/// In one call, so that lines of several processes do not mix.
+/// Uses a single write, so that lines from several processes do not interleave.
 fn write_line(out: &mut (impl Write + IsTerminal), line: &str) -> io::Result<()> {
     let mut line = if out.is_terminal() { harmless(line) } else { line.to_string() };
     line.push('\n');
     out.write_all(line.as_bytes())
 }
 
-/// Whether printing on is in vain: the reader has gone away, or the disk is full.
+/// Whether standard output has failed: the pipe is closed or the disk is full.
 pub(crate) fn is_unread() -> bool {
     UNWRITTEN.get().is_some()
 }
 
-/// The exit code of a command that did its part: 3 when its output is lost.
+/// The final exit code of a completed command: 3 if its output was lost.
 pub(crate) fn conclude(code: ExitCode) -> Result<ExitCode, Failed> {
     match UNWRITTEN.get() {
         Some(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -161,7 +160,7 @@ pub(crate) fn conclude(code: ExitCode) -> Result<ExitCode, Failed> {
     }
 }
 
-/// The report for people: one line a replica.
+/// The consistency report as text, one line per replica.
 pub(crate) fn report_text(report: &ConsistencyReport) -> String {
     let of = match report.level {
         Level::LocalQuorum => "replicas in its data centre".to_string(),
@@ -196,7 +195,7 @@ pub(crate) fn said_text(said: &Said, decided: bool) -> String {
     }
 }
 
-/// The report for programs.
+/// The consistency report as JSON.
 pub(crate) fn report_json(report: &ConsistencyReport) -> Value {
     let answers = report.answers.iter().map(|(node, answer)| {
         let (said, version) = match &answer.said {
@@ -224,12 +223,12 @@ pub(crate) fn report_json(report: &ConsistencyReport) -> Value {
     })
 }
 
-/// Bytes for people: as they are where they are text, escaped where not.
+/// Bytes for display: unchanged if they are UTF-8, otherwise escaped.
 pub(crate) fn readable(bytes: &[u8]) -> String {
     std::str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_string)
 }
 
-/// Text without the characters that a terminal obeys or that reorder what is shown; line ends and tabs stay.
+/// Escapes terminal control characters and bidirectional overrides, except newlines and tabs.
 pub(crate) fn harmless(text: &str) -> String {
     let obeyed = |letter: char| {
         let reorders = matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -238,7 +237,7 @@ pub(crate) fn harmless(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for letter in text.chars() {
         if obeyed(letter) {
-            // As JSON writes it, so that JSON stays JSON.
+            // Use JSON's escape syntax, so that JSON output stays valid.
             shown.push_str(&format!("\\u{:04x}", u32::from(letter)));
         } else {
             shown.push(letter);
@@ -247,7 +246,7 @@ pub(crate) fn harmless(text: &str) -> String {
     shown
 }
 
-/// Lines of at most 80 characters.
+/// Wraps text at 80 columns.
 pub(crate) fn wrapped(text: &str) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {
@@ -262,7 +261,7 @@ pub(crate) fn wrapped(text: &str) -> Vec<String> {
     lines
 }
 
-/// A number of bytes as people say it.
+/// Formats a byte count with a binary unit.
 pub(crate) fn size(bytes: u64) -> String {
     let units = [(1_u64 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
     match units.iter().find(|(unit, _)| bytes >= *unit) {
@@ -271,7 +270,7 @@ pub(crate) fn size(bytes: u64) -> String {
     }
 }
 
-/// One of `of` in so many, as in 1.25; nothing without a whole.
+/// `part / whole`, rounded to three decimals; `None` if `whole` is 0.
 pub(crate) fn ratio(part: u64, whole: u64) -> Option<f64> {
     (whole > 0).then(|| (part as f64 / whole as f64 * 1000.0).round() / 1000.0)
 }

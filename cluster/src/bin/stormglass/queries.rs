@@ -1,8 +1,8 @@
-//! `stormglass document query`: documents by the value at a path, through an index.
+//! `stormglass document query`: finds documents by the value at a path, using an index.
 //!
 //! ```text
-//!   standard output   KEY<TAB>DOCUMENT, or {"key", "document"} a line
-//!   standard error    where to go on when the limit has cut it; with --explain how the pages were come by
+//!   standard output   KEY<TAB>DOCUMENT, or one {"key", "document"} per line
+//!   standard error    the resume position if the limit was reached; with --explain, the query's cost
 //! ```
 
 use std::process::ExitCode;
@@ -28,34 +28,34 @@ use crate::values::{context, context_text, object_of_key, row_text};
     for ranges also gives its order."
 )]
 pub(crate) struct QueryDocuments {
-    /// The path of the value, or the name of an index.
+    /// The path of a field, or the name of an index.
     on: String,
-    /// Documents with this value.
+    /// Match this value.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true, conflicts_with_all = ["from", "until"])]
     equals: Option<String>,
-    /// Documents with this value, or a higher one of its type.
+    /// Lower bound, inclusive. Only values of the same type match.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     from: Option<String>,
-    /// Documents with a lower value than this.
+    /// Upper bound, exclusive.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     until: Option<String>,
-    /// Most documents.
+    /// Maximum number of documents.
     #[arg(long, value_name = "N", default_value_t = 100)]
     limit: usize,
-    /// All documents, however many there are.
+    /// Return all matching documents.
     #[arg(long, conflicts_with = "limit")]
     all: bool,
-    /// Go on where an earlier query was cut.
+    /// Resume from the position printed by a query that reached its limit.
     #[arg(long, value_name = "PLACE", value_parser = context)]
     after: Option<Bytes>,
-    /// Show which index was used, and what the query took.
+    /// Show the index used and the cost of the query.
     #[arg(long)]
     explain: bool,
     #[command(flatten)]
     pub(crate) target: Target,
 }
 
-/// What is typed, as JSON: text needs quotes only where it would be something else.
+/// Converts an argument to JSON. Anything that is not valid JSON becomes a string.
 pub(crate) fn typed_value(text: &str) -> String {
     match serde_json::from_str::<&RawValue>(text) {
         Ok(_) => text.to_string(),
@@ -122,13 +122,13 @@ fn row(key: &[u8], document: &[u8], json: bool) -> String {
     if json { object(key, document) } else { row_text(key, document) }
 }
 
-/// The key and the document, with its digits and its order as they were written.
+/// The key and document as a JSON object, preserving the document's number formatting and field order.
 pub(crate) fn object(key: &[u8], document: &[u8]) -> String {
     let fields = Value::Object(object_of_key(key)).to_string();
     let text = std::str::from_utf8(document).ok().map(|text| text.trim_start_matches('\u{feff}'));
     let document = text.and_then(|text| serde_json::from_str::<Box<RawValue>>(text).ok());
     let document = document.or_else(|| to_raw_value(&Value::Null).ok()).map(|document| document.to_string());
-    // One line each, also of documents that were written over several.
+    // One line per document, even if it was written with line breaks.
     let document = document.unwrap_or_default().replace(['\n', '\r'], " ");
     format!("{},\"document\":{document}}}", &fields[..fields.len() - 1])
 }

@@ -1,8 +1,8 @@
-//! `stormglass repair`: have every node compare the replicas that it leads, and show what the last comparisons found.
+//! `stormglass repair`: runs anti-entropy repair on every node and shows the latest results.
 //!
 //! ```text
-//!   repair          every member: begin ─▶ how far? ─▶ until all have ended ─▶ as status
-//!   repair status   every member: the last comparison of each partition ─▶ the latest where two have one
+//!   repair          start on every member ─▶ poll until all have finished ─▶ print as for status
+//!   repair status   each member's last pass over each partition ─▶ keep the latest per partition
 //! ```
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ use crate::cluster_arguments::Asked;
 use crate::output::{Failed, print, say, size};
 use crate::roster::Roster;
 
-/// Between two looks at how far the nodes are.
+/// Polling interval.
 const LOOK: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Args)]
@@ -44,7 +44,7 @@ pub(crate) struct Repair {
 
 #[derive(Debug, Subcommand)]
 enum RepairCommand {
-    /// Show when the replicas of each partition were last proven equal, and what that took.
+    /// Show when each partition's replicas were last verified equal, and the cost of the repair.
     Status(Status),
 }
 
@@ -57,11 +57,11 @@ struct Status {
     asked: Asked,
 }
 
-/// What all nodes say.
+/// The combined repair results of all nodes.
 struct Seen {
-    /// By keyspace and partition: who led, and what came of it.
+    /// The latest pass and the node that ran it, by keyspace and partition.
     passes: BTreeMap<(String, u32), (NodeId, RepairPass)>,
-    /// Partitions that there are, those of each keyspace counted by themselves.
+    /// Total partitions, summed over all keyspaces.
     partitions: usize,
     /// Members that did not answer.
     away: Vec<NodeId>,
@@ -70,7 +70,7 @@ struct Seen {
 /// A client of one node.
 pub(crate) type NodeClient = Client<RealClusterWorld>;
 
-/// Those of all nodes that answer.
+/// Clients of all reachable nodes.
 pub(crate) type Clients = BTreeMap<NodeId, NodeClient>;
 
 pub(crate) async fn repair(repair: &Repair, json: bool) -> Result<ExitCode, Failed> {
@@ -81,9 +81,9 @@ pub(crate) async fn repair(repair: &Repair, json: bool) -> Result<ExitCode, Fail
     Ok(show(&compare_now(&repair.asked, json).await?, false, json))
 }
 
-/// What all last comparisons came to, together.
+/// Totals over the latest pass of every partition.
 pub(crate) struct Totals {
-    /// Partitions that there are, and those whose replicas are equal.
+    /// Total partitions; `equal` counts those whose replicas match.
     partitions: usize,
     equal: usize,
     pub(crate) rows: u64,
@@ -98,7 +98,7 @@ impl Totals {
     }
 }
 
-/// Has all nodes compare their replicas, and waits for the end.
+/// Runs a repair on all nodes and waits for it to finish.
 pub(crate) async fn repair_now(asked: &Asked, json: bool) -> Result<Totals, Failed> {
     Ok(compare_now(asked, json).await?.totals())
 }
@@ -116,7 +116,7 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
         for (node, begun) in awaited.clone() {
             let client = nodes.get_mut(&node).expect("it was asked before");
             match client.repair(false, asked.timeout).await {
-                // A node that was restarted meanwhile counts from nothing, and knows of no wish.
+                // A node that restarted has reset its counters and lost the request.
                 Ok(state) if state.ended >= begun || state.begun < begun => drop(awaited.remove(&node)),
                 Ok(state) => drop(progress.insert(node, (state.done, state.partitions))),
                 Err(failure) => {
@@ -132,7 +132,7 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
     look(&mut nodes, away, asked).await
 }
 
-/// Every member that answers, and those that do not.
+/// Connects to every member. Returns the clients and the unreachable members.
 pub(crate) async fn nodes(asked: &Asked) -> Result<(Clients, Vec<NodeId>), Failed> {
     let roster = Roster::read(&mut connect(&asked.address).await?, asked.timeout).await?;
     let (mut nodes, mut away) = (BTreeMap::new(), Vec::new());
@@ -257,7 +257,7 @@ fn time(micros: u64) -> String {
     humantime::format_rfc3339_seconds(at).to_string()
 }
 
-/// How long ago, in the largest unit.
+/// The time since `micros`, in a single unit.
 fn ago(micros: u64) -> String {
     let at = UNIX_EPOCH.checked_add(Duration::from_micros(micros)).unwrap_or(UNIX_EPOCH);
     let seconds = SystemTime::now().duration_since(at).unwrap_or_default().as_secs();

@@ -1,12 +1,12 @@
 //! `stormglass ring explain KEY`: hash -> token -> partition -> nodes.
 //!
 //! ```text
-//!   a node.yaml         its node is asked, or the one that --node names: members change, and the cluster knows them
-//!   no node.yaml        the node that --node names is asked
+//!   a node.yaml         queries its node, or the one given by --node, because membership can change
+//!   no node.yaml        queries the node given by --node
 //! ```
 //!
-//! Where a configuration is given and its node does not run, its `nodes:` say how their cluster began; without them the token is
-//! told, which depends on nothing else.
+//! If the configured node is down, its `nodes:` list gives the cluster's initial placement. Without that list, only the token is printed,
+//! since it depends on the key alone.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -25,13 +25,13 @@ use crate::output::{Failed, print, readable, said_text};
 use crate::serve::load_config;
 use crate::values::{object_of_key, typed_key};
 
-/// The levels of which it is told whether they would be answered.
+/// The consistency levels whose availability is reported.
 const LEVELS: [Level; 3] = [Level::Number(1), Level::Quorum, Level::All];
 
-/// How long a node may take to say how keys are placed.
+/// Timeout of each request.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Who holds what, and where the nodes listen, as far as that is known.
+/// The placement and the known node addresses.
 struct Ring {
     placement: Placement,
     addresses: BTreeMap<NodeId, String>,
@@ -100,8 +100,7 @@ pub(crate) async fn explain(explain: &Explain, json: bool) -> Result<ExitCode, F
     Ok(ExitCode::SUCCESS)
 }
 
-/// What each replica says of a key, most preferred first; `None` where nobody can be asked. Whoever lacks the newest version gets it, as
-/// with every read.
+/// Each replica's response for a key, in preference order; `None` if no replica is reachable. Like any read, this triggers read repair.
 async fn held(addresses: &BTreeMap<NodeId, String>, replicas: &[NodeId], key: &[u8]) -> Option<Vec<(NodeId, Said)>> {
     for address in replicas.iter().filter_map(|node| addresses.get(node)) {
         let Ok(mut client) = connect(address).await else { continue };
@@ -126,7 +125,7 @@ fn said_json(said: &Said) -> Value {
     }
 }
 
-/// Tells what needs no node.
+/// Prints only the token, which needs no running node.
 fn token_alone(key: &[u8], why: &str, json: bool) -> ExitCode {
     let token = Token::of(key).to_string();
     if json {
@@ -166,7 +165,7 @@ async fn ring(explain: &Explain) -> Result<Ring, Failed> {
 async fn ring_of(address: &str) -> Result<Ring, Failed> {
     let mut client = connect(address).await?;
     let facts: BTreeMap<String, String> = client.status(TIMEOUT).await?.into_iter().collect();
-    // Partitions move: only the group's documents say where they are. Where the members are fixed, there is no group.
+    // Partitions move, so only the metadata has the current placement. A cluster with fixed members has no metadata group.
     let told = client.topology(TIMEOUT, true).await.ok().and_then(|metadata| metadata.placement());
     let placement = told.or_else(|| placement(&facts)).ok_or_else(|| {
         Failed::environment(format!("the node at {address} does not say how it places keys: upgrade it"))
@@ -181,7 +180,7 @@ async fn ring_of(address: &str) -> Result<Ring, Failed> {
     Ok(Ring { placement, addresses: members.into_iter().map(|(node, member)| (node, member.address)).collect() })
 }
 
-/// The placement that a node's status tells of.
+/// Derives the placement from a node's status.
 fn placement(facts: &BTreeMap<String, String>) -> Option<Placement> {
     let number = |name: &str| facts.get(name)?.parse::<u64>().ok();
     let epoch = number("epoch")?;

@@ -23,7 +23,7 @@ pub(crate) struct Roster {
 }
 
 impl Roster {
-    /// As the node of `client` knows it.
+    /// Reads the roster from the node that `client` is connected to.
     pub(crate) async fn read(client: &mut Connection, timeout: Duration) -> Result<Self, Failed> {
         let addresses = members(client, timeout).await?.into_iter().map(|(node, member)| (node, member.address));
         Ok(Self { addresses: addresses.collect(), cluster: status_of(client, timeout).await?.cluster })

@@ -1,11 +1,11 @@
-//! `stormglass scan`: page after page until the end or the limit, of a node or of a directory.
+//! `stormglass scan`: pages through a node or a directory until the end of the range or the limit.
 //!
 //! ```text
-//!   standard output   KEY<TAB>VALUE, or one JSON object a row
-//!   standard error    when the limit has cut it: where to go on; with --json {"more": true, "from": KEY}
+//!   standard output   KEY<TAB>VALUE, or one JSON object per row
+//!   standard error    the resume key if the limit was reached; with --json {"more": true, "from": KEY}
 //! ```
 //!
-//! Whether there is more is known only by looking: behind the last row may lie nothing but deletions.
+//! The scan reads ahead to find out whether more rows exist, because only tombstones may follow the last row.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -22,7 +22,7 @@ use crate::client_commands::connect_to;
 use crate::output::{Failed, harmless, is_unread, not_read, print, say};
 use crate::values::{add_bytes, base64_unless_text, object_of_key, row_text, typed_key};
 
-/// Where a scan that was cut goes on: the flag and its key.
+/// The flag and key that resume a truncated scan.
 struct Cut {
     flag: &'static str,
     key: Bytes,
@@ -57,12 +57,12 @@ pub(crate) async fn on_directory(data: &Path, scan: &Scan, json: bool) -> Result
     Ok(ExitCode::SUCCESS)
 }
 
-/// Rows to print.
+/// The maximum number of rows to print.
 fn most(scan: &Scan) -> usize {
     if scan.all { usize::MAX } else { scan.limit }
 }
 
-/// The first key that a scan is about, and the first behind; an empty end is no end.
+/// The scan's inclusive start and exclusive end. An empty end is unbounded.
 fn range_of(scan: &Scan) -> Result<(Bytes, Bytes), Failed> {
     let typed = |text: &str| typed_key(text, scan.target.key_base64);
     let (from, until, prefix) = (typed(&scan.from)?, typed(&scan.until)?, typed(&scan.prefix)?);
@@ -76,7 +76,7 @@ pub(crate) fn narrowed(from: Bytes, until: Bytes, prefix: &Bytes) -> (Bytes, Byt
     (from.max(prefix.clone()), until)
 }
 
-/// The first key behind all that begin with `prefix`; empty when there is none.
+/// The smallest key after all keys with `prefix`; empty if there is none.
 fn end_of_prefix(prefix: &[u8]) -> Bytes {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {
@@ -96,7 +96,7 @@ async fn forwards(
 ) -> Result<Option<Cut>, Failed> {
     let mut next = Some(from);
     while let Some(start) = next.filter(|_| !is_unread()) {
-        // Behind the limit one more row is looked for, and not printed.
+        // At the limit, fetch one more row without printing it.
         let found = page(start, left.clamp(1, MAX_SCAN_ROWS)).await?;
         for (key, value) in found.rows {
             if left == 0 {
@@ -143,7 +143,7 @@ fn print_row(key: &[u8], value: &[u8], json: bool) {
     print(&Value::Object(row).to_string());
 }
 
-/// Says where a scan that was cut goes on.
+/// Prints how to resume a truncated scan.
 fn tell(cut: Option<Cut>, json: bool) {
     let Some(Cut { flag, key }) = cut else { return };
     if json {

@@ -1,4 +1,4 @@
-//! `stormglass keyspace schema`: what the documents of a keyspace are held against when they are written.
+//! `stormglass keyspace schema`: the JSON Schema that a keyspace's documents are validated against on write.
 //!
 //! ```text
 //!   set people person.json [--refuse]      show people      remove people
@@ -18,11 +18,11 @@ use crate::output::{Failed, print};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Schemas {
-    /// Hold documents that are written from now on against a JSON Schema.
+    /// Validate future writes against a JSON Schema.
     Set(SetSchema),
-    /// Show it.
+    /// Show a keyspace's schema.
     Show(Named),
-    /// Take any document again.
+    /// Remove a keyspace's schema, so that any document is accepted.
     Remove(Named),
 }
 
@@ -33,11 +33,11 @@ pub(crate) enum Schemas {
     known; a schema refers to nothing outside of itself."
 )]
 pub(crate) struct SetSchema {
-    /// The keyspace, made with `--kind document`.
+    /// A keyspace created with `--kind document`.
     keyspace: String,
-    /// The file with the schema.
+    /// The JSON Schema file.
     file: PathBuf,
-    /// Refuse documents that do not match; without it their writers are warned.
+    /// Reject documents that do not match. By default, the writer only gets a warning.
     #[arg(long)]
     refuse: bool,
     #[command(flatten)]

@@ -1,11 +1,11 @@
-//! `stormglass serve`: a production node, from its configuration file to the signal that ends it.
+//! `stormglass serve`: runs a production node, from loading its configuration to shutdown.
 //!
 //! ```text
-//!   configuration ─▶ signals ─▶ port ─▶ data ─▶ serve ── SIGTERM ─▶ begun requests end ─▶ data closed ─▶ 0
-//!                                                                └─ a second one: ends at once, and the next start recovers ─▶ 4
+//!   configuration ─▶ signals ─▶ port ─▶ data ─▶ serve ── SIGTERM ─▶ finish requests ─▶ close data ─▶ 0
+//!                                                                └─ second signal: exit at once; the next start recovers ─▶ 4
 //! ```
 //!
-//! Everything that it has to say goes to its log, the reason for which it does not start included.
+//! All messages go to the log, including startup errors.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::panic::PanicHookInfo;
@@ -27,7 +27,7 @@ use crate::output::Failed;
 use crate::signals::Signals;
 use crate::watch::Watch;
 
-/// Between two looks at whether the last answers have left, and how long they may take.
+/// Polling interval and timeout for sending the last responses at shutdown.
 const LOOK: Duration = Duration::from_millis(1);
 const LAST_ANSWERS: Duration = Duration::from_millis(500);
 
@@ -61,7 +61,7 @@ async fn run(serve: &Serve, log: &Log) -> Result<ExitCode, Failed> {
     has_a_place(&config.data)?;
     let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
     let fixed = config.nodes.clone();
-    // The port first: a node that cannot be reached has no business with its data.
+    // Bind the port first: a node that cannot listen should not touch its data.
     let world = crate::wiring::listen(&config, log).await?;
     let door = match &serve.http {
         Some(address) => Some(crate::http::listen(address).await?),
@@ -121,7 +121,7 @@ async fn start(world: RealClusterWorld, config: NodeConfig) -> Result<Node<RealC
     Ok(started?)
 }
 
-/// Lets the requests that have begun end, and closes the data. The node goes on `serving` meanwhile.
+/// Finishes in-flight requests and closes the data. `serving` is polled meanwhile.
 async fn end(
     node: &Node<RealClusterWorld>,
     world: &RealClusterWorld,
@@ -144,7 +144,7 @@ async fn end(
             tokio::time::sleep(LOOK).await;
         }
     };
-    // A client that reads nothing keeps its answers waiting.
+    // A client that does not read would block shutdown without this timeout.
     let _ = tokio::time::timeout(LAST_ANSWERS, sent).await;
     if let Some(door) = door {
         let _ = tokio::time::timeout(LAST_ANSWERS, door).await;
@@ -152,7 +152,7 @@ async fn end(
     Ok(node.close().await?)
 }
 
-/// A panic is a bug of ours; the node goes on without the task that met it.
+/// Logs a panic as a bug. The node continues without the task that panicked.
 fn tell_panic(panic: &PanicHookInfo<'_>, log: &Log) {
     log.error(&format!("a bug, please report it: {panic}"));
     let backtrace = Backtrace::capture();
@@ -162,7 +162,7 @@ fn tell_panic(panic: &PanicHookInfo<'_>, log: &Log) {
     log.flush();
 }
 
-/// Only the last folder is made: the others may be those of a disk that is not mounted.
+/// Requires the data directory's parent to exist: a missing parent may be an unmounted disk.
 fn has_a_place(data: &Path) -> Result<(), Failed> {
     match data.parent() {
         Some(parent) if !parent.as_os_str().is_empty() && !parent.is_dir() => Err(Failed::environment(format!(

@@ -1,9 +1,9 @@
-//! The signals that a node is told things by.
+//! Signal handling for a node.
 //!
 //! ```text
-//!   SIGTERM, SIGINT    stop; a second one: at once
-//!   SIGHUP             nothing: a node outlives the terminal that it was started from
-//!   end of input       stop, where that was asked for: the program that started the node is gone
+//!   SIGTERM, SIGINT    graceful shutdown; a second signal exits at once
+//!   SIGHUP             ignored, so that a node outlives its terminal
+//!   end of input       graceful shutdown with --end-with-input: the parent process is gone
 //! ```
 
 use std::io;
@@ -13,12 +13,12 @@ use tokio::sync::oneshot;
 
 use crate::log::Log;
 
-/// From here on, none of them ends the process by itself.
+/// Installed handlers, which replace the signals' default action of ending the process.
 pub(crate) struct Signals {
     interrupt: Signal,
     terminate: Signal,
     hangup: Signal,
-    /// Closed at the end of standard input; `None` when that means nothing, or not any more.
+    /// Closed at the end of standard input; `None` if input is not being watched.
     input: Option<oneshot::Receiver<()>>,
 }
 
@@ -32,7 +32,7 @@ impl Signals {
         })
     }
 
-    /// From here on, the end of standard input is a signal too. What stands in it is thrown away.
+    /// Also treats the end of standard input as a stop signal. The input itself is discarded.
     pub(crate) fn listen_to_input(&mut self) -> io::Result<()> {
         let (open, closed) = oneshot::channel();
         let read = move || {
@@ -44,7 +44,7 @@ impl Signals {
         Ok(())
     }
 
-    /// Waits until the node is told to stop; returns what told it.
+    /// Waits for a stop signal and returns its name.
     pub(crate) async fn stop(&mut self, log: &Log) -> &'static str {
         let told = loop {
             tokio::select! {
@@ -57,7 +57,7 @@ impl Signals {
                 () = ended(&mut self.input) => break "end of standard input",
             }
         };
-        // A program that has sent a signal may close its end of the pipe right after: that is no second signal.
+        // A parent may close the pipe right after signalling. That must not count as a second signal.
         self.input = None;
         told
     }

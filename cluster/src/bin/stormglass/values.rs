@@ -1,10 +1,10 @@
-//! Keys and values on their way in and out.
+//! Encoding and decoding of keys and values for the command line.
 //!
 //! ```text
 //!   get      pipe, file   the bytes as they are, nothing added
 //!            terminal     control characters escaped, which could move the cursor or type commands; one line end
 //!   --json   text         "value": "..."
-//!            bytes        "value": "\\xff..." for people, "value_base64": "/w==" for programs; only bytes have it
+//!            bytes        "value": "\\xff..." for display, plus the exact "value_base64": "/w=="
 //!   KEY      as typed; base64 with --key-base64
 //! ```
 
@@ -18,13 +18,13 @@ use serde_json::{Map, Value};
 
 use crate::output::{Failed, harmless, readable};
 
-/// Padded when it is written, and read with padding or without.
+/// Encodes with padding; decodes with or without it.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &alphabet::STANDARD,
     GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
 );
 
-/// The key that was typed.
+/// Decodes a key argument.
 pub(crate) fn typed_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
     if !is_base64 {
         return Ok(Bytes::from(text.to_string()));
@@ -37,7 +37,7 @@ pub(crate) fn typed_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
     Ok(Bytes::from(key))
 }
 
-/// The context that `get` has shown.
+/// Decodes a causal context printed by `get`.
 pub(crate) fn context(text: &str) -> Result<Bytes, String> {
     BASE64.decode(text).map(Bytes::from).map_err(|error| format!("it is not what `get` shows as context ({error})"))
 }
@@ -52,8 +52,7 @@ pub(crate) fn base64_unless_text(bytes: &[u8]) -> Option<String> {
     std::str::from_utf8(bytes).is_err().then(|| BASE64.encode(bytes))
 }
 
-/// Adds the field `name`, and `name_base64` when the bytes are not text: then only the second
-/// is exact.
+/// Adds the field `name`. For bytes that are not UTF-8, also adds `name_base64`, which is the exact value.
 pub(crate) fn add_bytes(fields: &mut Map<String, Value>, name: &str, bytes: &[u8]) {
     fields.insert(name.to_string(), readable(bytes).into());
     if let Some(encoded) = base64_unless_text(bytes) {
@@ -68,7 +67,7 @@ pub(crate) fn object_of_key(key: &[u8]) -> Map<String, Value> {
     fields
 }
 
-/// Writes a value to standard output: exactly its bytes, unless a person looks at them.
+/// Writes a value to standard output: its exact bytes, unless the output is a terminal.
 pub(crate) fn write_value(value: &[u8]) -> Result<(), Failed> {
     let mut out = io::stdout().lock();
     let written = if out.is_terminal() { out.write_all(&for_terminal(value)) } else { out.write_all(value) };
@@ -80,7 +79,7 @@ pub(crate) fn write_value(value: &[u8]) -> Result<(), Failed> {
     }
 }
 
-/// A value as a terminal may get it, with a line end.
+/// Escapes a value for a terminal and ends it with a newline.
 fn for_terminal(value: &[u8]) -> Vec<u8> {
     let mut text = String::with_capacity(value.len() + 1);
     for chunk in value.utf8_chunks() {
@@ -93,7 +92,7 @@ fn for_terminal(value: &[u8]) -> Vec<u8> {
     text.into_bytes()
 }
 
-/// A row of a scan on one line: a line end within it is escaped, and in a key the tab, too, that ends it.
+/// Formats a scan row as one line. Line breaks are escaped, as are tabs in the key.
 pub(crate) fn row_text(key: &[u8], value: &[u8]) -> String {
     let on_one_line = |text: String| text.replace('\r', "\\r").replace('\n', "\\n");
     format!("{}\t{}", on_one_line(readable(key)).replace('\t', "\\t"), on_one_line(readable(value)))

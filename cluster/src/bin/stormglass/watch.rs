@@ -1,15 +1,14 @@
-//! What goes wrong in a node's engine, and how far a new disk is, told in its log.
+//! Logs a node's engine failures and rebuild progress.
 //!
 //! ```text
-//!   writing has stopped        ERROR, once: only a restart helps
-//!   rows cannot be read        ERROR, each place once
-//!   a flush or merge failed    WARN; it is tried again several times a second, so only a new reason is told, or the first
-//!                              failure after a time without
-//!   there is no cluster yet    INFO, what it waits for, when it has waited for two looks
-//!   a new disk is filled       INFO, when it begins, every ten seconds and when it is done
+//!   writes have stopped           ERROR, once; only a restart helps
+//!   rows cannot be read           ERROR, once per location
+//!   a flush or compaction failed  WARN; retried several times a second, so logged only for a new reason or after a quiet period
+//!   there is no cluster yet       INFO, with the reason, once it is the same for two polls
+//!   a rebuild is running          INFO, at the start, every ten seconds and at the end
 //! ```
 //!
-//! The engine keeps count of its failures; a look every second is enough for a person, and costs a request nothing.
+//! The engine counts its failures. Polling once a second is enough for an operator and adds no cost to requests.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,31 +18,30 @@ use cluster::world::real::RealClusterWorld;
 
 use crate::log::Log;
 
-/// Between two looks.
+/// Polling interval.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// Looks between two samples for the figures of the last hour.
+/// Polls between samples for the last hour's metrics.
 const LOOKS_A_SAMPLE: u64 = 5;
 
-/// Looks between two words on the filling of a disk.
+/// Polls between rebuild progress messages.
 const FILLING_LOOKS: u32 = 10;
 
-/// What was told already.
+/// What has already been logged.
 #[derive(Default)]
 pub(crate) struct Watch {
     has_stopped: bool,
     jobs_failed: u64,
-    /// Why jobs fail now, without the numbers of files, which differ each time; `None` when none has failed between the last two
-    /// looks.
+    /// The current job failure, without file numbers, which differ each time; `None` if no job failed between the last two polls.
     job_failure: Option<String>,
-    /// What was seen at the last look that a cluster waits for, and what was told of it.
+    /// Why the cluster has not formed: the reason at the last poll, and the last one logged.
     waits_for: (Option<Arc<String>>, Option<Arc<String>>),
-    /// Looks since the last word on the filling of a new disk; `None` while there is none.
+    /// Polls since the last rebuild progress message; `None` if no rebuild is running.
     filling: Option<u32>,
 }
 
 impl Watch {
-    /// Looks until the node ends.
+    /// Polls until the node stops.
     pub(crate) async fn run(&mut self, node: &Node<RealClusterWorld>, log: &Log) {
         for looks in 0_u64.. {
             self.look(node, log);
@@ -54,7 +52,7 @@ impl Watch {
         }
     }
 
-    /// Tells what is new.
+    /// Logs what has changed since the last poll.
     pub(crate) fn look(&mut self, node: &Node<RealClusterWorld>, log: &Log) {
         for failure in node.take_read_failures() {
             log.error(&format!(

@@ -1,5 +1,4 @@
-//! The real world, wired: a node's, and a client's. Identity, address and what is logged of connections
-//! are decided here and nowhere else.
+//! Builds the real `World` for a node or a client. This is the only place that sets identity, listen address and connection logging.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +20,7 @@ pub(crate) async fn listen(config: &NodeConfig, log: &Log) -> Result<RealCluster
     let mut resolved = tokio::net::lookup_host(address).await.map_err(refused)?;
     let socket =
         resolved.next().ok_or_else(|| Failed::environment(format!("{address} does not resolve to an address")))?;
-    // Members change: whose messages they are is checked one by one.
+    // Membership changes, so the node checks the sender of each message instead of each connection.
     let mut settings = TcpSettings::new(0, world.rng("reconnect"));
     settings.hears_strangers = true;
     let log = log.clone();
@@ -47,7 +46,7 @@ pub(crate) async fn dial(address: &str) -> Result<(RealClusterWorld, NodeId), Fa
     Ok((RealClusterWorld::new(world, network), node))
 }
 
-/// Says why a connection ended, where that is more than a peer that is away or done.
+/// Logs why a connection ended, except for a normal close or an I/O error.
 fn tell(event: &NetworkEvent, log: &Log) {
     if !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
         log.warn(&event.to_string());
