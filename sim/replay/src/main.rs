@@ -1,11 +1,11 @@
 //! `cargo replay NAME --seed N`: one scenario, one seed, one verdict, as `storm run` gives it.
 //!
 //! ```text
-//!   cargo replay   this program and the rooms of `sim` that a run needs: built in a fraction of the time
-//!   cargo storm    the whole laboratory
+//!   cargo replay   this program and only the modules of `sim` that a run needs: builds much faster
+//!   cargo storm    the full simulator
 //! ```
 //!
-//! It is there for the first verdict after a fresh clone. Reports in files, traces and everything else are `storm`'s.
+//! It gives a quick first verdict after a fresh clone. Use `storm` for reports, traces and everything else.
 
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use reports::Style;
 use reports::facts::Verdict;
 use sim::{run, scenario, swarm};
 
-/// A run allocates a million times a virtual minute.
+/// A run makes a million allocations per virtual minute.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -30,13 +30,13 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
     not, or too little happened; 2 bad input or usage; 4 undecided."
 )]
 struct Arguments {
-    /// A file, or a name of the library; or `swarm`, whose scenario the seed draws.
+    /// A file, a library scenario, or `swarm` to generate a scenario from the seed.
     #[arg(value_name = "SCENARIO")]
     scenario: PathBuf,
-    /// The seed; without it, the scenario's own.
+    /// The seed [default: the scenario's own].
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// Print JSON for programs.
+    /// Print JSON.
     #[arg(long)]
     json: bool,
 }
@@ -59,7 +59,7 @@ fn main() -> ExitCode {
     let style = Style { colours: std::io::stdout().is_terminal() };
     let as_json = || serde_json::to_string(&facts).expect("facts are plain values");
     let told = if json { as_json() } else { reports::text(&facts, style) };
-    // A reader that has gone away (`| head`) is no error.
+    // A closed pipe (`| head`) is not an error.
     let _ = writeln!(std::io::stdout(), "{}", told.trim_end());
     ExitCode::from(match facts.verdict {
         Verdict::Holds => 0,

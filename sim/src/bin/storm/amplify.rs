@@ -1,7 +1,7 @@
-//! `storm amplify`: where the bytes of a workload go under a compaction strategy, and how far the answer can be believed.
+//! `storm amplify`: predicts the amplification of a workload under a compaction strategy, and validates the model.
 //!
 //! ```text
-//!   CONFIG.yaml ─┬─▶ sim::amplify ─▶ text, page          --against engine, --against theory ─▶ one line a case, exit code 1
+//!   CONFIG.yaml ─┬─▶ sim::amplify ─▶ text, page          --against engine, --against theory ─▶ one line per case, exit code
 //!   --from DIR  ─╯
 //! ```
 
@@ -21,7 +21,7 @@ use crate::amplify_odds::odds_text;
 use crate::amplify_theory::against_theory;
 use crate::{Failed, print, results};
 
-/// From how far off a case counts as wrong, and what the median may be.
+/// The largest relative error allowed for any case, and for the median.
 const OFF_MOST: f64 = 0.10;
 const OFF_MEDIAN_MOST: f64 = 0.05;
 
@@ -36,32 +36,33 @@ const OFF_MEDIAN_MOST: f64 = 0.05;
     not; 2 a bad config."
 )]
 pub(crate) struct Amplify {
-    /// What is written, and how tables are merged.
+    /// The workload and compaction settings.
     #[arg(value_name = "CONFIG.yaml", required_unless_present_any = ["against", "from"])]
     config: Option<PathBuf>,
-    /// Begin with the tables of a real data directory, and ask what happens next: each of its keys is written once more,
-    /// or whatever CONFIG says instead. The directory is only read.
+    /// Start from the tables of a real data directory, and simulate overwriting each key once, or the workload in CONFIG. The directory is
+    /// not modified.
     #[arg(long, value_name = "DIR", conflicts_with = "against")]
     from: Option<PathBuf>,
-    /// How likely writers are held back: so many seeds move the bursts of `disk` about. Then the changes that help most.
+    /// Estimate the probability of write stalls over N seeds, which vary the timing of the bursts in `disk`, and list the changes that help
+    /// most.
     #[arg(long, value_name = "N", conflicts_with = "against", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     seeds: Option<u64>,
-    /// Write the page, its pictures, Markdown and CSV here.
+    /// Write the HTML report, charts, Markdown and CSV to this directory.
     #[arg(long, value_name = "DIR", conflicts_with = "against")]
     out: Option<PathBuf>,
     /// Try every strategy with several sizes, and show the trade-off.
     #[arg(long, conflicts_with = "against")]
     sweep: bool,
-    /// Instead, hold the model against the real engine, or against the closed forms of the theory.
+    /// Validate the model against the real engine or against closed-form theory.
     #[arg(long, value_name = "WHAT", conflicts_with = "config")]
     against: Option<Against>,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Against {
-    /// The same workloads through the real engine, in the sealed world.
+    /// Run the same workloads on the real engine, in the deterministic simulator.
     Engine,
-    /// Growing trees whose cost can be written down.
+    /// Compare with trees whose cost has a closed form.
     Theory,
 }
 
@@ -73,7 +74,7 @@ pub(crate) fn amplify(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Fa
     }
 }
 
-/// What is asked, and the arguments that ask it.
+/// The configuration, and the command-line arguments that reproduce it.
 fn asked(arguments: &Amplify) -> Result<(Config, String), Failed> {
     let named = |path: &Path, why: String| Failed::usage(format!("{}: {why}", path.display()));
     let text = |path: &PathBuf| {

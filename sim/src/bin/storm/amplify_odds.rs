@@ -1,12 +1,12 @@
-//! What `storm amplify --seeds` says: how likely writers are held back, and what would help.
+//! The output of `storm amplify --seeds`: the probability of write stalls, and the changes that would help.
 //!
-//! The first of the odds are those of the configuration as it is, the others those of one change each.
+//! The first entry is for the unchanged configuration; each of the others is for one change.
 
 use std::time::Duration;
 
 use sim::amplify::Odds;
 
-/// The odds as text; nothing of none.
+/// Formats the stall probabilities; empty if there are none.
 pub(crate) fn odds_text(odds: &[Odds]) -> String {
     let Some((now, changes)) = odds.split_first() else { return String::new() };
     let Odds { seeds, stalls, .. } = now;

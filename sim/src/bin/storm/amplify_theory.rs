@@ -1,9 +1,9 @@
-//! `storm amplify --against theory`: the simulator beside what can be written down.
+//! `storm amplify --against theory`: compares the compaction simulator with closed-form results.
 //!
 //! ```text
-//!   growing trees        bytes written for each byte put        equal
-//!   overwritten trees    space, bytes written to the last       at most, about
-//!   absent keys          blocks read by mistake                 the optimum
+//!   growing trees        write amplification                    equal
+//!   overwritten trees    space, writes to the last level        upper bound, approximately equal
+//!   absent keys          false-positive block reads             the optimum
 //! ```
 
 use std::process::ExitCode;
@@ -36,8 +36,8 @@ pub(crate) fn against_theory(is_json: bool) -> ExitCode {
     ExitCode::from(u8::from(!holds))
 }
 
-/// Data that stays as large as it is while everything is overwritten: what the engine's own choices keep, and what whole
-/// merges write to a last level that is full.
+/// Checks trees of constant size under overwrites: space amplification with the engine's strategies, and the bytes that whole-level merges
+/// write to a full last level.
 fn overwritten(is_json: bool) -> bool {
     if !is_json {
         print(
@@ -68,7 +68,7 @@ fn overwritten(is_json: bool) -> bool {
     holds
 }
 
-/// Reads of absent keys, with the filter memory divided by the engine.
+/// Checks reads of absent keys, with filter memory allocated as the engine does.
 fn missed(is_json: bool) -> bool {
     if !is_json {
         print("\nabsent keys: blocks read by mistake for each key looked for, with 10 bits of filter a key");

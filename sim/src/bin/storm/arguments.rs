@@ -1,12 +1,12 @@
-//! What can be typed, and the help that teaches it. Whatever cannot be understood is bad usage: clap says what is wrong, and
-//! ends with exit code 2.
+//! Command-line arguments and their help text.
+//! Invalid arguments are usage errors: clap reports them and exits with code 2.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
-/// The laboratory: the real database in a sealed world, where a seed decides what goes wrong.
+/// Deterministic simulation testing for Stormglass: runs the real database code with faults chosen by a seed.
 #[derive(Debug, Parser)]
 #[command(
     name = "storm",
@@ -17,7 +17,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
     given bound.\n\nStart with:\n  storm list\n  storm run standard --seed 42"
 )]
 pub(crate) struct Arguments {
-    /// Print JSON for programs.
+    /// Print JSON.
     #[arg(long, global = true)]
     pub(crate) json: bool,
     #[command(subcommand)]
@@ -28,39 +28,39 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Replay one scenario with one seed, and print the verdict.
     Run(Run),
-    /// Run scenarios over many seeds on all cores, and shrink what does not hold.
+    /// Run scenarios over many seeds on all cores, and shrink the failures.
     Fuzz(crate::fuzz::Fuzz),
-    /// Make a failing scenario as small as it can be while it fails the same way.
+    /// Minimize a failing scenario while preserving its failure.
     Shrink(crate::shrink::Shrink),
-    /// Run the same seeds again, here and in another process: their traces must be the same.
+    /// Check that rerunning the same seeds, in this process and in another, gives identical traces.
     Determinism(crate::determinism::Determinism),
-    /// Show where two runs part.
+    /// Show where two runs diverge.
     Diff(crate::diff::Diff),
-    /// Lose power at every I/O boundary of the storage engine, in every way a disk allows, and judge what is found.
+    /// Simulate power loss at every I/O boundary of the storage engine, and check recovery.
     Crashes(Crashes),
-    /// Judge the history of any database: is it linearizable?
+    /// Check an operation history from any database for linearizability.
     Check(crate::check::Check),
-    /// Make a history, linearizable or not, to try checkers on.
+    /// Generate a linearizable or non-linearizable history for testing checkers.
     Generate(crate::generate::Generate),
-    /// Record the system calls of the real program, lose power between any two of them, and judge what is found.
+    /// Trace the real program's system calls, simulate power loss between them, and check recovery.
     Syscalls(crate::syscalls::Syscalls),
-    /// Attack the engine with real threads on a real disk, where nobody takes turns.
+    /// Stress-test the engine with real threads on a real disk.
     Threads(crate::threads::Threads),
-    /// Attack the engine's transactions, many at once, and judge what clients saw; or judge a history of transactions.
+    /// Test the engine's concurrent transactions, or check a transaction history.
     Transactions(crate::transactions::Transactions),
-    /// Hold the consensus machine against the Raft paper, in long random lives or in every state that a small group reaches.
+    /// Check Raft's safety properties in randomized executions, or exhaustively for a small group.
     Consensus(crate::consensus::Consensus),
-    /// Go to every state that the rules of a replica set allow, and show what each rule is for.
+    /// Model-check the replica set protocol, and show why each of its rules is needed.
     ReplicaSets(crate::replica_sets::ReplicaSets),
-    /// Say where the bytes go: what a workload makes a compaction strategy write, read and keep.
+    /// Predict the write, read and space amplification of a workload under a compaction strategy.
     Amplify(crate::amplify::Amplify),
     /// List the scenario library, one line each.
     List(List),
-    /// Write a page that opens from a file: of one run, of a campaign, or of what every quorum gives and costs.
+    /// Write a standalone HTML report on a run, a campaign, quorum trade-offs or amplification.
     Report(crate::report::Report),
     /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
     Museum(crate::museum::Museum),
-    /// Say which code of the engine and the cluster no simulated run reaches, the largest function first.
+    /// List the engine and cluster functions that no simulated run reaches, largest first.
     Coverage(crate::coverage::Coverage),
 }
 
@@ -74,28 +74,28 @@ pub(crate) enum Command {
     a-cut-off-minority-refuses --seed 42\n  storm run a-cut-off-minority-refuses --real"
 )]
 pub(crate) struct Run {
-    /// A file, or a name of the library (`storm list`); or `swarm`, whose scenario the seed draws.
+    /// A file, a library scenario (see `storm list`), or `swarm` to generate a scenario from the seed.
     #[arg(value_name = "SCENARIO.yaml")]
     pub(crate) scenario: PathBuf,
-    /// The seed; without it, the scenario's own.
+    /// The seed [default: the scenario's own].
     #[arg(long, value_name = "N")]
     pub(crate) seed: Option<u64>,
-    /// Write report.html, report.md, report.json, charts and the history here.
+    /// Write report.html, report.md, report.json, charts and the history to this directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
-    /// Print the last N events of the trace as well.
+    /// Also print the last N events of the trace.
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) events: usize,
-    /// Print every event of the trace, as it happens: virtual microseconds, whose, what, and words in hexadecimal.
+    /// Print every trace event as it happens: virtual time in microseconds, source, kind, and data in hexadecimal.
     #[arg(long)]
     pub(crate) trace: bool,
-    /// Print the scenario as a file has it, every default filled in, and run nothing.
+    /// Print the scenario as YAML instead of running it. Settings at their default value may be omitted.
     #[arg(long)]
     pub(crate) print: bool,
-    /// Run it with real node processes on this machine, in real time: what cannot be done to them is told first.
+    /// Run with real node processes on this machine, in real time. Unsupported faults are listed first.
     #[arg(long, conflicts_with_all = ["events", "trace", "print"])]
     pub(crate) real: bool,
-    /// The program of the nodes with --real; without it, `stormglass` beside this program.
+    /// The node executable for --real [default: `stormglass` next to this program].
     #[arg(long, value_name = "PATH", requires = "real")]
     pub(crate) program: Option<PathBuf>,
 }
@@ -107,52 +107,52 @@ pub(crate) struct Run {
     combination while they are few, a sample drawn from the seed beyond."
 )]
 pub(crate) struct Crashes {
-    /// How long to go on.
+    /// Time limit.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
     pub(crate) time: Duration,
-    /// The first seed; others follow until the time is up.
+    /// The first seed; consecutive seeds follow until the time is up.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) seed: u64,
-    /// Seeds at a time; without it, one for each processor.
+    /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     pub(crate) jobs: Option<usize>,
-    /// Stop after so many states.
+    /// Stop after N crash states.
     #[arg(long, value_name = "N")]
     pub(crate) states: Option<u64>,
-    /// Stop after so many seeds.
+    /// Stop after N seeds.
     #[arg(long, value_name = "N")]
     pub(crate) seeds: Option<u64>,
-    /// Stop after so many violations.
+    /// Stop after N violations.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) violations: u64,
-    /// Only lose power, or only let calls fail and damage files; without it, both.
+    /// Test only power loss, or only I/O errors and corruption [default: both].
     #[arg(long, value_enum, value_name = "WHAT", conflicts_with_all = ["state", "trial"])]
     pub(crate) only: Option<Only>,
-    /// Judge this state of the first seed again, and tell of no other.
+    /// Replay only this crash state of the first seed.
     #[arg(long, value_name = "N", conflicts_with = "trial")]
     pub(crate) state: Option<u64>,
-    /// Make this trial of the first seed, with its fault, again, and tell of no other.
+    /// Replay only this fault-injection trial of the first seed.
     #[arg(long, value_name = "N")]
     pub(crate) trial: Option<u64>,
 }
 
-/// What is done to the storage engine.
+/// The kinds of fault injected into the storage engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Only {
-    /// Power is lost: crash states.
+    /// Power loss (crash states).
     States,
-    /// Calls fail, and what was synced is damaged.
+    /// I/O errors and corruption of synced data.
     Faults,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct List {
-    /// A folder of scenario files; without it scenarios/, and where there is no such folder the library inside the program.
+    /// A directory of scenario files [default: scenarios/ if it exists, otherwise the built-in library].
     #[arg(value_name = "DIR")]
     pub(crate) directory: Option<PathBuf>,
 }
 
-/// `A..B`, the first seed and the last.
+/// Parses an inclusive seed range `A..B`, or a single seed.
 pub(crate) fn parse_seeds(text: &str) -> Result<(u64, u64), String> {
     let parse = |number: &str| number.parse::<u64>().map_err(|error| format!("`{number}`: {error}"));
     let (first, last) = match text.split_once("..") {

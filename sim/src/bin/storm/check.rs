@@ -1,5 +1,5 @@
-//! `storm check`: the history of any database, judged. Exit code 0: it is linearizable; 1: it is not, or nothing could show it; 2: it
-//! could not be read; 4: undecided within the memory and the time given. Reading and judging are timed apart.
+//! `storm check`: checks a history from any database for linearizability. Parsing and checking are timed separately.
+//! Exit codes: 0 linearizable; 1 not linearizable, or vacuous; 2 unreadable; 4 undecided within the memory and time limits.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,7 +21,7 @@ use sim::journal::{self, Call, Details, Journal, KeyStyle, ModelName, NEVER, Nil
 
 use crate::{Failed, print, results};
 
-/// Calls of the smallest sub-history that are printed.
+/// The most calls printed from a minimal sub-history.
 const PRINTED_MAX: usize = 24;
 
 #[derive(Debug, Args)]
@@ -56,37 +56,37 @@ Examples:
   storm check history.jsonl --model register --out verdict
   storm generate --model kv --operations 100000 --keys 100 | storm check - --model kv")]
 pub(crate) struct Check {
-    /// The history; `-` reads what is piped in.
+    /// The history file; `-` is standard input.
     #[arg(value_name = "HISTORY")]
     history: PathBuf,
-    /// The object whose history it is.
+    /// The data type to check against: register, cas-register, multi-register, kv, set, counter, queue, lock or mutex.
     #[arg(long, value_enum, value_name = "MODEL")]
     model: ModelArgument,
-    /// Where the key of a call stands.
+    /// Where to find the key of each call.
     #[arg(long, value_enum, value_name = "WHERE", default_value = "auto")]
     keys: KeysArgument,
-    /// What each object holds in the beginning, written as in the history: 0, '"a"', or '{:x 0 :y 0}' for several registers.
+    /// The initial value of each object, in the history's syntax: 0, '"a"', or '{:x 0 :y 0}' for several registers.
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
     initial: Option<String>,
-    /// What a register's read of nil says.
+    /// How to interpret a register read that returns nil.
     #[arg(long, value_enum, value_name = "WHAT", default_value = "auto")]
     nil_reads: NilArgument,
-    /// A failed cas means that the register held another value, not only that nothing happened.
+    /// Treat a failed cas as evidence that the register held another value, not just as a no-op.
     #[arg(long)]
     failed_cas_differed: bool,
-    /// Memory for the search, such as 512MiB or 2GiB; more is undecided.
+    /// Memory limit of the search, such as 512MiB or 2GiB; beyond it the verdict is undecided.
     #[arg(long, value_name = "SIZE", default_value = "1GiB", value_parser = sim::quantity::parse)]
     memory: u64,
-    /// Time for the search, such as 30s or 5m; more is undecided. Without it, as long as it takes.
+    /// Time limit of the search, such as 30s or 5m; beyond it the verdict is undecided [default: none].
     #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     time: Option<Duration>,
-    /// Keys judged at a time; without it, one for each processor.
+    /// Keys to check in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// Write verdict.html, with a picture of each violation, and verdict.json here.
+    /// Write verdict.html, with a diagram of each violation, and verdict.json to this directory.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Write the page alone, to this file.
+    /// Write only the HTML report, to this file.
     #[arg(long, value_name = "FILE")]
     html: Option<PathBuf>,
 }
@@ -124,27 +124,27 @@ impl ModelArgument {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum KeysArgument {
-    /// As in the first event.
+    /// Detect from the first event.
     Auto,
     /// In the field `key`.
     Field,
     /// In the value: [key value].
     Tuple,
-    /// There is one object.
+    /// No keys: there is a single object.
     None,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum NilArgument {
-    /// In EDN nothing, as for Knossos, unless something is deleted; in JSON that the key was absent.
+    /// For EDN, `unknown` (as in Knossos) unless the history has deletes; for JSON, `absent`.
     Auto,
-    /// That the key was absent.
+    /// The key was absent.
     Absent,
-    /// Nothing: the client did not learn the value.
+    /// The client did not learn the value.
     Unknown,
 }
 
-/// What programs get to read.
+/// The JSON output.
 #[derive(Serialize)]
 struct Told<'f> {
     #[serde(flatten)]
@@ -190,7 +190,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     }))
 }
 
-/// What is set when the time is over.
+/// A flag that is set when the time limit expires.
 fn stop_after(time: Option<Duration>) -> Arc<AtomicBool> {
     let stop = Arc::new(AtomicBool::new(false));
     if let Some(time) = time {

@@ -1,5 +1,5 @@
-//! `storm consensus`: the consensus machine in long random lives, each by its seed, or in every state that a small group can
-//! reach.
+//! `storm consensus`: tests the Raft state machine with long randomized executions, one per seed, or by exploring every state that a small
+//! group can reach.
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,7 +14,7 @@ use sim::consensus::{Scope, Walked, explore, walk};
 use crate::arguments::parse_seeds;
 use crate::{Failed, print, progress};
 
-/// Broken seeds that are told, and after which no further one is lived.
+/// The campaign stops after this many failing seeds.
 const TOLD_MAX: usize = 5;
 
 #[derive(Debug, Args)]
@@ -27,16 +27,16 @@ const TOLD_MAX: usize = 5;
     Exit codes: 0 all of it holds, 1 something does not."
 )]
 pub(crate) struct Consensus {
-    /// The first and the last seed.
+    /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1..2000")]
     seeds: (u64, u64),
-    /// Go on from the first seed for so long, whatever the last one.
+    /// Run for this long from the first seed, ignoring the last seed.
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     time: Option<Duration>,
-    /// Seeds at a time; without it, one for each processor.
+    /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// Instead, go to every state that a small group can reach.
+    /// Explore every reachable state of a small group instead.
     #[arg(long, conflicts_with_all = ["seeds", "time", "jobs"])]
     explore: bool,
 }
@@ -45,7 +45,7 @@ pub(crate) fn consensus(arguments: &Consensus, json: bool) -> Result<ExitCode, F
     Ok(if arguments.explore { explore_all(json) } else { live(arguments, json) })
 }
 
-/// What all jobs have seen together.
+/// The combined results of all jobs.
 #[derive(Default)]
 struct Seen {
     seeds: u64,

@@ -1,5 +1,5 @@
-//! `storm crashes`: power lost at every I/O boundary of the engine, in every way a disk allows, for as long as there is time.
-//! Seeds are explored one after the other, several at a time; each is a world of its own, so that how many changes no result.
+//! `storm crashes`: simulates power loss at every I/O boundary of the engine, in every way that a disk allows, until time runs out. Seeds
+//! run in parallel, each in its own simulator, so the number of jobs does not affect a seed's result.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -16,10 +16,10 @@ use sim::crash::{self, Ending, Exploration, FileKind, Hashes, Phase, Settings, S
 use crate::arguments::{self, Only};
 use crate::{Failed, print, progress};
 
-/// Violations that are told.
+/// The most violations printed.
 const TOLD_MAX: usize = 5;
 
-/// What all jobs have found together.
+/// The combined results of all jobs.
 #[derive(Default)]
 struct Found {
     hashes: Hashes,
@@ -31,7 +31,7 @@ struct Found {
     seeds: u64,
 }
 
-/// How the trials of one fault ended.
+/// Outcome counts for the trials of one fault.
 #[derive(Default)]
 struct Endings {
     right: u64,
@@ -39,7 +39,7 @@ struct Endings {
     cut_short: u64,
 }
 
-/// Who tells the jobs to go on, and hears what they find.
+/// State shared by the jobs: stop conditions and results.
 struct Campaign<'a> {
     arguments: &'a arguments::Crashes,
     deadline: Instant,
@@ -74,7 +74,7 @@ pub(crate) fn crashes(arguments: &arguments::Crashes, json: bool) -> Result<Exit
     campaign.bar.finish_and_clear();
     let found = campaign.found.into_inner().unwrap_or_else(PoisonError::into_inner);
     show(&found, started.elapsed(), jobs, json);
-    // A campaign that looked at nothing proves nothing.
+    // A campaign that checked nothing is vacuous.
     let is_vacuous = found.hashes.is_empty() && found.trials.is_empty();
     Ok(ExitCode::from(u8::from(!found.violations.is_empty() || is_vacuous)))
 }
@@ -150,7 +150,7 @@ impl Campaign<'_> {
     }
 }
 
-/// Makes one trial again.
+/// Replays one fault-injection trial.
 fn replay_trial(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> {
     let mut last = None;
     let violations = crash::try_faults(seed, &mut |trial| {
@@ -182,7 +182,7 @@ fn words(ending: Ending) -> &'static str {
     }
 }
 
-/// Judges one state again, and tells what was expected and found.
+/// Replays one crash state, and prints the expected and actual data.
 fn replay(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> {
     let mut last = None;
     let explored = crash::explore(seed, &Settings::default(), &mut |state| {

@@ -1,5 +1,5 @@
-//! `storm determinism`: the same seeds again and again, which must give the same traces: twice in this process, and once in
-//! another one with another environment, other addresses and another number of runs at a time.
+//! `storm determinism`: checks that each seed always gives the same trace. It runs twice in this process, and once in another with
+//! different environment variables, memory addresses and parallelism.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ use crate::arguments::parse_seeds;
 use crate::fuzz::{failed, jobs, program, source};
 use crate::{Failed, print};
 
-/// Differences that are told one by one.
+/// The most differences printed.
 const TOLD_MAX: usize = 5;
 
 #[derive(Debug, Args)]
@@ -27,13 +27,13 @@ const TOLD_MAX: usize = 5;
     the same run again; `storm diff` shows where two part."
 )]
 pub(crate) struct Determinism {
-    /// Files, or names of the library; without any, all of it; or `swarm`, where each seed draws a scenario of its own.
+    /// Files or library scenarios, or `swarm` to generate a scenario from each seed [default: the whole library].
     #[arg(value_name = "SCENARIO.yaml")]
     scenarios: Vec<PathBuf>,
-    /// The first and the last seed.
+    /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1..20")]
     seeds: (u64, u64),
-    /// Runs at a time in this process; the other one makes one more at a time.
+    /// Parallel runs in this process; the second process uses one more.
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
 }
@@ -75,7 +75,7 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
     Ok(ExitCode::from(u8::from(!same)))
 }
 
-/// Every run twice, in this process.
+/// Runs everything twice in this process.
 fn here(
     arguments: &Determinism,
     source: &Source,
@@ -103,7 +103,7 @@ fn here(
     outcomes(&folder)
 }
 
-/// The same runs once, in a process that has everything different that must not matter.
+/// Runs everything once in a child process with a deliberately different environment.
 fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outcome>, Failed> {
     let told = |error: std::io::Error| Failed::environment(format!("this program, started again: {error}"));
     let (first, last) = arguments.seeds;
@@ -113,7 +113,7 @@ fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outc
         .args(["--no-shrink", "--seeds", &format!("{first}..{last}"), "--jobs", &jobs.to_string(), "--out"])
         .arg(folder)
         .envs([("TZ", "Pacific/Chatham"), ("LC_ALL", "tr_TR.UTF-8"), ("LANG", "tr_TR.UTF-8"), ("HOME", "/")])
-        // Moves the stack.
+        // Shifts the stack addresses.
         .env("STORM_PADDING", "x".repeat(5_000 + std::process::id() as usize % 1_000))
         .stdin(Stdio::null())
         .stdout(Stdio::null())

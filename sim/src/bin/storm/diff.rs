@@ -1,5 +1,5 @@
-//! `storm diff`: where two runs part, of two scenarios, of one with two seeds, or of traces that were saved. Runs are
-//! compared while they go on, so that nothing of them is kept but a few events.
+//! `storm diff`: finds where two runs diverge. The runs come from two scenarios, two seeds or saved traces. They are compared as streams,
+//! so only a few events are kept in memory.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Read};
@@ -17,9 +17,9 @@ use sim::world::{EventSink, Recording};
 
 use crate::{Failed, named, print};
 
-/// Events that a run may be ahead of the comparison.
+/// How many events a run may be ahead of the comparison.
 const AHEAD_MAX: usize = 4_096;
-/// No event takes a longer line.
+/// The maximum length of an event's line.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug, Args)]
@@ -33,16 +33,16 @@ pub(crate) struct Diff {
     /// A scenario or a trace.
     #[arg(value_name = "A")]
     first: PathBuf,
-    /// Another; without it, the first scenario with the seed of --seed-b.
+    /// A second scenario or trace [default: the first scenario with --seed-b].
     #[arg(value_name = "B", required_unless_present = "seed_b")]
     second: Option<PathBuf>,
-    /// The seed; without it, each scenario's own.
+    /// The seed [default: each scenario's own].
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// The seed of the second; without it, that of --seed.
+    /// The seed of the second run [default: --seed].
     #[arg(long, value_name = "N")]
     seed_b: Option<u64>,
-    /// Events to show before and after they part.
+    /// Events to show before and after the divergence.
     #[arg(long, value_name = "N", default_value_t = 10)]
     context: usize,
 }
@@ -76,12 +76,12 @@ fn events(file: &Path, seed: Option<u64>) -> Result<Lines, Failed> {
     saved_events(file)
 }
 
-/// The events of a run, which goes on in a thread of its own for as long as they are asked for.
+/// Streams the events of a run from a separate thread.
 fn run_events(plan: Plan, seed: u64) -> impl Iterator<Item = Result<String, Failed>> {
     let (sender, events) = sync_channel::<Option<String>>(AHEAD_MAX);
     thread::spawn(move || {
         let told = sender.clone();
-        // Whoever has seen enough is gone: the rest of the run is nobody's.
+        // The receiver is gone once the comparison has ended; later events are dropped.
         let each: EventSink = Box::new(move |event| drop(told.send(Some(event.to_string()))));
         run_recording(&plan, seed, &Progress::default(), Recording { last: 0, each: Some(each) });
         drop(sender.send(None));

@@ -1,5 +1,5 @@
-//! `storm fuzz`: a campaign. Scenarios over many seeds, all cores at once, what does not hold sorted by cause and shrunk.
-//! With a directory it can be interrupted at any moment, and goes on with the same command.
+//! `storm fuzz`: runs scenarios over many seeds on all cores, groups the failures by cause and shrinks them.
+//! With an output directory, an interrupted campaign resumes when the same command is repeated.
 
 use std::fs::File;
 use std::io::{IsTerminal, Read};
@@ -24,7 +24,7 @@ use crate::arguments::parse_seeds;
 use crate::shrink;
 use crate::{Failed, named, print};
 
-/// Seeds of a campaign that has no time to end it.
+/// The default seeds of a campaign without a time limit.
 const SEEDS_DEFAULT: (u64, u64) = (1, 20);
 
 #[derive(Debug, Args)]
@@ -37,36 +37,36 @@ const SEEDS_DEFAULT: (u64, u64) = (1, 20);
     storm run SCENARIO.yaml --seed N"
 )]
 pub(crate) struct Fuzz {
-    /// Files, or names of the library; without any, all of it; or `swarm`, where each seed draws a scenario of its own.
+    /// Files or library scenarios, or `swarm` to generate a scenario from each seed [default: the whole library].
     #[arg(value_name = "SCENARIO.yaml")]
     scenarios: Vec<PathBuf>,
-    /// The first and the last seed; without it, 1..20, or with --time as many as there is time for.
+    /// The seed range, inclusive [default: 1..20, or unlimited with --time].
     #[arg(long, value_name = "A..B", value_parser = parse_seeds)]
     seeds: Option<(u64, u64)>,
-    /// How long to begin runs; without it, until all seeds are run.
+    /// Start no new runs after this time [default: run all seeds].
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     time: Option<Duration>,
-    /// Runs at a time; without it, one for each processor.
+    /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// Run only this part of the whole, the I-th of N.
+    /// Run only shard I of N.
     #[arg(long, value_name = "I/N", default_value_t = Shard::WHOLE)]
     shard: Shard,
-    /// Keep the results here, and go on with those that are there.
+    /// Store results in this directory, and resume from any that are there.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// With `swarm`: let scenarios grow out of those that reached something new.
+    /// With `swarm`: derive new scenarios from those that reached new coverage.
     #[arg(long)]
     grow: bool,
-    /// Do not shrink what fails.
+    /// Do not shrink failures.
     #[arg(long)]
     no_shrink: bool,
-    /// How long to shrink each cause.
+    /// Time limit for shrinking each cause.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
     shrink_time: Duration,
 }
 
-/// How many runs at a time.
+/// The number of parallel runs.
 pub(crate) fn jobs(asked: Option<usize>) -> usize {
     asked.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1)
 }
@@ -107,11 +107,11 @@ pub(crate) fn failed(error: FolderError) -> Failed {
     if error.is_usage() { Failed::usage(error) } else { Failed::environment(error) }
 }
 
-/// Which build this is: results of two builds are not those of one campaign.
+/// Identifies this build, so that a campaign never mixes results from two builds.
 pub(crate) fn program() -> String {
     let mut hasher = Xxh3::new();
     if let Ok(mut file) = std::env::current_exe().and_then(File::open) {
-        // Piece by piece: room for all of it at once takes longer to get than the hash.
+        // Read in chunks: allocating a buffer for the whole file takes longer than hashing it.
         let mut piece = vec![0; 1 << 17];
         while let Ok(length @ 1..) = file.read(&mut piece) {
             hasher.update(&piece[..length]);
@@ -120,7 +120,7 @@ pub(crate) fn program() -> String {
     format!("storm {} {:016x}", env!("CARGO_PKG_VERSION"), hasher.digest())
 }
 
-/// What is named: files, or what draws scenarios.
+/// Resolves the arguments to scenario files or the swarm generator.
 pub(crate) fn source(scenarios: &[PathBuf]) -> Result<Source, Failed> {
     if scenarios.iter().any(|scenario| named::is_swarm(scenario)) {
         if scenarios.len() > 1 {
@@ -134,7 +134,7 @@ pub(crate) fn source(scenarios: &[PathBuf]) -> Result<Source, Failed> {
     Ok(Source::Files(plans?))
 }
 
-/// The same scenarios, but growing out of each other.
+/// Turns the swarm generator into a coverage-guided one.
 fn growing(source: Source, arguments: &Fuzz) -> Result<Source, Failed> {
     match source {
         Source::Drawn { .. } if arguments.out.is_some() => {
@@ -154,7 +154,7 @@ fn library() -> Result<Vec<PathBuf>, Failed> {
     entries.into_iter().map(|entry| entry.map(|entry| PathBuf::from(entry.file)).map_err(Failed::usage)).collect()
 }
 
-/// Shrinks what fails, and sees that it fails in another process too.
+/// Shrinks the failures, and checks that they reproduce in another process.
 fn write_causes(
     arguments: &Fuzz,
     campaign: &Campaign<'_>,
@@ -185,15 +185,15 @@ fn write_causes(
     Ok(found)
 }
 
-/// What is shown while a campaign goes on.
+/// The progress display.
 struct Progress {
     bar: ProgressBar,
     started: Instant,
-    /// Runs, and their virtual time, that were in the folder before this process made any.
+    /// The runs and virtual time already in the directory when this process started.
     before: Option<(u64, u64)>,
 }
 
-/// How fast it went.
+/// Campaign throughput.
 struct Pace {
     seconds: f64,
     runs: u64,
@@ -203,7 +203,7 @@ struct Pace {
 
 impl Progress {
     fn new(show: bool, campaign: &Campaign<'_>, time: Option<Duration>, started: Instant) -> Self {
-        // A campaign that only time ends has no length to show.
+        // A time-limited campaign has no known length.
         let (template, length) = match time {
             Some(time) => (
                 "{spinner} {elapsed} of {prefix} {human_pos} runs, {msg}",

@@ -1,5 +1,5 @@
-//! `storm generate`: histories that anybody can make again, to try and to measure checkers on.
-//! The same arguments give the same bytes, on every machine.
+//! `storm generate`: reproducible histories for testing and benchmarking checkers.
+//! The same arguments give the same bytes on every machine.
 
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -24,37 +24,37 @@ Examples:
   storm generate --model register --operations 100000 --clients 8 --keys 100 --out history.edn
   storm generate --model kv --operations 1000 --illegal | storm check - --model kv")]
 pub(crate) struct Generate {
-    /// The object.
+    /// The data type.
     #[arg(long, value_enum, value_name = "MODEL")]
     model: ModelArgument,
-    /// Calls in all.
+    /// Total number of calls.
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     operations: u64,
-    /// Clients, each with one call in flight.
+    /// Number of clients, each with one call in flight.
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     clients: u32,
-    /// Keys, each as likely as the next.
+    /// Number of keys, chosen uniformly.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     keys: u32,
     /// The seed.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Plant one violation.
+    /// Inject one violation.
     #[arg(long)]
     illegal: bool,
-    /// How to write it.
+    /// The output format.
     #[arg(long, value_enum, value_name = "FORMAT", default_value = "edn")]
     format: FormatArgument,
-    /// Reads in a hundred calls; without it, 50, and 2 for a set.
+    /// Percentage of calls that are reads [default: 50, or 2 for a set].
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u64).range(0..=100))]
     reads: Option<u64>,
-    /// Calls in a thousand whose outcome is unknown.
+    /// Calls per thousand with an unknown outcome.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(0..=500))]
     unknown: u64,
-    /// Calls in a thousand that fail.
+    /// Calls per thousand that fail.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(0..=500))]
     fail: u64,
-    /// Different values that registers are given; 0: every write has its own. Without it, 0, and 5 for a cas-register.
+    /// Number of distinct register values; 0 makes every write unique [default: 0, or 5 for a cas-register].
     #[arg(long, value_name = "N")]
     values: Option<u64>,
     /// Write to this file instead of printing it.
@@ -64,9 +64,9 @@ pub(crate) struct Generate {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum FormatArgument {
-    /// Jepsen's.
+    /// Jepsen's EDN.
     Edn,
-    /// One JSON object a line.
+    /// One JSON object per line.
     Jsonl,
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn generate(arguments: &Generate, json: bool) -> Result<ExitCode, Fai
     let Some(path) = &arguments.out else {
         let output = std::io::stdout().lock();
         return match write(&specification, output) {
-            // Whoever was to read it has gone away (`| head`): that is no error.
+            // A closed pipe (`| head`) is not an error.
             Err(GenerateError::Io(error)) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(ExitCode::SUCCESS),
             Err(error) => Err(failed("standard output", error)),
             Ok(_) => Ok(ExitCode::SUCCESS),

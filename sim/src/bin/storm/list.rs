@@ -1,5 +1,5 @@
-//! `storm list`: the scenario library, one line each. A file that cannot be run is named with its mistakes, beside the
-//! others.
+//! `storm list`: prints the scenario library, one line per scenario.
+//! Invalid files are reported with their errors, and do not stop the listing.
 
 use std::process::ExitCode;
 

@@ -1,7 +1,7 @@
-//! `storm`: the laboratory's command line. It replays scenarios by seed, and says what held.
+//! `storm`: the simulator's command line. It replays scenarios by seed and reports their verdicts.
 //!
-//! Exit codes: 0 everything held; 1 an expectation failed or the run was vacuous; 2 bad input or usage; 3 the environment
-//! failed; 4 undecided within the given bound.
+//! Exit codes: 0 all checks passed; 1 an expectation failed or the run was vacuous; 2 invalid input or usage; 3 environment failure; 4
+//! undecided within the given bound.
 
 mod amplify;
 mod amplify_odds;
@@ -36,8 +36,8 @@ use reports::facts::Verdict;
 
 use arguments::{Arguments, Command};
 
-/// A run allocates a million times a virtual minute, on a thread of its own: with the system's allocator it takes a quarter
-/// longer. No address enters a trace.
+/// A run makes a million allocations per virtual minute on its own thread, and takes 25% longer with the system allocator. Traces contain
+/// no addresses, so the allocator does not affect determinism.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
@@ -67,7 +67,7 @@ fn main() -> ExitCode {
     done.unwrap_or_else(|failed| failed.report(json))
 }
 
-/// A command that did not do what it was asked, with its exit code.
+/// A command failure, with its exit code.
 #[derive(Debug)]
 struct Failed {
     code: u8,
@@ -104,7 +104,7 @@ fn exit_code(verdict: Verdict) -> u8 {
     }
 }
 
-/// Prints one line; a reader that has gone away (`| head`) is no error.
+/// Prints one line. A closed pipe (`| head`) is not an error.
 fn print(line: &str) {
     use std::io::Write;
     let _ = writeln!(std::io::stdout(), "{line}");

@@ -1,5 +1,5 @@
-//! What a command line names: a scenario file, one of the library, or `swarm`, whose scenario the seed draws. Every command
-//! that takes a scenario takes each of them.
+//! Resolves a scenario argument: a file, a library scenario, or `swarm`, which generates a scenario from the seed.
+//! Every command that takes a scenario accepts all three.
 
 use std::path::Path;
 
@@ -8,12 +8,12 @@ use sim::swarm;
 
 use crate::Failed;
 
-/// Whether it is the word for scenarios that are drawn.
+/// Whether the argument is `swarm`.
 pub(crate) fn is_swarm(scenario: &Path) -> bool {
     scenario.as_os_str() == swarm::NAME
 }
 
-/// The scenario that is named, and the seed to run it with: the one given, or its own.
+/// The named scenario and its seed: the given one, or else the scenario's own.
 pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Plan, u64), Failed> {
     if is_swarm(scenario) {
         let seed = seed.ok_or_else(|| Failed::usage("swarm: say which seed draws the scenario, as in --seed 17"))?;
@@ -24,7 +24,7 @@ pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Plan, u64), Fa
     Ok((plan, seed))
 }
 
-/// The files of the library of any source tree, from its root, in their order. They are not read.
+/// The sorted paths of a source tree's scenario files, relative to its root. The files are not read.
 pub(crate) fn files_of_library(root: &Path) -> Result<Vec<String>, Failed> {
     let folder = root.join("scenarios");
     let entries =

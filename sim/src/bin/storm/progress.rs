@@ -1,11 +1,11 @@
-//! The bar of a command that takes long: runs done and to do, the time left, and a word on what was
-//! found. It is drawn on a terminal alone: a pipe, a file and `--json` get none of it.
+//! Progress bars for long-running commands.
+//! They are drawn only on a terminal, never into a pipe or a file, or with `--json`.
 
 use std::io::IsTerminal;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-/// A bar of `length` steps, or without an end. `template` is one of indicatif's.
+/// A bar of `length` steps, or of unknown length. `template` uses indicatif's syntax.
 pub(crate) fn bar(is_json: bool, length: Option<u64>, template: &str) -> ProgressBar {
     if is_json || !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();

@@ -1,5 +1,5 @@
-//! `storm replica-sets`: every state that the rules of a replica set allow; and what comes of leaving one of them out. The bar shows
-//! how many states were reached; nobody knows before how many there are.
+//! `storm replica-sets`: model-checks the replica set rules, then finds a counterexample with each rule removed.
+//! The progress bar counts states, because the total is not known in advance.
 
 use std::process::ExitCode;
 use std::time::Instant;
@@ -18,7 +18,7 @@ use crate::{print, progress};
     Exit codes: 0 all of it holds, and no rule is needless; 1 a promise is broken, or a rule is not needed."
 )]
 pub(crate) struct ReplicaSets {
-    /// Leave the stories out.
+    /// Omit the counterexamples.
     #[arg(long)]
     brief: bool,
 }

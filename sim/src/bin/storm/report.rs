@@ -1,5 +1,5 @@
-//! `storm report`: pages that open from a file, without a network. `cap` and `amplification` measure what their pages
-//! show; see the files of these names below `report`.
+//! `storm report`: standalone HTML reports that need no network.
+//! The `cap` and `amplification` submodules run their own measurements.
 
 mod amplification;
 mod cap;
@@ -28,13 +28,14 @@ pub(crate) struct Report {
 
 #[derive(Debug, Subcommand)]
 enum Kind {
-    /// Run one scenario, and write its page: a timeline to zoom, and what every replica said to every operation.
+    /// Run one scenario and report on it: a zoomable timeline, and each replica's response to each operation.
     Run(RunReport),
-    /// Read the results of a campaign, and write its page: failures by cause, coverage, speed, slowest runs.
+    /// Report on a campaign's results: failures by cause, coverage, speed, slowest runs.
     Campaign(CampaignReport),
-    /// Measure every choice of N, R and W under every kind of fault, and write what each gives and costs.
+    /// Measure every choice of N, R and W under every kind of fault, and report the trade-offs.
     Cap(cap::CapReport),
-    /// Hold the compaction simulator against engine and theory, and write what filters, cache and all else cost and save.
+    /// Validate the compaction simulator against the engine and theory, and report the costs and savings of filters, cache and other
+    /// structures.
     Amplification(amplification::AmplificationReport),
 }
 
@@ -44,17 +45,16 @@ enum Kind {
     5s..5200ms\n\nThe exit code is that of the run's verdict, as of `storm run`."
 )]
 struct RunReport {
-    /// A file, or a name of the library (`storm list`).
+    /// A file or a library scenario (see `storm list`).
     #[arg(value_name = "SCENARIO.yaml")]
     scenario: PathBuf,
-    /// The seed; without it, the scenario's own.
+    /// The seed [default: the scenario's own].
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// Where to write report.html.
     #[arg(long, value_name = "DIR", default_value = "out/run")]
     out: PathBuf,
-    /// Draw the messages sent in this part of the workload, or `none`; without it, those around the first anomalies or
-    /// faults.
+    /// Draw the messages sent in this time range, or `none` [default: those around the first anomalies or faults].
     #[arg(long, value_name = "FROM..UNTIL", value_parser = parse_messages)]
     messages: Option<Choice>,
 }
@@ -67,7 +67,7 @@ struct CampaignReport {
     /// The campaign's directory, or its results.jsonl.
     #[arg(value_name = "DIR")]
     results: PathBuf,
-    /// Where to write campaign.html, campaign.md and the pictures; without it, beside the results.
+    /// Where to write campaign.html, campaign.md and the charts [default: next to the results].
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }

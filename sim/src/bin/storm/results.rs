@@ -1,12 +1,12 @@
-//! Where results go, seen to before the work begins: a search of minutes must not end with a path that cannot be written. What is
-//! there already is left as it is.
+//! Checks output paths before work begins, so that a long search does not end in an unwritable path.
+//! Existing files are left unchanged.
 
 use std::fs::{OpenOptions, create_dir_all};
 use std::path::Path;
 
 use crate::Failed;
 
-/// Makes a folder that results will be written to, and sees that they can be.
+/// Creates an output directory and checks that it is writable.
 pub(crate) fn folder(folder: &Path) -> Result<(), Failed> {
     if folder.is_file() {
         return Err(Failed::usage(format!("{} is a file: name a folder for the results", folder.display())));
@@ -15,7 +15,7 @@ pub(crate) fn folder(folder: &Path) -> Result<(), Failed> {
     writable.map(drop).map_err(|error| Failed::environment(format!("{}: {error}", folder.display())))
 }
 
-/// Sees that a file can be written, and leaves it as it is.
+/// Checks that a file is writable without changing it.
 pub(crate) fn file(file: &Path) -> Result<(), Failed> {
     if file.is_dir() {
         let name = file.display();

@@ -1,6 +1,5 @@
-//! `storm run`: one scenario, one seed, one verdict; in words, as JSON, or as a report in a directory, with a page that shows
-//! every operation. Longer runs show their progress on a terminal, and nothing in a pipe. With `--trace` every event is
-//! printed before the verdict, as it happens.
+//! `storm run`: runs one scenario with one seed, and prints the verdict as text or JSON or writes a report of every operation. Long runs
+//! show progress on a terminal. With `--trace`, each event is printed as it happens, before the verdict.
 
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal, Stdout, Write};
@@ -23,7 +22,7 @@ use sim::world::{Event, EventSink, Recording};
 use crate::arguments;
 use crate::{Failed, exit_code, named, print, results};
 
-/// No bar for runs that are over sooner.
+/// The progress bar appears only after this delay.
 const PATIENCE: Duration = Duration::from_millis(1_000);
 
 pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Failed> {
@@ -57,16 +56,15 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
 /// Which events are shown, and how.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Shown {
-    /// The last so many, after the run.
+    /// How many of the last events to print after the run.
     pub(crate) last: usize,
-    /// Each one as it happens.
+    /// Print every event as it happens.
     pub(crate) each: bool,
-    /// For programs; then there is no progress either.
+    /// Print JSON, and show no progress.
     pub(crate) json: bool,
 }
 
-/// Runs on a thread of its own, so that this one can show how far it has come. The detail is empty unless messages are
-/// chosen.
+/// Runs the scenario on a separate thread while this one shows progress. The detail is empty unless `choice` is given.
 pub(crate) fn with_progress(
     plan: &Plan,
     seed: u64,
@@ -86,12 +84,12 @@ pub(crate) fn with_progress(
         show_progress(plan, &progress, "virtual", || run.is_finished());
     }
     let run = run.join();
-    // A reader that has gone away is no error.
+    // A closed pipe is not an error.
     let _ = printed.lock().unwrap_or_else(PoisonError::into_inner).flush();
     run.map_err(|_| Failed::environment("the run panicked, which is a bug: the message above says where"))
 }
 
-/// The same with real node processes. What of the scenario is not done, or done in another way, is told first.
+/// Runs the scenario with real node processes, after listing the parts that are omitted or substituted.
 fn with_real_nodes(plan: &Plan, seed: u64, program: Option<&Path>, json: bool) -> Result<(Run, RunDetail), Failed> {
     let feasible = real::feasible(plan).map_err(|reason| Failed::usage(format!("not with --real: {reason}")))?;
     let program = real::program(program).map_err(Failed::environment)?;
@@ -111,7 +109,7 @@ fn with_real_nodes(plan: &Plan, seed: u64, program: Option<&Path>, json: bool) -
     run.map_err(Failed::environment)
 }
 
-/// Shows on a terminal how far a run has come, until it is over.
+/// Shows a run's progress on a terminal until it ends.
 fn show_progress(plan: &Plan, progress: &Progress, time: &str, is_over: impl Fn() -> bool) {
     if !std::io::stderr().is_terminal() {
         return;
@@ -132,7 +130,7 @@ fn show_progress(plan: &Plan, progress: &Progress, time: &str, is_over: impl Fn(
     bar.finish_and_clear();
 }
 
-/// Prints each event as it happens; only what does not fit into a buffer is waited for.
+/// A sink that prints each event through a buffer.
 fn printing(printed: Arc<Mutex<BufWriter<Stdout>>>, json: bool) -> EventSink {
     Box::new(move |event: &Event<'_>| {
         let mut printed = printed.lock().unwrap_or_else(PoisonError::into_inner);

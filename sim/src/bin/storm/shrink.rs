@@ -1,5 +1,5 @@
-//! `storm shrink`: a failing scenario made as small as it can be while it fails the same way, written to a file, and run
-//! once more in another process to see that it does.
+//! `storm shrink`: minimizes a failing scenario while preserving its failure, writes it to a file, and confirms the failure in another
+//! process.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -18,7 +18,7 @@ use sim::scenario::{self, Plan, time_text};
 use crate::fuzz::jobs;
 use crate::{Failed, named, print, results};
 
-/// Runs that a search may take, unless it is told otherwise: time ends it first.
+/// The default run limit. The time limit normally ends a search first.
 pub(crate) const RUNS_MAX: u64 = 100_000;
 
 #[derive(Debug, Args)]
@@ -33,24 +33,24 @@ pub(crate) struct Shrink {
     /// A scenario that fails.
     #[arg(value_name = "FAILURE.yaml")]
     failure: PathBuf,
-    /// The seed that fails; without it, the scenario's own.
+    /// The failing seed [default: the scenario's own].
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// The new file; without it, FAILURE.shrunk.yaml beside the old one.
+    /// The output file [default: FAILURE.shrunk.yaml next to the input].
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// How long to go on.
+    /// Time limit.
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = humantime::parse_duration)]
     time: Duration,
-    /// How many runs to make at most.
+    /// Maximum number of runs.
     #[arg(long, value_name = "N", default_value_t = RUNS_MAX)]
     runs: u64,
-    /// Runs at a time; without it, one for each processor. It changes how long it takes, not what comes out.
+    /// Parallel runs; affects the speed but not the result [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
 }
 
-/// Makes a run for a search.
+/// Runs one candidate scenario.
 pub(crate) fn trial(plan: &Plan, seed: u64) -> Trial {
     Trial::of(plan, &run::run(plan, seed))
 }
@@ -98,7 +98,7 @@ fn comments(file: &Path, seed: u64, shrunk: &Shrunk) -> Vec<String> {
     told
 }
 
-/// A bar that shows how far a search has come; hidden unless it is to be shown.
+/// A spinner for the search, hidden unless `show` is set.
 pub(crate) fn bar(show: bool) -> ProgressBar {
     if !show {
         return ProgressBar::hidden();
@@ -109,7 +109,7 @@ pub(crate) fn bar(show: bool) -> ProgressBar {
     bar
 }
 
-/// How far a search has come, in one line.
+/// The search's progress, in one line.
 pub(crate) fn message(standing: &Standing) -> String {
     let Standing { pass, size, runs } = standing;
     format!(
@@ -127,7 +127,7 @@ pub(crate) fn fails_in_another_process(file: &Path, signature: &Signature) -> Re
     Ok(facts.and_then(|facts| Signature::of(&facts)).as_ref() == Some(signature))
 }
 
-/// `a 14th`, or `all of it`.
+/// The reduction factor, such as ` (14.0 times fewer)`.
 fn factor(before: usize, after: usize) -> String {
     match (before, after) {
         (_, 0) => String::new(),
@@ -136,7 +136,7 @@ fn factor(before: usize, after: usize) -> String {
     }
 }
 
-/// What became smaller, in one line.
+/// The sizes before and after shrinking, in one line.
 pub(crate) fn told(before: &Size, after: &Size) -> String {
     format!(
         "faults {} -> {}{}, operations {} -> {}{}, nodes {} -> {}, clients {} -> {}, keys {} -> {}, {} -> {}",

@@ -1,5 +1,5 @@
-//! `storm syscalls`: the real program under strace, and power lost between any two of its system calls, in every way that
-//! POSIX allows, for as long as there is time. Seeds are explored one after the other, several at a time.
+//! `storm syscalls`: runs the real program under strace, and simulates power loss between any two system calls, in every way that POSIX
+//! allows, until time runs out. Seeds run in parallel.
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -17,10 +17,10 @@ use sim::syscalls::{Exploration, Failure, Reality, Settings, Violation, explore}
 
 use crate::{Failed, print, progress};
 
-/// Violations that are told.
+/// The most violations printed.
 const TOLD_MAX: usize = 5;
 
-/// A file system in memory, where there is one.
+/// An in-memory file system, used if it exists.
 const IN_MEMORY: &str = "/dev/shm";
 
 #[derive(Debug, Args)]
@@ -35,30 +35,30 @@ const IN_MEMORY: &str = "/dev/shm";
     stormglass inspect wal DIR/data"
 )]
 pub(crate) struct Syscalls {
-    /// How long to go on.
+    /// Time limit.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
     time: Duration,
-    /// The first seed; others follow until the time is up.
+    /// The first seed; consecutive seeds follow until the time is up.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Stop after so many crash states.
+    /// Stop after N crash states.
     #[arg(long, value_name = "N")]
     states: Option<u64>,
-    /// Survivors that are tried of each state of the disk, at most.
+    /// Maximum number of post-crash disk states to try per crash point.
     #[arg(long, value_name = "N", default_value_t = 24)]
     survivors: usize,
-    /// Seeds at a time; without it, one for each processor.
+    /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// The program to watch; without it, the one beside this program.
+    /// The executable to trace [default: `stormglass` next to this program].
     #[arg(long, value_name = "FILE")]
     stormglass: Option<PathBuf>,
-    /// Keep crash states that are wrong here; without it, in the system's folder for temporary files.
+    /// Save failing crash states in this directory [default: in the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
-/// What all jobs have found together.
+/// The combined results of all jobs.
 #[derive(Default)]
 struct Found {
     total: Exploration,
@@ -66,7 +66,7 @@ struct Found {
     failure: Option<Failure>,
 }
 
-/// Who tells the jobs to go on, and hears what they find.
+/// State shared by the jobs: stop conditions and results.
 struct Campaign<'a> {
     arguments: &'a Syscalls,
     settings: Settings,
@@ -116,12 +116,12 @@ pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Fai
     match found.failure {
         Some(Failure::Environment(message)) => Err(Failed::environment(message)),
         Some(failure @ Failure::Program(_)) => Err(Failed { code: 1, message: failure.to_string() }),
-        // A campaign that looked at nothing proves nothing.
+        // A campaign that checked nothing is vacuous.
         None => Ok(ExitCode::from(u8::from(!found.total.violations.is_empty() || found.total.states == 0))),
     }
 }
 
-/// The program of the same build.
+/// The `stormglass` executable next to this one.
 pub(crate) fn beside() -> Result<PathBuf, Failed> {
     let storm = std::env::current_exe().map_err(|error| Failed::environment(format!("where is storm? {error}")))?;
     let stormglass = storm.with_file_name(format!("stormglass{}", std::env::consts::EXE_SUFFIX));

@@ -1,5 +1,5 @@
-//! `storm threads`: the real engine among real threads, judged by what every reader must find. A world of threads cannot be played
-//! again step by step, so a failure tells its round's options, and comes again with time.
+//! `storm threads`: stress-tests the engine with real threads and checks what readers observe. Thread schedules cannot be replayed, so a
+//! failure reports its round's options, and reproducing it takes repeated runs.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -20,13 +20,13 @@ use crate::{Failed, print, progress};
     real disk, in a folder of TMPDIR."
 )]
 pub(crate) struct Threads {
-    /// Decides options and operations, but not what the machine makes of them.
+    /// Determines options and operations, but not thread scheduling.
     #[arg(long, default_value_t = 1)]
     pub(crate) seed: u64,
-    /// How long new rounds begin.
+    /// Start no new rounds after this time.
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "10s")]
     pub(crate) time: Duration,
-    /// Threads; without it, four for each processor, so that they interrupt each other.
+    /// Number of threads [default: four per CPU, to force preemption].
     #[arg(long, value_name = "N")]
     pub(crate) threads: Option<usize>,
 }

@@ -1,6 +1,6 @@
-//! `storm transactions`: seeds of the engine's own transactions, many at once, each judged by the cycles of what clients
-//! saw. Seeds are played one after the other, several at a time; each is a world of its own, so that how many changes no
-//! result. `storm transactions check` and `generate` are in `transactions_check`.
+//! `storm transactions`: runs concurrent transactions on the engine and checks each history for dependency cycles. Seeds run in parallel,
+//! each in its own simulator, so the number of jobs does not affect a seed's result. The `check` and `generate` subcommands are in
+//! `transactions_check`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,10 +21,10 @@ use crate::arguments::parse_seeds;
 use crate::transactions_check::{self, Check, Generate};
 use crate::{Failed, print, progress};
 
-/// Failures that are told, and after which no further seed is played.
+/// The campaign stops after this many failures.
 const TOLD_MAX: usize = 5;
 
-/// Seeds under snapshot isolation among which one must show write skew: else the check sees nothing.
+/// This many snapshot isolation seeds must show write skew at least once, or the campaign is vacuous.
 const SEEDS_THAT_MUST_SKEW: u64 = 50;
 
 #[derive(Debug, Args)]
@@ -40,32 +40,32 @@ const SEEDS_THAT_MUST_SKEW: u64 = 50;
 pub(crate) struct Transactions {
     #[command(subcommand)]
     pub(crate) command: Option<TransactionsCommand>,
-    /// The first and the last seed; 1..500 where no time is given.
+    /// The seed range, inclusive [default: 1..500 without --time].
     #[arg(long, value_name = "A..B", value_parser = parse_seeds)]
     pub(crate) seeds: Option<(u64, u64)>,
-    /// Go on from the first seed for so long, whatever the last one.
+    /// Run for this long from the first seed, ignoring the last seed.
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     pub(crate) time: Option<Duration>,
-    /// The isolation of every transaction; without it, drawn from the seed.
+    /// The isolation level of all transactions [default: chosen by the seed].
     #[arg(long, value_parser = PossibleValuesParser::new(["snapshot", "serializable"]))]
     pub(crate) isolation: Option<String>,
-    /// Seeds at a time; without it, one for each processor.
+    /// Seeds to run in parallel [default: one per CPU].
     #[arg(long, value_name = "N")]
     pub(crate) jobs: Option<usize>,
-    /// Write what the clients of the first seed saw to this file, as JSON lines, and play no other.
+    /// Run only the first seed, and write its history to this file as JSON lines.
     #[arg(long, value_name = "FILE")]
     pub(crate) history: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TransactionsCommand {
-    /// Judge a history of transactions, in Jepsen's EDN or JSON lines.
+    /// Check a transaction history in Jepsen's EDN or JSON lines.
     Check(Check),
-    /// Write a history that is strictly serializable, to measure checkers on.
+    /// Generate a strictly serializable history for benchmarking checkers.
     Generate(Generate),
 }
 
-/// What all jobs have found together.
+/// The combined results of all jobs.
 #[derive(Default)]
 struct Found {
     by_isolation: BTreeMap<&'static str, OfIsolation>,
@@ -78,7 +78,7 @@ struct OfIsolation {
     seeds: u64,
     tally: Tally,
     operations: u64,
-    /// How many seeds showed each anomaly, and how often, and whether the level forbids it.
+    /// Per anomaly: the seeds that showed it, its total count, and whether the isolation level forbids it.
     anomalies: BTreeMap<String, (u64, u64, bool)>,
     skewed: u64,
 }
@@ -117,7 +117,7 @@ impl Found {
         }
     }
 
-    /// Why this proves nothing, if it does not.
+    /// Why the campaign is vacuous, if it is.
     fn vacuous(&self) -> Option<&'static str> {
         let committed: u64 = self.by_isolation.values().map(|of| of.tally.committed).sum();
         let snapshot = self.by_isolation.get(isolation_name(EngineIsolation::Snapshot));
@@ -130,7 +130,7 @@ impl Found {
     }
 }
 
-/// Who tells the jobs to go on, and hears what they find.
+/// State shared by the jobs: stop conditions and results.
 struct Campaign {
     settings: Settings,
     last_seed: u64,

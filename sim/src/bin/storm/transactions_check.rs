@@ -1,5 +1,5 @@
-//! `storm transactions check`: any history of transactions, ours or another system's, held against an isolation level.
-//! `storm transactions generate`: a history to measure checkers on, the same for everybody.
+//! `storm transactions check`: checks a transaction history from any system against an isolation level.
+//! `storm transactions generate`: writes a reproducible history for benchmarking checkers.
 
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -33,33 +33,32 @@ const MODELS: [&str; 2] = ["list-append", "rw-register"];
     2 the history cannot be read; 4 undecided: no anomaly was found, but the search was incomplete."
 )]
 pub(crate) struct Check {
-    /// The history; `-` reads what is piped in.
+    /// The history file; `-` is standard input.
     #[arg(value_name = "HISTORY")]
     pub(crate) history: PathBuf,
-    /// What the keys name; without it, what the operations tell.
+    /// The data type of the keys [default: inferred from the operations].
     #[arg(long, value_parser = PossibleValuesParser::new(MODELS))]
     pub(crate) model: Option<String>,
-    /// The level that it is held against.
+    /// The isolation level to check.
     #[arg(long, default_value = "serializable", value_parser = PossibleValuesParser::new(Level::ALL.map(Level::name)))]
     pub(crate) isolation: String,
-    /// Bound of the search for a version order; past it the verdict is UNDECIDED. Default: 200 million plus 1,000 per
-    /// operation.
+    /// Step limit of the search for a version order; beyond it the verdict is UNDECIDED [default: 200 million plus 1,000 per operation].
     #[arg(long, value_name = "N")]
     pub(crate) search_steps: Option<u64>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Generate {
-    /// Where to write it, as JSON lines.
+    /// The output file, written as JSON lines.
     #[arg(value_name = "HISTORY")]
     pub(crate) history: PathBuf,
-    /// The kind of objects.
+    /// The data type of the keys.
     #[arg(long, default_value = "list-append", value_parser = PossibleValuesParser::new(MODELS))]
     pub(crate) model: String,
-    /// Transactions in all, of four operations on average.
+    /// Total number of transactions, with four operations each on average.
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     pub(crate) transactions: u32,
-    /// Clients, each with one transaction under way.
+    /// Number of clients, each with one transaction in flight.
     #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) clients: u32,
     /// The seed.

@@ -1,12 +1,12 @@
-//! What is run for the coverage: everything that has real code of the engine and the cluster in a sealed world.
+//! The coverage campaign: every test that runs real engine and cluster code in the simulator.
 //!
 //! ```text
 //!   once        every state of a replica set
-//!   each seed   the whole library, drawn scenarios, crash states, disk faults, transactions, lives of a group
+//!   each seed   the whole library, generated scenarios, crash states, disk faults, transactions, Raft executions
 //! ```
 //!
-//! Each piece is a `storm` of its own with one thread: threads that count in the same memory slow each other down. What they counted is
-//! merged as they end, into a few files. Whether a piece held is for `storm fuzz` to judge; it is counted here, and told.
+//! Each piece is a separate single-threaded `storm` process, because threads that share coverage counters slow each other down. Processes
+//! merge their counters into a few files on exit. Failing pieces are only listed; `storm fuzz` is the tool for failures.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -20,7 +20,7 @@ use sim::swarm::NAME as SWARM;
 
 use crate::Failed;
 
-/// Drawn scenarios, histories of transactions and lives of a group for each seed.
+/// Generated scenarios, transaction histories and Raft executions per seed.
 const SCENARIOS: u64 = 100;
 const HISTORIES: u64 = 100;
 const LIVES: u64 = 100;
@@ -31,18 +31,18 @@ const STATES: &str = "3000";
 /// The arguments of `storm` for one piece.
 type Piece = Vec<String>;
 
-/// What became of a campaign.
+/// The outcome of a campaign.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Ran {
-    /// The first and the last.
+    /// The seed range, inclusive.
     pub(super) seeds: (u64, u64),
     pub(super) pieces: u64,
     pub(super) left_out: u64,
-    /// Commands that did not end with 0.
+    /// Commands that exited with a non-zero code.
     pub(super) not_held: Vec<String>,
 }
 
-/// All pieces, in the order in which they are begun. Whole seeds follow each other, so that time that runs out costs the last.
+/// All pieces in start order, seed by seed, so that a time limit drops the last seeds.
 fn pieces(scenarios: &[String], seeds: (u64, u64)) -> Vec<Piece> {
     let words = |text: String| text.split(' ').map(str::to_string).collect::<Piece>();
     let mut pieces = vec![words("replica-sets --brief".to_string())];
@@ -62,36 +62,36 @@ fn pieces(scenarios: &[String], seeds: (u64, u64)) -> Vec<Piece> {
     pieces
 }
 
-/// Where the last campaign is remembered, among its counts.
+/// The record of the last campaign, stored next to its counters.
 const RAN: &str = "campaign.json";
 
 impl Ran {
-    /// Remembers it.
+    /// Saves this record.
     pub(super) fn keep(&self, counts: &Path) -> Result<(), Failed> {
         let (path, json) = (counts.join(RAN), serde_json::to_vec(self).expect("it is plain values"));
         std::fs::write(&path, json).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))
     }
 
-    /// The last one that was kept.
+    /// Loads the last saved record.
     pub(super) fn last(counts: &Path) -> Result<Self, Failed> {
         let last = std::fs::read(counts.join(RAN)).ok().and_then(|json| serde_json::from_slice(&json).ok());
         last.ok_or_else(|| Failed::usage("there was no campaign yet: leave --again out"))
     }
 }
 
-/// A campaign with a program that counts.
+/// A campaign with an instrumented `storm`.
 pub(super) struct Campaign<'a> {
     pub(super) storm: PathBuf,
     pub(super) root: &'a Path,
-    /// Where its counts go.
+    /// The directory for coverage counters.
     pub(super) counts: PathBuf,
     pub(super) jobs: usize,
-    /// No piece is begun after it.
+    /// No piece starts after this time.
     pub(super) time: Option<Duration>,
 }
 
 impl Campaign<'_> {
-    /// Runs what there is for these seeds, some pieces at a time.
+    /// Runs all pieces for these seeds in parallel.
     pub(super) fn run(&self, scenarios: &[String], seeds: (u64, u64), bar: &ProgressBar) -> Result<Ran, Failed> {
         let pieces = pieces(scenarios, seeds);
         bar.set_length(pieces.len() as u64);
@@ -99,7 +99,7 @@ impl Campaign<'_> {
         Ok(Ran { seeds, pieces: pieces_run, left_out: pieces.len() as u64 - pieces_run, not_held })
     }
 
-    /// How many were begun, and those that did not hold.
+    /// Returns how many pieces ran, and the commands that failed.
     fn run_all(&self, pieces: &[Piece], bar: &ProgressBar) -> Result<(u64, Vec<String>), Failed> {
         let (began, next, ran) = (Instant::now(), AtomicUsize::new(0), AtomicU64::new(0));
         let has_time = || self.time.is_none_or(|time| began.elapsed() < time);
@@ -124,7 +124,7 @@ impl Campaign<'_> {
 
     fn holds(&self, piece: &Piece) -> Result<bool, Failed> {
         let mut storm = Command::new(&self.storm);
-        // `%4m`: as many files as that, into which processes merge what they counted.
+        // `%4m`: processes merge their counters into a pool of four files.
         storm.args(piece).current_dir(self.root).env("LLVM_PROFILE_FILE", self.counts.join("%4m.profraw"));
         let ended = storm.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
         ended

@@ -1,4 +1,4 @@
-//! What `llvm-cov export` says, as functions of the source tree with the lines that were reached.
+//! Converts `llvm-cov export` output into source functions with their covered lines.
 //!
 //! ```text
 //!   record    one compiled function: its mangled name, its regions, how often each ran
@@ -6,25 +6,25 @@
 //!     <engine::db::Db<sim::..::World>>::get::{closure#0}        engine/src/db/mod.rs:210   ╯ function: Db::get
 //! ```
 //!
-//! A generic function has a record for each of its instances, and one more where it was defined; an asynchronous one keeps its
-//! body in a closure. A line was reached when it was in any of them.
+//! A generic function has one record per instantiation and one for its definition; an async function's body is a closure. A line is covered
+//! if any of these records covers it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::Deserialize;
 
-/// A region of code that runs; the others are gaps between them, and what was skipped or expanded.
+/// The region kind for executable code. The other kinds are gaps, skipped code and expansions.
 const CODE: u64 = 0;
 
 /// A function of the source tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Function {
-    /// From the root of the repository, with `/` between folders.
+    /// Relative to the repository root, with `/` as the separator.
     pub(super) file: String,
-    /// The line that it begins in.
+    /// Its first line.
     pub(super) line: u64,
-    /// `Db::get`, or `get` where it is of no type.
+    /// `Db::get`, or `get` for a free function.
     pub(super) name: String,
     /// Its lines that hold code, each with whether it was reached.
     pub(super) lines: BTreeMap<u64, bool>,
@@ -82,7 +82,7 @@ pub(super) fn functions(json: &[u8], root: &Path, folders: &[&str]) -> Result<Ve
         }
     }
     for mut body in bodies {
-        // Its function is the last one of its name that begins before it.
+        // A closure belongs to the nearest preceding function with its name.
         let before = whole.range(..=(body.file.clone(), body.line)).rev();
         let of =
             before.take_while(|((file, _), _)| *file == body.file).find(|(_, function)| function.name == body.name);
@@ -92,7 +92,7 @@ pub(super) fn functions(json: &[u8], root: &Path, folders: &[&str]) -> Result<Ve
     Ok(whole.into_values().collect())
 }
 
-/// Adds what one record says of a function to what others said.
+/// Merges one record into its function.
 fn add(whole: &mut BTreeMap<(String, u64), Function>, function: Function) {
     let place = (function.file.clone(), function.line);
     let there = whole.entry(place).or_insert_with(|| Function { lines: BTreeMap::new(), ..function.clone() });
@@ -101,20 +101,19 @@ fn add(whole: &mut BTreeMap<(String, u64), Function>, function: Function) {
     }
 }
 
-/// The file from the root on, if it is in one of the folders.
+/// The path relative to `root`, if it is inside one of `folders`.
 fn within(file: &str, root: &Path, folders: &[&str]) -> Option<String> {
     let path = Path::new(file);
     let file = path.strip_prefix(root).unwrap_or(path).to_str()?.replace('\\', "/");
     folders.iter().any(|folder| file.starts_with(folder)).then_some(file)
 }
 
-/// The last type and the name of a path without what it is generic over, and whether it is a closure, or the body of an asynchronous
-/// function, which the compiler makes one.
+/// Shortens a path to `Type::name` without generics. Also returns whether it is a closure, which includes async function bodies.
 fn short(path: &str) -> (String, bool) {
     let mut parts = parts(path);
     let body = parts.iter().position(|part| part.starts_with('{'));
     parts.truncate(body.unwrap_or(parts.len()));
-    // A type stands in angle brackets at the beginning alone.
+    // Angle brackets enclose a type only in the first segment; later ones are generic arguments.
     let mut names =
         parts.iter().enumerate().rev().filter(|(at, part)| *at == 0 || !part.starts_with('<')).map(|(_, part)| part);
     let name = names.next().map_or("", |part| bare(part));
@@ -139,7 +138,7 @@ fn of_type(part: &str) -> &str {
     inner
 }
 
-/// The last name of a path that may be one of a reference.
+/// The last segment of a type's path, ignoring `&`, `mut` and `dyn`.
 fn last(path: &str) -> &str {
     let path = path.trim_start_matches('&').trim_start_matches("mut ").trim_start_matches("dyn ");
     parts(path).into_iter().rfind(|part| !part.starts_with('<')).map_or("", bare)
@@ -149,7 +148,7 @@ fn bare(part: &str) -> &str {
     part.split('<').next().unwrap_or(part)
 }
 
-/// The parts of a path between its `::`, those within angle brackets aside.
+/// Splits a path at each `::` outside brackets.
 fn parts(path: &str) -> Vec<&str> {
     let (mut parts, mut began, mut depth) = (Vec::new(), 0, 0_i32);
     for (at, letter) in path.char_indices() {

@@ -1,12 +1,12 @@
-//! A `storm` that counts what it runs, in a target folder of its own.
+//! Builds a coverage-instrumented `storm` in a separate target directory.
 //!
 //! ```text
 //!   cargo build, RUSTC_WORKSPACE_WRAPPER=target/coverage/rustc ─▶ engine, cluster, sim, storm: -C instrument-coverage
-//!                                                                 every other crate: as it always is
+//!                                                                 every other crate: unchanged
 //! ```
 //!
-//! Flags for all would build every dependency anew, and count in them too. `sim` and `storm` are among the four because generic code of
-//! the engine and the cluster is compiled there. The build is the one of `cargo storm` otherwise.
+//! Global flags would rebuild and instrument every dependency. `sim` and `storm` are included because generic engine and cluster code is
+//! instantiated there. In all other respects, the build is that of `cargo storm`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,13 +23,13 @@ esac
 exec \"$@\"
 ";
 
-/// What `cargo storm` is built with.
+/// The Cargo profile of `cargo storm`.
 const PROFILE: &str = "lab";
 
-/// The target folder of its own.
+/// The separate target directory.
 const BUILD: &str = "build";
 
-/// The repository that we are in: from its root on, files are named.
+/// The root of the enclosing repository. File names are relative to it.
 pub(super) fn root() -> Result<PathBuf, Failed> {
     let here = std::env::current_dir().map_err(Failed::environment)?;
     let is_root = |folder: &&Path| {
@@ -41,15 +41,15 @@ pub(super) fn root() -> Result<PathBuf, Failed> {
     })
 }
 
-/// Where it is, once it was built in `folder`.
+/// The path of the instrumented executable in `folder`.
 pub(super) fn program(folder: &Path) -> PathBuf {
     folder.join(BUILD).join(PROFILE).join(format!("storm{}", std::env::consts::EXE_SUFFIX))
 }
 
-/// Builds it in `folder`; returns the program.
+/// Builds the instrumented executable in `folder` and returns its path.
 pub(super) fn build(root: &Path, folder: &Path, is_quiet: bool) -> Result<PathBuf, Failed> {
     let wrapper = folder.join("rustc");
-    // Cargo takes a wrapper that was written anew for another compiler.
+    // Cargo treats a rewritten wrapper as a new compiler, and rebuilds.
     if fs::read(&wrapper).is_ok_and(|there| there == WRAPPER.as_bytes()) {
         return compile(root, folder, &wrapper, is_quiet);
     }

@@ -1,8 +1,7 @@
-//! `storm coverage`: which code of the engine and the cluster no simulated run reaches. What is not reached is not tested by any
-//! seed, however many there are.
+//! `storm coverage`: finds the engine and cluster code that no simulated run reaches, and that more seeds are therefore unlikely to test.
 //!
 //! ```text
-//!   tools ─▶ instrumented (a storm that counts) ─▶ campaign (runs it) ─▶ llvm-profdata, llvm-cov ─▶ export
+//!   tools ─▶ instrumented (builds storm) ─▶ campaign (runs it) ─▶ llvm-profdata, llvm-cov ─▶ export
 //!                                                        sim/coverage.yaml ─▶ reasons ─▶ reports::coverage
 //! ```
 
@@ -28,10 +27,10 @@ use self::tools::{Tools, printed};
 use crate::arguments::parse_seeds;
 use crate::{Failed, fuzz, named, print, progress, results};
 
-/// The code that runs are there to reach.
+/// The code whose coverage is measured.
 const FOLDERS: [&str; 2] = ["engine/src/", "cluster/src/"];
 
-/// The reasons for what is not reached.
+/// The file that explains uncovered code.
 const REASONS: &str = "sim/coverage.yaml";
 
 #[derive(Debug, Args)]
@@ -47,28 +46,28 @@ const REASONS: &str = "sim/coverage.yaml";
     failed."
 )]
 pub(crate) struct Coverage {
-    /// The first and the last seed.
+    /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1")]
     seeds: (u64, u64),
-    /// How long to begin runs; without it, until all seeds are run.
+    /// Start no new runs after this time [default: run all seeds].
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
     time: Option<Duration>,
-    /// Runs at a time; without it, one for each processor.
+    /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// Run nothing: judge the last campaign again, as after a change of sim/coverage.yaml.
+    /// Re-evaluate the last campaign without running anything, for example after editing sim/coverage.yaml.
     #[arg(long, conflicts_with_all = ["seeds", "time", "jobs"])]
     again: bool,
     /// Where to write coverage.html and coverage.json.
     #[arg(long, value_name = "DIR", default_value = "out/coverage")]
     out: PathBuf,
-    /// End with 1 when a large function is neither reached nor explained, or a reason is out of date.
+    /// Exit with 1 if a large function is neither covered nor explained, or an explanation is out of date.
     #[arg(long)]
     check: bool,
-    /// Lines of a large function.
+    /// Minimum number of lines of a large function.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..))]
     lines: u64,
-    /// The folder of llvm-profdata and llvm-cov; without it, that of the toolchain, and then PATH.
+    /// The directory of llvm-profdata and llvm-cov [default: the toolchain's, then PATH].
     #[arg(long, value_name = "DIR", env = "STORM_LLVM")]
     llvm: Option<PathBuf>,
 }
@@ -111,12 +110,12 @@ pub(crate) fn coverage(arguments: &Coverage, is_json: bool) -> Result<ExitCode, 
     Ok(ExitCode::from(u8::from(arguments.check && !facts.holds())))
 }
 
-/// Builds a program that counts, and runs it.
+/// Builds the instrumented executable and runs the campaign.
 fn run(arguments: &Coverage, is_json: bool, root: &Path, folder: &Path, counts: &Path) -> Result<Ran, Failed> {
     let scenarios = named::files_of_library(root)?;
     let storm = instrumented::build(root, folder, is_json)?;
     let told = |error| Failed::environment(format!("{}: {error}", counts.display()));
-    // What another build or another campaign counted is not of this one.
+    // Discard the counters of earlier builds and campaigns.
     if counts.exists() {
         fs::remove_dir_all(counts).map_err(told)?;
     }
@@ -133,7 +132,7 @@ fn run(arguments: &Coverage, is_json: bool, root: &Path, folder: &Path, counts: 
     Ok(ran)
 }
 
-/// Merges what was counted, and reads it.
+/// Merges and reads the coverage counters.
 fn functions(tools: &Tools, root: &Path, storm: &Path, counts: &Path) -> Result<Vec<Function>, Failed> {
     let merged = counts.join("all.profdata");
     let mut merge = Command::new(&tools.profdata);
@@ -148,7 +147,7 @@ fn functions(tools: &Tools, root: &Path, storm: &Path, counts: &Path) -> Result<
     export::functions(&json, root, &FOLDERS).map_err(|error| Failed::environment(format!("llvm-cov: {error}")))
 }
 
-/// The files that processes have merged their counts into.
+/// The raw profile files.
 fn counted(counts: &Path) -> Result<Vec<PathBuf>, Failed> {
     let entries =
         fs::read_dir(counts).map_err(|error| Failed::environment(format!("{}: {error}", counts.display())))?;
@@ -156,7 +155,7 @@ fn counted(counts: &Path) -> Result<Vec<PathBuf>, Failed> {
     Ok(paths.filter(|path| path.extension().is_some_and(|extension| extension == "profraw")).collect())
 }
 
-/// Lines of each file, and those that were reached.
+/// Total and covered lines per file.
 fn files(functions: &[Function]) -> Vec<FileFact> {
     // A closure of a macro may share its line with another function.
     let mut files: BTreeMap<&str, BTreeMap<u64, bool>> = BTreeMap::new();

@@ -1,13 +1,13 @@
-//! Why some code need not be reached: sim/coverage.yaml, held against what was found, so that it cannot rot.
+//! Explanations for uncovered code. sim/coverage.yaml is checked against the results, so that it stays current.
 //!
 //! ```text
-//!   - reason: "production only: the door to the operating system"
+//!   - reason: "production only: calls the operating system"
 //!     code:
-//!       - engine/src/world/real/*                 a file or many; `*` stands for any letters
+//!       - engine/src/world/real/*                 one or more files; `*` matches any characters
 //!       - engine/src/db/mod.rs Db::forget         one function of a file
 //! ```
 //!
-//! A line that explains nothing is out of date: its function is gone, has another name, or was reached.
+//! An entry that explains nothing is out of date: its function was removed, renamed or covered.
 
 use std::path::Path;
 
@@ -24,7 +24,7 @@ pub(super) struct Reason {
     code: Vec<String>,
 }
 
-/// Reads the reasons; what is wrong is told with the line.
+/// Reads the explanations. Syntax errors include the line number.
 pub(super) fn read(path: &Path) -> Result<Vec<Reason>, String> {
     let text = std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     parse(&text).map_err(|why| format!("{}: {why}", path.display()))
@@ -41,13 +41,13 @@ fn parse(text: &str) -> Result<Vec<Reason>, String> {
     }
 }
 
-/// Whether a line of the file means a function.
+/// Whether an entry matches a function.
 fn means(line: &str, function: &Function) -> bool {
     let (file, name) = line.split_once(' ').unwrap_or((line, "*"));
     matches(file.as_bytes(), function.file.as_bytes()) && matches(name.trim().as_bytes(), function.name.as_bytes())
 }
 
-/// What was not reached, the largest first, each with its reason; and the lines of the file that are out of date.
+/// Returns the functions with uncovered lines, largest first and with their explanations, and the out-of-date entries.
 pub(super) fn judge(functions: &[Function], reasons: &[Reason]) -> (Vec<FunctionFact>, Vec<StaleFact>) {
     let reason_of = |function: &Function| {
         let reason = reasons.iter().find(|reason| reason.code.iter().any(|line| means(line, function)));

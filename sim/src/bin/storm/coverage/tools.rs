@@ -1,5 +1,4 @@
-//! LLVM's two programs that read what instrumented code has counted. They must be there, and new enough for the compiler, before
-//! minutes are spent on a build.
+//! Locates `llvm-profdata` and `llvm-cov`, and checks that they are new enough for the compiler before minutes are spent on a build.
 //!
 //! ```text
 //!   --llvm DIR, or STORM_LLVM  ─▶  lib/rustlib/HOST/bin of the toolchain (rustup component add llvm-tools)  ─▶  PATH
@@ -10,7 +9,7 @@ use std::process::{Command, Output, Stdio};
 
 use crate::Failed;
 
-/// The two programs.
+/// The paths of the two tools.
 #[derive(Debug)]
 pub(super) struct Tools {
     pub(super) profdata: PathBuf,
@@ -18,7 +17,6 @@ pub(super) struct Tools {
 }
 
 impl Tools {
-    /// Finds them.
     pub(super) fn find(given: Option<&Path>) -> Result<Self, Failed> {
         let compiler = asked(Command::new(rustc()).arg("-vV"))?;
         let needed = version(&compiler);
@@ -34,7 +32,7 @@ impl Tools {
                 needed.map_or_else(|| "of the compiler's version".to_string(), |needed| format!("{needed} or newer"))
             )));
         };
-        // An old llvm-profdata does not know this question.
+        // Query llvm-cov, because an old llvm-profdata has no `--version`.
         let found = version(&asked(Command::new(&tools.cov).arg("--version"))?);
         match (found, needed) {
             (Some(found), Some(needed)) if found < needed => Err(Failed::environment(format!(
@@ -57,7 +55,7 @@ fn rustc() -> PathBuf {
     std::env::var_os("RUSTC").map_or_else(|| PathBuf::from("rustc"), PathBuf::from)
 }
 
-/// The folder of the toolchain's own, and those of PATH.
+/// The toolchain's tool directory, followed by those in PATH.
 fn folders() -> Result<Vec<PathBuf>, Failed> {
     let libraries = asked(Command::new(rustc()).args(["--print", "target-libdir"]))?;
     let mut folders = vec![Path::new(libraries.trim()).with_file_name("bin")];
@@ -65,7 +63,7 @@ fn folders() -> Result<Vec<PathBuf>, Failed> {
     Ok(folders)
 }
 
-/// What a program prints.
+/// Runs a command and returns its standard output.
 pub(super) fn asked(command: &mut Command) -> Result<String, Failed> {
     let name = command.get_program().to_string_lossy().into_owned();
     let ended = command.stdin(Stdio::null()).output();
@@ -73,7 +71,7 @@ pub(super) fn asked(command: &mut Command) -> Result<String, Failed> {
     printed(&name, ended).map(|output| String::from_utf8_lossy(&output).into_owned())
 }
 
-/// The output of a program that did what it was asked.
+/// A program's standard output, or an error if it failed.
 pub(super) fn printed(name: &str, ended: Output) -> Result<Vec<u8>, Failed> {
     if ended.status.success() {
         return Ok(ended.stdout);
@@ -82,7 +80,7 @@ pub(super) fn printed(name: &str, ended: Output) -> Result<Vec<u8>, Failed> {
     Err(Failed::environment(format!("{name} failed ({}): {}", ended.status, errors.trim())))
 }
 
-/// The first number behind `LLVM version`.
+/// The major version after `LLVM version`.
 fn version(text: &str) -> Option<u32> {
     let (_, behind) = text.split_once("LLVM version")?;
     behind.trim_start_matches([':', ' ']).split('.').next()?.parse().ok()

@@ -1,11 +1,11 @@
-//! A program that runs beside us: what it printed, how it ended, and the processor time that it took.
+//! Runs a child process and collects its output, exit status and CPU time.
 //!
 //! ```text
-//!   spawn ─▶ read its output, look at /proc/ID/stat now and then ─▶ a zombie? its times are final ─▶ wait
-//!                                            ╰─ it may not go on: killed
+//!   spawn ─▶ read its output, poll /proc/ID/stat ─▶ a zombie? its times are final ─▶ wait
+//!                                  ╰─ over its limit: killed
 //! ```
 //!
-//! Where there is no `/proc`, time on the wall stands for processor time.
+//! Without `/proc`, wall-clock time is used instead of CPU time.
 
 use std::io::{self, Read};
 use std::process::{Child, Command, Stdio};
@@ -14,13 +14,13 @@ use std::time::{Duration, Instant};
 
 use rustix::process::Pid;
 
-/// Between two looks.
+/// Polling interval.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 
 /// The lowest nice value of a child process.
 pub(super) const NICENESS: i32 = 10;
 
-/// Linux tells processor time in hundredths of a second, on every platform.
+/// Linux reports CPU time in hundredths of a second on every platform.
 const TICK_MILLIS: u64 = 10;
 
 /// How a program ended.
@@ -28,18 +28,18 @@ const TICK_MILLIS: u64 = 10;
 pub(super) struct Ended {
     /// Its exit code; `None` when a signal ended it.
     pub(super) code: Option<i32>,
-    /// It did not end by itself: it might not go on.
+    /// It was killed because `may_go_on` returned false.
     pub(super) is_killed: bool,
     pub(super) output: String,
     pub(super) errors: String,
     pub(super) processor_time: Duration,
 }
 
-/// Runs a program to its end, or as long as it `may_go_on` with the processor time that it has taken so far.
+/// Runs a program until it exits, or kills it when `may_go_on` returns false for its CPU time so far.
 pub(super) fn run(command: &mut Command, niceness: i32, may_go_on: impl Fn(Duration) -> bool) -> io::Result<Ended> {
     let started = Instant::now();
     let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-    // One that keeps its priority finds what it would find anyway.
+    // Errors are ignored: the priority does not affect what the child finds.
     let _ = rustix::process::setpriority_process(Some(Pid::from_child(&child)), niceness);
     let (output, errors) = (reader(child.stdout.take()), reader(child.stderr.take()));
     let (mut processor_time, mut is_killed) = (Duration::ZERO, false);
@@ -61,17 +61,17 @@ pub(super) fn run(command: &mut Command, niceness: i32, may_go_on: impl Fn(Durat
     Ok(Ended { code: status.code(), is_killed, output: text(output), errors: text(errors), processor_time })
 }
 
-/// Reads a pipe on a thread of its own: a program whose pipe is full stands still.
+/// Drains a pipe on a separate thread, because a full pipe blocks the child.
 fn reader(pipe: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
     thread::spawn(move || {
         let mut bytes = Vec::new();
-        // What could not be read is not there to be shown.
+        // After a read error, keep what was read.
         let _ = pipe.map(|mut pipe| pipe.read_to_end(&mut bytes));
         String::from_utf8_lossy(&bytes).into_owned()
     })
 }
 
-/// Whether the program is over, and its time so far.
+/// Whether the child has exited, and its CPU time so far.
 fn look(child: &mut Child, started: Instant) -> io::Result<(bool, Duration)> {
     match std::fs::read_to_string(format!("/proc/{}/stat", child.id())).ok().as_deref().and_then(times) {
         Some(found) => Ok(found),
@@ -79,8 +79,7 @@ fn look(child: &mut Child, started: Instant) -> io::Result<(bool, Duration)> {
     }
 }
 
-/// Reads a line of `/proc/ID/stat`: behind the name in brackets stand the state, and as 12th and 13th the ticks in user
-/// and system mode.
+/// Parses `/proc/ID/stat`. After the parenthesized name, field 1 is the state, and fields 12 and 13 are user and system ticks.
 fn times(line: &str) -> Option<(bool, Duration)> {
     let (_, behind) = line.rsplit_once(')')?;
     let fields: Vec<&str> = behind.split_whitespace().collect();

@@ -1,19 +1,19 @@
-//! Looks for a bug that was planted, always in the same way: all finders look at once, each with its share of the processors.
+//! Searches for a mutant's bug. The method is the same for every mutant: all finders run at once, each with a share of the CPU.
 //!
 //! ```text
 //!   library       3   one scenario with one seed at a time                   │
-//!   swarm         3   a few drawn scenarios at a time                        │
-//!   crashes       1   one seed of crash states of the engine at a time       ├─ until one says "this is wrong", or the
-//!   faults        1   one seed of failing calls and damaged files at a time  │  time is up
-//!   transactions  1   a few histories of transactions at a time              │
-//!   consensus     1   some lives of a group that agrees on a log             │
-//!   threads       1   a few seconds of the engine among real threads         │
+//!   swarm         3   a few generated scenarios at a time                    │
+//!   crashes       1   one seed of engine crash states at a time              ├─ until one finds a failure, or the
+//!   faults        1   one seed of I/O errors and corruption at a time        │  time is up
+//!   transactions  1   a few transaction histories at a time                  │
+//!   consensus     1   a few randomized Raft executions at a time             │
+//!   threads       1   a few seconds of the engine with real threads          │
 //! ```
 //!
-//! Whole clusters have more to go wrong, and take longer to show it.
+//! Cluster scenarios get larger shares because they have more failure modes and take longer to expose them.
 //!
-//! A finder is the program itself, run as anybody would run it. Exit code 1 is a finding, and so is a panic, a signal, and
-//! a run that does not end. Finders that the program does not have are left out.
+//! Each finder is an ordinary `storm` command. Exit code 1, a panic, a signal and a hang all count as findings. Finders whose command the
+//! executable lacks are skipped.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -31,19 +31,19 @@ use super::child::{self, Ended};
 use super::switch::VARIABLE;
 use crate::{Failed, named};
 
-/// Seeds of a slice of drawn scenarios.
+/// Seeds per slice of generated scenarios.
 const SCENARIOS_A_SLICE: u64 = 4;
 
-/// Seeds of a slice of transactions, of which one takes some milliseconds.
+/// Seeds per slice of transactions. Each takes a few milliseconds.
 const HISTORIES_A_SLICE: u64 = 40;
 
-/// Seeds of a slice of lives, of which one takes some milliseconds.
+/// Seeds per slice of Raft executions. Each takes a few milliseconds.
 const LIVES_A_SLICE: u64 = 40;
 
-/// How long a slice of rounds among real threads begins new ones.
+/// The `--time` of a slice of `storm threads`.
 const THREADS_A_SLICE: &str = "2s";
 
-/// Letters of a verdict's words that are kept.
+/// The maximum length of a finding's message, in characters.
 const WORDS_MOST: usize = 300;
 
 /// One way to look for bugs.
@@ -63,7 +63,7 @@ impl Finder {
     const ALL: [Self; 7] =
         [Self::Crashes, Self::Faults, Self::Library, Self::Swarm, Self::Transactions, Self::Consensus, Self::Threads];
 
-    /// The command of `storm` that it is.
+    /// The `storm` subcommand that it runs.
     fn command(self) -> &'static str {
         match self {
             Self::Crashes | Self::Faults => "crashes",
@@ -75,7 +75,7 @@ impl Finder {
         }
     }
 
-    /// How many parts of the processor time it has.
+    /// Its relative share of CPU time.
     fn share(self) -> u32 {
         match self {
             Self::Library | Self::Swarm => 3,
@@ -83,17 +83,17 @@ impl Finder {
         }
     }
 
-    /// How nice it is to others, of 19, so that it has that share where processors are few. Each step leaves four fifths.
+    /// The nice value (at most 19) that gives it its share when CPUs are scarce. Each step multiplies the share by 0.8.
     fn niceness(self) -> i32 {
         if self.share() == 1 { child::NICENESS + 5 } else { child::NICENESS }
     }
 
-    /// Processor time after which one slice is taken for one without end.
+    /// The CPU time after which a slice counts as hung.
     fn slice_most(self) -> Duration {
         Duration::from_secs(match self {
             // Some seeds have ten times as many states as others.
             Self::Crashes | Self::Faults => 60,
-            // An operation that is forgotten is waited for, and that takes no processor time.
+            // Waiting for a lost operation uses no CPU time.
             Self::Threads => 60,
             // They take a second or two.
             Self::Library | Self::Swarm | Self::Transactions | Self::Consensus => 15,
@@ -119,16 +119,16 @@ impl fmt::Display for Finder {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Finding {
     pub(super) finder: Finder,
-    /// The checks that saw it.
+    /// The checks that failed.
     pub(super) check: String,
-    /// What they said.
+    /// Their messages.
     pub(super) words: String,
-    /// Seeds that this finder had looked at, this one included.
+    /// Seeds that this finder had tried, including this one.
     #[serde(default)]
     pub(super) seeds: u64,
-    /// The command that shows it again.
+    /// The command that reproduces it.
     pub(super) replay: String,
-    /// The scenario that fails, if it is one of the library's, or one that was drawn.
+    /// The failing library or generated scenario, if any.
     #[serde(default)]
     pub(super) failing: Option<Failing>,
 }
@@ -145,27 +145,27 @@ pub(super) struct Failing {
 pub(super) struct Search {
     /// The first seed of every finder.
     pub(super) first_seed: u64,
-    /// `None` also when it was cut because others had decided which search is the one in the middle.
+    /// Also `None` if the search was stopped because others had already determined the median.
     pub(super) found: Option<Finding>,
-    /// Seeds that all finders have looked at.
+    /// Seeds tried by all finders.
     pub(super) seeds: u64,
     pub(super) processor_seconds: f64,
 }
 
-/// The program that is looked into, and what it offers.
+/// The executable under test, and the finders that it supports.
 pub(super) struct Finders {
     storm: PathBuf,
     /// The number of the mutant that is switched on.
     mutant: u32,
-    /// Where it is run: the scenarios are there.
+    /// The working directory, which contains the scenarios.
     folder: PathBuf,
     scenarios: Vec<String>,
     there: Vec<Finder>,
-    /// Whether it can make failures smaller.
+    /// Whether it has the `shrink` command.
     pub(super) shrinks: bool,
 }
 
-/// Processor time that every search for a bug may take. What one has seen can shorten the others.
+/// The CPU time limit shared by all searches for a mutant. One search's result can lower it for the others.
 pub(super) struct Patience {
     millis: AtomicU64,
 }
@@ -218,7 +218,7 @@ impl Finders {
         Ok(finders)
     }
 
-    /// The program, to be run in the tree that it was built from.
+    /// A command that runs the executable in its source tree, with the mutant switched on.
     pub(super) fn storm(&self) -> Command {
         let mut command = Command::new(&self.storm);
         command.current_dir(&self.folder).env(VARIABLE, self.mutant.to_string());
@@ -235,7 +235,7 @@ impl Finders {
         Ok(ended.code != Some(2) && finding(earlier.finder, &arguments, &ended)?.is_some())
     }
 
-    /// Looks until something is found, or patience ends.
+    /// Searches until a finder succeeds or the time limit is reached.
     pub(super) fn search(&self, first_seed: u64, patience: &Patience) -> Result<Search, Failed> {
         let is_over = AtomicBool::new(false);
         let done: Vec<Result<Done, Failed>> = thread::scope(|scope| {
@@ -257,7 +257,7 @@ impl Finders {
         Ok(Search { first_seed, found, seeds, processor_seconds: time.as_secs_f64() })
     }
 
-    /// Looks with one finder, until it or another has found something, or it has had its share of the time.
+    /// Runs one finder until any finder succeeds or this one has used its share of the time.
     fn look(&self, finder: Finder, first_seed: u64, patience: &Patience, is_over: &AtomicBool) -> Result<Done, Failed> {
         let (mut done, most) = (Done::default(), finder.slice_most());
         let shares: u32 = self.there.iter().map(|finder| finder.share()).sum();
@@ -271,7 +271,7 @@ impl Finders {
             let may_go_on = |time: Duration| time < most && may_go_on(done.time + time);
             let ended = child::run(self.storm().args(&slice.arguments), finder.niceness(), may_go_on);
             let ended = ended.map_err(|error| Failed::environment(format!("{}: {error}", self.storm.display())))?;
-            // A slice that took nothing measurable was not free.
+            // Charge at least a millisecond, so that the time limit is always reached.
             done.time += ended.processor_time.max(Duration::from_millis(1));
             if ended.is_killed && ended.processor_time < most {
                 break;
@@ -305,7 +305,7 @@ impl Finders {
             }
             Finder::Library => {
                 let scenarios = self.scenarios.len().max(1) as u64;
-                // Each search has an order of its own: no scenario has an advantage, and none stands beside its like.
+                // Shuffle per search, so that no scenario is favored and similar ones are not adjacent.
                 let mut order: Vec<&String> = self.scenarios.iter().collect();
                 order.sort_by_cached_key(|name| xxh3_64_with_seed(name.as_bytes(), first_seed));
                 let scenario = order.get((number % scenarios) as usize).map_or("scenarios", |name| name.as_str());
@@ -325,7 +325,7 @@ impl Finders {
     }
 }
 
-/// What the end of a finder's slice says.
+/// Interprets the exit status and output of a slice.
 fn finding(finder: Finder, arguments: &[String], ended: &Ended) -> Result<Option<Finding>, Failed> {
     let command = format!("storm {}", arguments.join(" "));
     let found = |check: String, words: String, replay: Option<String>| {
@@ -374,14 +374,14 @@ fn finding(finder: Finder, arguments: &[String], ended: &Ended) -> Result<Option
     }
 }
 
-/// The check, the words and the replay of what one line of JSON says is wrong, if it says so.
+/// The check, message and replay command of the failure in one line of JSON, if it reports one.
 fn told(line: &Value) -> Option<(String, String, Option<String>)> {
     let text = |value: &Value, key: &str| value.get(key).and_then(Value::as_str).map(str::to_string);
-    // Of `storm crashes`: a violation.
+    // From `storm crashes`: a violation.
     if let Some(words) = text(line, "found") {
         return Some((check_of_crashes(&words).to_string(), words, text(line, "replay")));
     }
-    // Of `storm run`: facts, with expectations that were met or not.
+    // From `storm run`: a list of met and unmet expectations.
     if let Some(expectations) = line.get("expectations").and_then(Value::as_array) {
         let is_met = |fact: &&Value| matches!(fact.get("held").and_then(Value::as_str), Some("yes" | "undecided"));
         let unmet: Vec<&Value> = expectations.iter().filter(|fact| !is_met(fact)).collect();
@@ -393,7 +393,7 @@ fn told(line: &Value) -> Option<(String, String, Option<String>)> {
         });
         return (!unmet.is_empty()).then(|| (names.join(", "), words.collect::<Vec<_>>().join("; "), None));
     }
-    // Of campaigns: what did not hold, each with the reason. The name of the check comes first in it.
+    // From campaigns: failures with their reasons. A reason starts with the check's name.
     let first = |list: &str| line.get(list).and_then(Value::as_array).and_then(|list| list.first());
     let failure = first("broken").or_else(|| first("failures"))?;
     let why = text(failure, "why").or_else(|| text(failure, "what"))?;
@@ -404,9 +404,9 @@ fn told(line: &Value) -> Option<(String, String, Option<String>)> {
     Some((check_of_campaign(&why), why, replay))
 }
 
-/// The check that a campaign's reason speaks of.
+/// The check that a campaign's failure reason refers to.
 fn check_of_campaign(why: &str) -> String {
-    // What went wrong in the life of a database, not in its history of transactions, has no name of its own.
+    // Failures of the database itself, as opposed to anomalies in its history, carry no check name.
     let is_of_a_life = why.starts_with("in life ");
     if why.starts_with("opening at the end: ") || is_of_a_life && why.contains("opening: ") {
         return "opens again".to_string();
@@ -414,7 +414,7 @@ fn check_of_campaign(why: &str) -> String {
     if is_of_a_life || why.starts_with("at the end: ") {
         return "reads".to_string();
     }
-    // An anomaly or what was asserted, before a colon; or an expectation, before what was observed.
+    // The name is an anomaly or assertion before a colon, or an expectation before its observed value.
     let why = why.strip_prefix("it panicked: ").unwrap_or(why);
     if ![" instead of ", " examined nothing"].iter().any(|sign| why.contains(sign)) {
         return why.split(": ").next().unwrap_or_default().to_string();
@@ -427,7 +427,7 @@ fn check_of_campaign(why: &str) -> String {
     words.join(" ")
 }
 
-/// The check of the crash explorer that speaks like this.
+/// The crash explorer's check that produces this message.
 fn check_of_crashes(words: &str) -> &'static str {
     const CHECKS: [(&str, &str); 15] = [
         ("panicked", "no panic"),

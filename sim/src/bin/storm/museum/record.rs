@@ -16,7 +16,7 @@ use super::mutant::{CONTROL, Mutant};
 use super::shrink::Shrunk;
 use crate::Failed;
 
-/// One bug, looked for.
+/// The results of the searches for one mutant.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) name: String,
@@ -27,20 +27,20 @@ pub(super) struct Record {
     pub(super) source: String,
     pub(super) build_seconds: f64,
     pub(super) searches: Vec<Search>,
-    /// How small the failure of the search in the middle becomes.
+    /// How far the failure of the median search was shrunk.
     #[serde(default)]
     pub(super) shrunk: Option<Shrunk>,
 }
 
 impl Record {
-    /// The search in the middle, by processor time; one that found nothing took longest of all.
+    /// The median search by CPU time. Searches that found nothing count as the slowest.
     pub(super) fn median(&self) -> Option<&Search> {
         let mut sorted: Vec<&Search> = self.searches.iter().filter(|search| search.found.is_some()).collect();
         sorted.sort_by(|one, other| one.processor_seconds.total_cmp(&other.processor_seconds));
         sorted.get(self.searches.len() / 2).copied()
     }
 
-    /// Whether what is found must not be: nothing was planted.
+    /// Whether this is the unmutated program, in which nothing may be found.
     pub(super) fn is_control(&self) -> bool {
         self.name == CONTROL
     }
@@ -50,14 +50,14 @@ impl Record {
         self.searches.iter().find(|search| search.found.is_some())
     }
 
-    /// Whether it says what a museum should: a bug was found, and nothing where there is none.
+    /// Whether the result is as expected: a mutant was found, or the control passed.
     pub(super) fn is_as_it_should_be(&self) -> bool {
         if self.is_control() { self.first_found().is_none() } else { self.median().is_some() }
     }
 }
 
-/// What the search in the middle of `all` takes at most, as far as those that `ended` say: zero when most of all found nothing,
-/// and `None` when it is still open.
+/// An upper bound on the median time of `all` searches, given those that `ended`. Zero if most found nothing; `None` if there is no bound
+/// yet.
 pub(super) fn middle_at_most(ended: &[&Search], all: usize) -> Option<Duration> {
     let mut found: Vec<f64> =
         ended.iter().filter(|search| search.found.is_some()).map(|search| search.processor_seconds).collect();
@@ -72,12 +72,12 @@ pub(super) fn middle_at_most(ended: &[&Search], all: usize) -> Option<Duration> 
 pub(super) struct Results {
     path: PathBuf,
     records: BTreeMap<String, Record>,
-    /// The source tree that was looked into last.
+    /// The hash of the most recently searched source tree.
     source: String,
 }
 
 impl Results {
-    /// Reads what was `kept`, and behind it the file at `path`, as far as they are there. What is added goes to `path`.
+    /// Reads `kept` and then `path`, if they exist. New records go to `path`.
     pub(super) fn read(kept: &Path, path: &Path) -> Result<Self, Failed> {
         let mut results = Self { path: path.to_path_buf(), records: BTreeMap::new(), source: String::new() };
         for file in [kept, path] {
@@ -86,7 +86,7 @@ impl Results {
         Ok(results)
     }
 
-    /// A last line that was cut short is as if it had never been written.
+    /// Ignores a truncated last line.
     fn take_in(&mut self, path: &Path) -> Result<(), Failed> {
         if !path.exists() {
             return Ok(());
@@ -110,7 +110,7 @@ impl Results {
         Ok(())
     }
 
-    /// The newest record of every name as a file, those of the newest source last.
+    /// The newest record of each name as JSON lines, with those of the newest source tree last.
     pub(super) fn to_lines(&self) -> String {
         let (earlier, newest): (Vec<&Record>, Vec<&Record>) =
             self.records.values().partition(|record| self.is_earlier(record));
@@ -118,7 +118,7 @@ impl Results {
         earlier.into_iter().chain(newest).map(line).collect()
     }
 
-    /// Whether a record is of an earlier source tree than the one that was looked into last.
+    /// Whether a record is from an earlier source tree than the most recently searched one.
     pub(super) fn is_earlier(&self, record: &Record) -> bool {
         record.source != self.source
     }
@@ -133,7 +133,7 @@ impl Results {
         self.of(&mutant.name).filter(|record| record.source == source && record.patch == mutant.hash())
     }
 
-    /// Writes a record down.
+    /// Appends a record.
     pub(super) fn add(&mut self, record: Record) -> Result<(), Failed> {
         let line = serde_json::to_string(&record).expect("a record is plain values");
         let written = for_appending(&self.path).and_then(|mut file| writeln!(file, "{line}"));
@@ -144,7 +144,7 @@ impl Results {
     }
 }
 
-/// Opens the file behind its last whole line.
+/// Opens the file for appending, and removes any truncated last line.
 fn for_appending(path: &Path) -> io::Result<File> {
     let file = OpenOptions::new().create(true).append(true).open(path)?;
     let whole = fs::read(path)?.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last as u64 + 1);

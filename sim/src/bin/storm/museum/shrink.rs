@@ -1,12 +1,11 @@
-//! How small a failure becomes: what `storm shrink` makes of a scenario that showed a bug, where the program has that
-//! command.
+//! Measures how far `storm shrink` reduces a scenario that exposes a mutant, if the executable has that command.
 //!
 //! ```text
-//!   drawn scenarios ─▶ those with twenty faults or more ─▶ the first that fails ─╮ none? what a search found
-//!                                    OUT/shrunk/NAME.yaml ◀─ storm shrink --json ◀─╯
+//!   generated scenarios ─▶ those with twenty faults or more ─▶ the first that fails ─╮ if none, a search's finding
+//!                                    OUT/shrunk/NAME.yaml ◀─ storm shrink --json ◀───╯
 //! ```
 //!
-//! A scenario in which hardly anything goes wrong is easy to read as it is: it says little about how well one is shrunk.
+//! A scenario with few faults is already easy to read, so it says little about the shrinker.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -23,19 +22,19 @@ use super::child;
 use super::finder::{Failing, Finders};
 use crate::Failed;
 
-/// How long a failure is shrunk.
+/// Time limit for shrinking.
 const TIME: Duration = Duration::from_secs(20);
 
-/// How long drawn scenarios are looked through for one that fails.
+/// Time limit for finding a failing generated scenario.
 const DRAWING: Duration = Duration::from_secs(20);
 
-/// Scenarios with fewer faults are passed over.
+/// Scenarios with fewer faults are skipped.
 const FAULTS_LEAST: usize = 20;
 
-/// Drawn scenarios that are looked through: none that a search for the bug has seen.
+/// The seeds to try, disjoint from those that the searches use.
 const DRAWN: RangeInclusive<u64> = 900_000_001..=900_010_000;
 
-/// What a scenario has before and after it was shrunk.
+/// A scenario's size before and after shrinking.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Shrunk {
     faults: (u64, u64),
@@ -57,7 +56,7 @@ impl fmt::Display for Shrunk {
     }
 }
 
-/// The first drawn scenario that fails, of those in which much goes wrong; `None` when there was none in time.
+/// The first failing generated scenario with at least `FAULTS_LEAST` faults; `None` if none was found in time.
 pub(super) fn hardest_drawn(finders: &Finders) -> Result<Option<Failing>, Failed> {
     let (started, at_a_time) = (Instant::now(), thread::available_parallelism().map_or(1, usize::from));
     let mut hard = DRAWN.filter(|seed| fault_schedule(&swarm::draw(*seed), *seed).len() >= FAULTS_LEAST);
@@ -79,7 +78,7 @@ pub(super) fn hardest_drawn(finders: &Finders) -> Result<Option<Failing>, Failed
     Ok(None)
 }
 
-/// Whether the scenario that this seed draws fails.
+/// Whether the scenario generated from this seed fails.
 fn fails(finders: &Finders, seed: u64) -> Result<bool, Failed> {
     let mut command = finders.storm();
     command.args(["fuzz", swarm::NAME, "--seeds", &format!("{seed}..{seed}"), "--jobs", "1", "--no-shrink", "--json"]);
@@ -88,7 +87,7 @@ fn fails(finders: &Finders, seed: u64) -> Result<bool, Failed> {
     Ok(ended.code == Some(1))
 }
 
-/// Shrinks what failed; `None` when it cannot be.
+/// Shrinks a failing scenario; `None` if it cannot be shrunk.
 pub(super) fn shrink(finders: &Finders, failing: &Failing, to: &Path) -> Result<Option<Shrunk>, Failed> {
     if let Some(folder) = to.parent() {
         std::fs::create_dir_all(folder)
@@ -97,7 +96,7 @@ pub(super) fn shrink(finders: &Finders, failing: &Failing, to: &Path) -> Result<
     let mut command = finders.storm();
     command.arg("shrink").arg(&failing.scenario).args(["--seed", &failing.seed.to_string(), "--out"]).arg(to);
     command.args(["--time", &format!("{}s", TIME.as_secs()), "--json"]);
-    // It runs several worlds at a time, and once more in the end.
+    // The CPU limit allows for parallel runs and the final confirmation run.
     let ended = child::run(&mut command, child::NICENESS, |time| time < TIME * 64)
         .map_err(|error| Failed::environment(format!("shrink: {error}")))?;
     Ok(ended.output.lines().filter_map(|line| serde_json::from_str(line).ok()).find_map(|line| read(&line)))

@@ -1,7 +1,7 @@
-//! `storm report amplification`: the simulator beside engine and theory, what filters and caches save, what all else costs.
+//! `storm report amplification`: the compaction simulator against engine and theory, and the costs and savings of each structure.
 //!
 //! ```text
-//!   sim::amplify ─▶ cases, growths, structures         the sealed world: the same on every machine
+//!   sim::amplify ─▶ cases, growths, structures         deterministic: the same on every machine
 //!   stormglass experiment filters | cache  ─▶ rows     this machine and its disk
 //! ```
 
@@ -20,7 +20,7 @@ use sim::amplify::structures::structures;
 use crate::syscalls::beside;
 use crate::{Failed, print};
 
-/// Enough for figures that stand still, in a few seconds.
+/// Large enough for stable results, and done in a few seconds.
 const FILTERS: [&str; 6] = ["experiment", "filters", "--keys", "300000", "--queries", "60000"];
 const CACHE: [&str; 4] = ["experiment", "cache", "--data", "128MiB"];
 
@@ -32,13 +32,13 @@ const CACHE: [&str; 4] = ["experiment", "cache", "--data", "128MiB"];
     5%; 1 otherwise; 2 bad usage; 3 the environment failed."
 )]
 pub(super) struct AmplificationReport {
-    /// Where to write amplification-report.html, .md, .csv and .json, and the picture.
+    /// Where to write amplification-report.html, .md, .csv and .json, and the chart.
     #[arg(long, value_name = "DIR", default_value = "out/amplification")]
     out: PathBuf,
-    /// Workloads of the real engine are drawn from this.
+    /// Random seed for the real engine's workloads.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// The program that measures filters and cache; without it, the one beside this program.
+    /// The executable that measures filters and cache [default: `stormglass` next to this program].
     #[arg(long, value_name = "FILE")]
     stormglass: Option<PathBuf>,
 }
@@ -76,7 +76,7 @@ pub(super) fn amplification(arguments: &AmplificationReport, json: bool) -> Resu
     Ok(ExitCode::from(u8::from(!holds)))
 }
 
-/// Lets `stormglass` make an experiment, and reads the lines that it prints for programs.
+/// Runs a `stormglass` experiment and parses its JSON output.
 fn experiment<Row: DeserializeOwned>(stormglass: &Path, words: &[&str]) -> Result<Experiment<Row>, Failed> {
     let command = format!("stormglass {}", words.join(" "));
     let failed = |why: String| Failed::environment(format!("{command}: {why}"));

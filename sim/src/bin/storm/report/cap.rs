@@ -1,8 +1,8 @@
-//! `storm report cap`: the survey, and the report of it. Every run is written down as it is made, so that `--resume` goes on
-//! where an interruption ended.
+//! `storm report cap`: surveys quorum settings under faults and writes the report. Each run is recorded as it finishes, so that `--resume`
+//! can continue after an interruption.
 //!
 //! ```text
-//!   DIR/runs.jsonl         the settings, then one line a run
+//!   DIR/runs.jsonl         the settings, then one line per run
 //!       scenarios/*.yaml   each cell as it was run
 //!       cap.html  cap.md  cap.csv  *.svg
 //! ```
@@ -24,7 +24,7 @@ use sim::scenario::{TIME_MICROS_MAX, time_text};
 
 use crate::{Failed, print, progress};
 
-/// No line of runs.jsonl is longer.
+/// The maximum length of a line in runs.jsonl.
 const LINE_BYTES_MAX: u64 = 1 << 16;
 
 #[derive(Debug, Args)]
@@ -39,22 +39,22 @@ pub(super) struct CapReport {
     /// Where to write the report, the scenario of each cell, and the runs.
     #[arg(long, value_name = "DIR", default_value = "out/cap")]
     out: PathBuf,
-    /// Runs of each cell.
+    /// Runs per cell.
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     runs: u64,
-    /// Virtual time of each run; the fault is in force in the middle half of it.
+    /// Virtual duration of each run; the fault is active during the middle half.
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_duration)]
     duration: Duration,
-    /// What the seeds of all runs follow from.
+    /// The seed from which the seeds of all runs are derived.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// Runs at a time; without it, one for each processor.
+    /// Parallel runs [default: one per CPU].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
-    /// Only cells whose name holds this; may be given several times.
+    /// Only cells whose name contains this text; can be repeated.
     #[arg(long, value_name = "TEXT")]
     cells: Vec<String>,
-    /// Go on with the runs that are in DIR, if they were made with the same settings and by the same build.
+    /// Resume from the runs in DIR, if they were made with the same settings and build.
     #[arg(long)]
     resume: bool,
 }
@@ -66,7 +66,7 @@ struct Made {
     duration_micros: u64,
 }
 
-/// Every other line.
+/// Each later line of runs.jsonl.
 #[derive(Debug, Serialize, Deserialize)]
 struct RunLine {
     cell: String,
@@ -109,7 +109,7 @@ fn chosen(words: &[String]) -> Result<Vec<Surveyed>, Failed> {
     Ok(all.into_iter().filter(is_chosen).collect())
 }
 
-/// Makes the runs, writes each down, and shows how far it has come.
+/// Executes and records the runs, showing progress.
 fn make(
     arguments: &CapReport,
     chosen: &[Surveyed],
@@ -118,7 +118,7 @@ fn make(
     done: &Done,
     json: bool,
 ) -> Result<Vec<Vec<CapRun>>, Failed> {
-    // What was made before is written again: a last line that was cut short must not be gone on with.
+    // Rewrite the earlier runs, so that nothing is appended to a truncated last line.
     let mut file = File::create(path).map_err(|error| environment(path, &error))?;
     let made = Made { seed: settings.seed, duration_micros: settings.duration_micros };
     let mut text = serde_json::to_string(&made).expect("settings are plain values") + "\n";
@@ -132,7 +132,7 @@ fn make(
         Some(arguments.runs * chosen.len() as u64),
         "{bar:40} {pos}/{len} runs, {per_sec}, {eta} to go",
     );
-    // A run that cannot be written down is still in the report: the first trouble is told at the end.
+    // A run that cannot be recorded still goes into the report. The first write error is returned at the end.
     let written: Mutex<(File, Option<std::io::Error>)> = Mutex::new((file, None));
     let hear = |cell: &Surveyed, run: u64, measured: &CapRun| {
         let line = RunLine { cell: cell.to_string(), run, measured: measured.clone() };
@@ -152,7 +152,7 @@ fn make(
     }
 }
 
-/// The runs of an interrupted survey. A last line that was cut short is left out.
+/// Reads the runs of an interrupted survey, ignoring a truncated last line.
 fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
     let file = match File::open(path) {
         Ok(file) => file,
@@ -188,7 +188,7 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
     Ok(done)
 }
 
-/// Makes one of the runs again: another build gives another trace, and the two must not be mixed.
+/// Repeats one recorded run to detect a different build, whose results must not be mixed in.
 fn same_build(path: &Path, settings: &Settings, done: &Done) -> Result<(), Failed> {
     let Some(((name, run), before)) = done.first_key_value() else { return Ok(()) };
     let cell = surveyed().into_iter().find(|cell| cell.to_string() == *name);
@@ -210,7 +210,7 @@ fn parse_duration(text: &str) -> Result<Duration, String> {
     Ok(duration)
 }
 
-/// The command that makes the report again.
+/// The command that reproduces the report.
 fn command(arguments: &CapReport) -> String {
     let duration = humantime::format_duration(arguments.duration).to_string().replace(' ', "");
     let cells: String = arguments.cells.iter().map(|cell| format!(" --cells {cell}")).collect();
