@@ -1,4 +1,5 @@
-//! Builds the real `World` for a node or a client. This is the only place that sets identity, listen address and connection logging.
+//! Builds the real `World` for a node or a client.
+//! This is the only place that sets identity, listen address and connection logging.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

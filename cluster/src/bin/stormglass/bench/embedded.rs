@@ -1,8 +1,8 @@
 //! `stormglass bench --data DIR`: load on an engine in this process, without a server.
 //!
 //! ```text
-//!   keys there? ── no ─▶ load them, close, open again: what follows is counted from zero
-//!     └─▶ tasks, each with one operation in flight ─▶ flush, close ─▶ statistics, /proc/self/io ─▶ what lives, by reading it all
+//!   keys exist? ── no ─▶ load them, close and reopen, which resets the counters
+//!     └─▶ tasks, each with one operation in flight ─▶ flush, close ─▶ statistics, /proc/self/io ─▶ full scan for the live size
 //! ```
 
 use std::ops::Bound;
@@ -25,19 +25,19 @@ use super::workload::{Chooser, Operation, Workload};
 use crate::arguments::Bench;
 use crate::output::Failed;
 
-/// Latencies above a quarter of an hour count as that.
+/// Latencies are capped at 15 minutes.
 const LONGEST_NANOS: u64 = 900_000_000_000;
 
-/// Keys that are loaded in a batch.
+/// Keys per batch when loading.
 const LOADED_TOGETHER: u64 = 500;
 
 /// Random bytes that values are cut from.
 const POOL_BYTES: usize = 1 << 20;
 
-/// Operations of a workload that makes no keys, unless something else is said.
+/// The default operation count for workloads other than fills.
 const OPERATIONS: u64 = 100_000;
 
-/// Different keys, unless something else is said.
+/// The default number of distinct keys.
 const KEYS: u64 = 100_000;
 
 /// What all tasks share.
@@ -54,7 +54,7 @@ struct Load {
     progress: indicatif::ProgressBar,
 }
 
-/// What one task saw.
+/// One task's results.
 pub(super) struct Tally {
     pub(super) latency_nanos: Histogram<u64>,
     pub(super) operations: u64,
@@ -66,7 +66,7 @@ pub(super) struct Tally {
 /// Values of one length, cut from a pool.
 struct Values {
     pool: Vec<u8>,
-    /// Of letters only.
+    /// Whether values contain only letters.
     are_readable: bool,
     random_bytes: usize,
     value_bytes: usize,
@@ -184,14 +184,14 @@ async fn work(db: &Db<RealWorld>, load: &Load, mut random: Rng) -> Result<Tally,
         let nanos = u64::try_from(begun.elapsed().as_nanos()).unwrap_or(u64::MAX);
         tally.latency_nanos.saturating_record(nanos.max(1));
         tally.operations += count;
-        // The bar takes a lock: now and then is often enough.
+        // Updating the bar takes a lock, so do it rarely.
         if tally.operations.is_multiple_of(256) {
             load.progress.set_position(number);
         }
     }
 }
 
-/// Writes a batch, noted before and after if it is to be.
+/// Writes a batch, and records it in `notes`, if given, before and after.
 async fn write(db: &Db<RealWorld>, changes: Vec<(u64, Vec<u8>)>, notes: Option<&Notes>) -> Result<(), engine::Error> {
     let noted = notes.map(|notes| (notes, notes.sent(changes.iter().map(|(key, value)| (name_of(*key), &value[..])))));
     let batch = changes.into_iter().fold(db.batch(), |batch, (key, value)| batch.put(key_of(key), value));
@@ -247,7 +247,7 @@ async fn perform(
     Ok(())
 }
 
-/// Whether the first and the last key are there: then a fill has made those between, too.
+/// Whether the first and last keys exist, which is taken to mean that a fill wrote those between.
 async fn is_loaded(db: &Db<RealWorld>, keys: u64) -> Result<bool, engine::Error> {
     Ok(db.get(&key_of(0)).await?.is_some() && db.get(&key_of(keys - 1)).await?.is_some())
 }
@@ -275,7 +275,7 @@ async fn load(
     Ok((keys, started.elapsed()))
 }
 
-/// Bytes of all keys and values that a reader finds.
+/// The total size of all live keys and values.
 async fn live_bytes(data: &Path, options: Options) -> Result<u64, Failed> {
     let (db, _) = Db::open_read_only(RealWorld::new(), data, options).await?;
     let mut iteration = db.iterate(engine::all_keys(), Direction::Forward, &db.snapshot())?;

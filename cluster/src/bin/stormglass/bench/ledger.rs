@@ -1,5 +1,5 @@
-//! The ledger of a load: what was sent, and what was acknowledged, written line by line as it happens, so that it is whole
-//! up to the last line whatever happens to this program or to the nodes.
+//! The ledger of sent and acknowledged writes. Each line is written immediately, so the file is complete up to its last line even if this
+//! program or the nodes crash.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -39,20 +39,20 @@ impl Ledger {
         let line = format!("{what}\t{key}\t{value}\n");
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = file.write_all(line.as_bytes()) {
-            // A ledger with holes would accuse the database: stop rather than go on without it.
+            // Missing entries would be blamed on the database, so stop.
             panic!("the ledger cannot be written: {error}");
         }
     }
 }
 
-/// Reads a ledger back. The last line may be cut short; every other must be whole.
+/// Reads a ledger. Only the last line may be truncated.
 pub(super) fn read(path: &Path) -> Result<BTreeMap<String, Sent>, Failed> {
     let refuse = |line: usize, what: &str| Failed::usage(format!("{}:{line}: {what}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| Failed::usage(format!("{}: {error}", path.display())))?;
     let mut keys = BTreeMap::new();
     for (index, line) in text.split_inclusive('\n').enumerate() {
         let number = index + 1;
-        // The writer died in the middle of its last line: that acknowledgement was not noted.
+        // The writer died in the middle of this line, so ignore it.
         let Some(line) = line.strip_suffix('\n') else { break };
         let fields: Vec<&str> = line.split('\t').collect();
         let [what, key, value] = fields.as_slice() else {

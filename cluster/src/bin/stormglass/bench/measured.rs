@@ -1,13 +1,13 @@
-//! What a load on a directory comes to: rate, latencies, amplification, and the statistics held against the operating system.
+//! Results of an embedded benchmark: throughput, latency, amplification, and a check of the engine's counters against the kernel's.
 //!
 //! ```text
 //!   write amplification   bytes written (log, manifest, flushes, compactions) over bytes of keys and values written
-//!   space amplification   bytes of tables over bytes of keys and values that live
-//!   read amplification    blocks and bytes a read looked into
-//!   difference            what the statistics say was written, against wchar of /proc/self/io: bytes in write calls
+//!   space amplification   bytes of tables over bytes of live keys and values
+//!   read amplification    blocks and bytes accessed per read
+//!   difference            bytes written according to the engine, against wchar of /proc/self/io (bytes in write calls)
 //! ```
 //!
-//! `write_bytes` is what the process had dirtied or sent to the disk: whole pages, so it differs from both.
+//! `write_bytes` counts whole pages that the process dirtied or sent to the disk, so it differs from both.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use super::embedded::Tally;
 use super::workload::Workload;
 use crate::output::{print, ratio, size};
 
-/// Less than this says nothing when it is compared.
+/// Smaller byte counts are too noisy to compare.
 const COMPARED_BYTES_MIN: u64 = 64 * 1024;
 
 /// Bytes that the operating system counted for this process.
@@ -42,14 +42,14 @@ pub(super) struct Measured {
     /// How long flushing and closing took afterwards.
     pub(super) settled: Duration,
     pub(super) statistics: Statistics,
-    /// What the statistics say was written since the load began.
+    /// Bytes written since the load began, according to the engine.
     pub(super) bytes_written: u64,
     pub(super) process: Option<ProcessBytes>,
     pub(super) live_bytes: u64,
 }
 
 impl ProcessBytes {
-    /// The counters of this moment; `None` where there are none.
+    /// The current counters; `None` if `/proc/self/io` is unavailable.
     pub(super) fn now() -> Option<Self> {
         Self::parse(&std::fs::read_to_string("/proc/self/io").ok()?)
     }
@@ -203,8 +203,8 @@ impl Measured {
         ratio(self.statistics.table_bytes(), self.live_bytes)
     }
 
-    /// How much more the process wrote than the statistics say, in percent of what they say; `None` where that is so
-    /// little that waking tasks, which are writes of eight bytes, outweighs it.
+    /// How much more the process wrote than the engine counted, in percent of the engine's count. `None` if that count is so small that the
+    /// eight-byte writes which wake tasks would dominate.
     fn difference_percent(&self) -> Option<f64> {
         let (said, wrote) = (self.bytes_written, self.process?.write_calls);
         (said >= COMPARED_BYTES_MIN).then(|| (wrote as f64 - said as f64) / said as f64 * 100.0)

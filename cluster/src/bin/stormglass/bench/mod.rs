@@ -1,5 +1,5 @@
-//! `stormglass bench`: load on real nodes, by clients that each have one operation in flight; with `--data` on a directory,
-//! which is `embedded`'s.
+//! `stormglass bench`: load on real nodes, from clients that each have one operation in flight. With `--data`, `embedded` runs the load on
+//! a directory instead.
 //!
 //! ```text
 //!   --acked FILE     sent<TAB>key<TAB>value      noted before each write is sent
@@ -34,7 +34,7 @@ use ledger::Ledger;
 use recorder::{Event, Kind, Recorder};
 pub(crate) use workload::Workload;
 
-/// Operations on nodes, unless something else is said.
+/// The default operation count against nodes.
 const OPERATIONS: u64 = 10_000;
 
 /// Latencies above an hour count as an hour.
@@ -52,7 +52,7 @@ struct Shared {
 struct BenchPlan {
     run: u64,
     operations: u64,
-    /// When no further operation is begun.
+    /// No operation starts after this time.
     until: Option<Instant>,
     keys: u64,
     reads_percent: u64,
@@ -61,7 +61,7 @@ struct BenchPlan {
     timeout: std::time::Duration,
 }
 
-/// What one client saw.
+/// One client's results.
 struct Tally {
     latency_micros: Histogram<u64>,
     ok: u64,
@@ -199,7 +199,7 @@ async fn run_client(
     }
 }
 
-/// A value that no other operation writes, padded to the asked length.
+/// A unique value, padded to the requested length.
 fn value(plan: &BenchPlan, number: u64) -> String {
     let mut value = format!("v{}-{number}-", plan.run);
     while value.len() < plan.value_bytes {
@@ -208,7 +208,7 @@ fn value(plan: &BenchPlan, number: u64) -> String {
     value
 }
 
-/// A bar on a terminal, nothing in a pipe.
+/// A progress bar, shown only on a terminal.
 fn progress(operations: u64, json: bool) -> indicatif::ProgressBar {
     if json || !std::io::stderr().is_terminal() {
         indicatif::ProgressBar::hidden()

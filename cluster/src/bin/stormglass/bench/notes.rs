@@ -1,12 +1,11 @@
-//! What a load on a directory asked for and was promised, line by line as it happens.
+//! The log of writes sent and acknowledged in an embedded benchmark, written as they happen.
 //!
 //! ```text
 //!   sent<TAB>7<TAB>key<TAB>value        before write 7 is made; a batch has several keys with their values
 //!   acked<TAB>7<TAB>42                  when it was acknowledged, with the sequence of its last key
 //! ```
 //!
-//! Each line is one write call, so that whoever watches the process's calls sees what was promised when. Keys and values
-//! are text without tabs.
+//! Each line is one write call, so a system call trace shows when each write was acknowledged. Keys and values are text without tabs.
 
 use std::fs::File;
 use std::io::Write;
@@ -29,7 +28,7 @@ impl Notes {
         Ok(Self { file, writes: AtomicU64::new(0) })
     }
 
-    /// A write of these keys and values is about to be made. Returns its number.
+    /// Records a write before it is made, and returns its number.
     pub(super) fn sent<'a>(&self, changes: impl Iterator<Item = (String, &'a [u8])>) -> u64 {
         let number = self.writes.fetch_add(1, Ordering::Relaxed);
         let mut line = format!("sent\t{number}").into_bytes();
@@ -41,7 +40,7 @@ impl Notes {
         number
     }
 
-    /// It was acknowledged.
+    /// Records a write's acknowledgement.
     pub(super) fn acked(&self, number: u64, sequence: Sequence) {
         self.line(format!("acked\t{number}\t{}", sequence.0).into_bytes());
     }
@@ -49,7 +48,7 @@ impl Notes {
     fn line(&self, mut line: Vec<u8>) {
         line.push(b'\n');
         if let Err(error) = (&self.file).write_all(&line) {
-            // Notes with holes would accuse the database: stop rather than go on without them.
+            // Missing entries would be blamed on the database, so stop.
             panic!("the notes cannot be written: {error}");
         }
     }

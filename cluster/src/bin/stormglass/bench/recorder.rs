@@ -1,5 +1,4 @@
-//! The history of a load as JSON lines, in the shape that the laboratory reads (Jepsen's events): two lines an operation,
-//! so that real nodes are judged by the same checks as simulated ones.
+//! Records a benchmark's history as Jepsen-style JSON lines, two per operation, so that the simulator's checkers can also check real nodes.
 //!
 //! ```text
 //!   {"type":"invoke","process":3,"f":"write","key":"k","value":"v","time_micros":123,"node":"n1", ...}
@@ -23,7 +22,7 @@ pub(super) struct Recorder {
     file: Mutex<BufWriter<File>>,
 }
 
-/// What is the same in both lines of an operation.
+/// The fields shared by an operation's two lines.
 pub(super) struct Event {
     pub(super) process: u64,
     pub(super) kind: Kind,
@@ -32,7 +31,7 @@ pub(super) struct Event {
     pub(super) level: Level,
 }
 
-/// What was asked for.
+/// The kind of operation.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Kind {
     Read,

@@ -1,5 +1,5 @@
-//! `stormglass bench --verify`: what was acknowledged is there with its value; what was never sent is not there. A key whose
-//! acknowledgement never came may be there or not: its outcome was unknown.
+//! `stormglass bench --verify`: checks that every acknowledged key has its value and that no unsent key exists.
+//! An unacknowledged key may or may not exist, because its outcome is unknown.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,10 +13,10 @@ use super::ledger::{self, Sent};
 use crate::arguments::Bench;
 use crate::output::{Failed, print, readable};
 
-/// How often a read is tried.
+/// Attempts per read.
 const ATTEMPTS: usize = 5;
 
-/// How many violations are named one by one.
+/// The most violations printed.
 const NAMED_MAX: usize = 10;
 
 pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<ExitCode, Failed> {
@@ -56,7 +56,7 @@ pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<Exi
     Ok(if violations.is_empty() { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// Looks at every key of the database that this kind of load makes; returns how many there are.
+/// Scans all keys in the benchmark's key ranges for ones that were never sent. Returns the number scanned.
 async fn scan_for_strangers(
     client: &mut cluster::client::Client<cluster::world::real::RealClusterWorld>,
     bench: &Bench,
@@ -65,7 +65,7 @@ async fn scan_for_strangers(
 ) -> Result<usize, Failed> {
     let mut scanned = 0;
     for run in runs(sent) {
-        // A digit or a letter may follow the run's last dash, and nothing else; a dot is the byte after it.
+        // All keys of a run start with `RUN-`, and `.` is the byte after `-`.
         let (mut from, until) = (Bytes::from(format!("{run}-")), Bytes::from(format!("{run}.")));
         loop {
             let page = patiently(async || {
@@ -92,7 +92,7 @@ fn runs(sent: &std::collections::BTreeMap<String, Sent>) -> BTreeSet<String> {
     sent.keys().filter_map(|key| key.rsplit_once('-')).map(|(run, _)| run.to_string()).collect()
 }
 
-/// Asks again a few times: reading twice does no harm, and one lost frame says nothing about the data.
+/// Retries a read a few times: reads are idempotent, and a lost frame says nothing about the data.
 async fn patiently<T>(mut ask: impl AsyncFnMut() -> Result<T, Failure>) -> Result<T, Failure> {
     let mut last = ask().await;
     for _ in 1..ATTEMPTS {

@@ -1,7 +1,7 @@
-//! What the load on a directory does: which operation comes next, and on which key.
+//! Workloads of the embedded benchmark: each chooses the next operation and its key.
 //!
 //! ```text
-//!   fills        every key once, in order, or in an order that looks random: nothing is drawn twice
+//!   fills        every key exactly once, in sequential or pseudo-random order
 //!   uniform      overwrite, read-random, read-missing, seek
 //!   zipfian      the mixes of YCSB (Cooper et al., SoCC 2010): rank r is drawn with weight 1 / r^0.99, ranks are spread over
 //!                the keys; in mix d the newest key has rank 1
@@ -12,23 +12,23 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use clap::ValueEnum;
 use engine::world::Rng;
 
-/// How much more often small ranks are drawn.
+/// The Zipf exponent.
 const SKEW: f64 = 0.99;
 
 /// A workload by name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Workload {
-    /// Every key once, in order.
+    /// Write every key once, in order.
     FillSequential,
-    /// Every key once, in random order.
+    /// Write every key once, in random order.
     FillRandom,
-    /// Random keys that are there.
+    /// Overwrite random existing keys.
     Overwrite,
-    /// Random keys that are there.
+    /// Read random existing keys.
     ReadRandom,
-    /// Keys between those that are there.
+    /// Read absent keys that lie between existing ones.
     ReadMissing,
-    /// Random places, and some keys behind each.
+    /// Seek to random keys and read a few after each.
     Seek,
     /// Half reads, half updates.
     A,
@@ -36,7 +36,7 @@ pub(crate) enum Workload {
     B,
     /// Reads only.
     C,
-    /// 95% reads of the newest, 5% inserts.
+    /// 95% reads of the newest keys, 5% inserts.
     D,
     /// 95% short scans, 5% inserts.
     E,
@@ -55,7 +55,7 @@ pub(crate) enum Operation {
     ReadModifyWrite(u64),
 }
 
-/// Which keys there are, and how they are drawn. Shared by all tasks.
+/// The key range and distribution, shared by all tasks.
 pub(crate) struct Chooser {
     workload: Workload,
     keys: u64,
@@ -65,12 +65,12 @@ pub(crate) struct Chooser {
 }
 
 impl Workload {
-    /// Its name as it is typed.
+    /// Its name on the command line.
     pub(crate) fn name(self) -> String {
         self.to_possible_value().map(|value| value.get_name().to_string()).unwrap_or_default()
     }
 
-    /// Whether it makes the keys rather than needs them.
+    /// Whether it creates the keys instead of requiring them.
     pub(crate) fn fills(self) -> bool {
         matches!(self, Self::FillSequential | Self::FillRandom)
     }
@@ -110,18 +110,18 @@ impl Chooser {
         }
     }
 
-    /// A key, some far more often than others.
+    /// A Zipf-distributed key.
     fn popular(&self, random: &mut Rng) -> u64 {
         scattered(self.zipf.rank(random), self.keys)
     }
 }
 
-/// Number `index` of the numbers below `count`, each once, in an order that looks random.
+/// Element `index` of a pseudo-random permutation of `0..count`.
 fn scattered(index: u64, count: u64) -> u64 {
     let bits = u64::BITS - (count - 1).max(1).leading_zeros();
     let (mask, shift) = (u64::MAX >> (u64::BITS - bits), bits.div_ceil(2));
     let mut number = index;
-    // A bijection of the numbers with these bits, walked until it is back below `count`.
+    // Cycle walking: apply a bijection on `bits`-bit numbers until the result is below `count`.
     loop {
         for factor in [0x9e37_79b9_7f4a_7c15_u64, 0xbf58_476d_1ce4_e5b9] {
             number = number.wrapping_mul(factor) & mask;
@@ -144,7 +144,7 @@ struct Zipf {
 
 impl Zipf {
     fn new(count: u64) -> Self {
-        // Behind the first ranks the sum is as good as its integral.
+        // Beyond the first ranks, the integral approximates the sum.
         const EXACT: u64 = 10_000;
         let exact: f64 = (1..=count.min(EXACT)).map(|rank| (rank as f64).powf(-SKEW)).sum();
         let integral = |rank: f64| rank.powf(1.0 - SKEW) / (1.0 - SKEW);

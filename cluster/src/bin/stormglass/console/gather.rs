@@ -1,7 +1,7 @@
-//! Asks all members of a cluster for a system table, side by side, over connections that are kept.
+//! Queries a system table on all members in parallel, over pooled connections.
 //!
 //! ```text
-//!   any node: who are the members? ─▶ n1 summary │ n2 summary │ n3 no answer within a second
+//!   any node: member list ─▶ n1 summary │ n2 summary │ n3 no response within a second
 //! ```
 
 use std::collections::BTreeMap;
@@ -19,12 +19,12 @@ use super::verdict::{Seen, overview};
 use crate::output::Failed;
 use crate::roster::Roster;
 
-/// How long a member may take to answer before it counts as away.
+/// A member that does not respond within this time counts as down.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 type Connection = Client<RealClusterWorld>;
 
-/// What is asked of a node.
+/// A system table query.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Ask {
     pub(crate) table: String,
@@ -50,7 +50,7 @@ impl Connections {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The rows that one member has.
+    /// Queries one member.
     async fn rows(&self, roster: &Roster, node: NodeId, ask: &Ask) -> Result<Vec<Value>, Failed> {
         let name = (node, roster.addresses[&node].clone());
         let known = self.lock().remove(&name);
@@ -69,7 +69,7 @@ impl Connections {
         Ok(rows)
     }
 
-    /// The rows of all these nodes, in their order.
+    /// Queries every node in the roster.
     pub(crate) async fn rows_of_all(&self, roster: &Roster, ask: &Ask) -> BTreeMap<NodeId, Result<Vec<Value>, String>> {
         let mut asked = JoinSet::new();
         for node in roster.addresses.keys().copied() {
@@ -83,7 +83,7 @@ impl Connections {
     }
 }
 
-/// The members and their addresses, as the metadata has them; those of a cluster without it are given.
+/// The members and their addresses from the metadata, or `fixed` for a cluster without metadata.
 pub(crate) async fn roster(client: &mut Connection, fixed: &BTreeMap<NodeId, String>) -> Roster {
     match Roster::read(client, PATIENCE).await {
         Ok(roster) if !roster.addresses.is_empty() => roster,
@@ -91,7 +91,7 @@ pub(crate) async fn roster(client: &mut Connection, fixed: &BTreeMap<NodeId, Str
     }
 }
 
-/// How the cluster is, seen from the node of `client`.
+/// The cluster overview, as seen from the node of `client`.
 pub(crate) async fn look(
     client: &mut Connection,
     fixed: &BTreeMap<NodeId, String>,

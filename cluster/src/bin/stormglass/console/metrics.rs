@@ -1,4 +1,4 @@
-//! `/metrics`: a node's figures in the text format of Prometheus, each with a sentence that says what it is.
+//! `/metrics`: a node's metrics in the Prometheus text format, each with help text.
 //!
 //! ```text
 //!   # HELP stormglass_write_pressure_ratio How near the engine is to slowing writers down: from 1 on it does.
@@ -6,7 +6,7 @@
 //!   stormglass_write_pressure_ratio{cause="sorted runs in level 0"} 0.375
 //! ```
 //!
-//! Base units (seconds, bytes), and no label that users' data decides. The page METRICS.md is made from the same declarations.
+//! Metrics use base units (seconds, bytes), and no label depends on user data. METRICS.md is generated from the same declarations.
 
 use std::fmt::Write as _;
 
@@ -14,7 +14,7 @@ use cluster::node::Node;
 use cluster::system::LatencyHistogram;
 use cluster::world::real::RealClusterWorld;
 
-/// What kind of figure it is.
+/// The Prometheus metric type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     Counter,
@@ -32,7 +32,7 @@ impl Kind {
     }
 }
 
-/// A figure with its values, each with the labels that it has.
+/// A metric with its labeled values.
 #[derive(Debug)]
 pub(crate) struct Metric {
     pub(crate) name: String,

@@ -1,7 +1,7 @@
-//! The console: how the whole cluster is, for the dashboard of `serve --http`, `stormglass top`, `why` and `system`.
+//! Cluster health and diagnostics for the dashboard of `serve --http` and for `stormglass top`, `why` and `system`.
 //!
 //! ```text
-//!   every member: system table `summary` ─▶ gather.rs ─▶ verdict.rs: are writes safe, which node is unwell and why, what is going on
+//!   every member: system table `summary` ─▶ gather.rs ─▶ verdict.rs: write safety, unhealthy nodes and why, background activity
 //!                                                           ├─▶ GET /v1/overview, the page at /
 //!                                                           └─▶ top.rs
 //!   a key ─▶ why.rs: one read, explained by its coordinator, its replicas and their engines

@@ -1,7 +1,7 @@
 //! `stormglass system TABLE`: the system tables of a node, or of all nodes, as a table or as JSON.
 //!
 //! ```text
-//!   node  level  runs  tables  bytes          a row with many fields: one field a line
+//!   node  level  runs  tables  bytes          a row with many fields: one field per line
 //!   n1    0      3     3       12,582,912
 //! ```
 
@@ -18,11 +18,11 @@ use crate::cluster_arguments::Asked;
 use crate::output::{Failed, print};
 use crate::values::typed_key;
 
-/// More fields, or wider ones, are shown one a line.
+/// Rows with more fields, or wider ones, are shown one field per line.
 const COLUMNS_MAX: usize = 9;
 const WIDTH_MAX: usize = 100;
 
-/// What stands first in a row; other fields follow in the order of their names.
+/// Fields that come first; the rest follow in alphabetical order.
 const FIRST: [&str; 16] = [
     "node",
     "at_micros",
@@ -42,7 +42,7 @@ const FIRST: [&str; 16] = [
     "reason",
 ];
 
-/// A longer cell is cut; `--json` has all of it.
+/// Longer cells are truncated, except with `--json`.
 const CELL_MAX: usize = 60;
 
 #[derive(Debug, Args)]
@@ -54,13 +54,13 @@ const CELL_MAX: usize = 60;
 pub(crate) struct System {
     /// The system table.
     table: Option<String>,
-    /// Ask all nodes of the cluster, and say whose each row is.
+    /// Query all nodes, and label each row with its node.
     #[arg(long)]
     all: bool,
-    /// The key, for the table `explain`.
+    /// The key, for the `explain` table.
     #[arg(long, allow_hyphen_values = true)]
     key: Option<String>,
-    /// The keyspace of that key; default: the unnamed one.
+    /// The keyspace of that key [default: the default keyspace].
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     keyspace: String,
     #[command(flatten)]
@@ -102,7 +102,7 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
     Ok(ExitCode::SUCCESS)
 }
 
-/// The row with the name of its node in front.
+/// Adds the node's name to a row.
 pub(crate) fn with_node(node: &str, row: Value) -> Value {
     let Value::Object(fields) = row else { return row };
     let mut named = serde_json::Map::new();
@@ -111,7 +111,7 @@ pub(crate) fn with_node(node: &str, row: Value) -> Value {
     Value::Object(named)
 }
 
-/// Rows as people read them.
+/// Formats rows as text.
 fn lines(rows: &[Value]) -> Vec<String> {
     let Some(Value::Object(first)) = rows.first() else { return vec!["(no rows)".to_string()] };
     let mut names: Vec<&String> = first.keys().collect();
@@ -185,7 +185,7 @@ fn grouped(number: u64) -> String {
     text
 }
 
-/// A key for a table that is about one, as a path or a flag gives it.
+/// Builds a query. `key` and `keyspace` apply to per-key tables.
 pub(crate) fn ask(table: &str, key: Bytes, keyspace: &str) -> Ask {
     Ask { table: table.to_string(), key, keyspace: keyspace.to_string() }
 }

@@ -25,10 +25,10 @@ use crate::output::{Failed, is_unread, print, size, wrapped};
     writers down: from 100 % on it does. In a pipe, or with --once, it is printed once.\n\nExamples:\n  stormglass top\n  stormglass top --once --json | jq '.troubles'"
 )]
 pub(crate) struct Top {
-    /// Print it once.
+    /// Print once and exit.
     #[arg(long)]
     once: bool,
-    /// How often it is brought up to date.
+    /// Refresh interval.
     #[arg(long, value_name = "TIME", default_value = "2s", value_parser = parse_duration)]
     every: Duration,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub(crate) async fn top(wanted: &Top, json: bool) -> Result<ExitCode, Failed> {
             print(&seen.to_string());
         } else {
             if !once {
-                // To the upper left corner, with everything below it gone. `print` takes such characters out of users' text.
+                // Move the cursor home and clear the screen. `print` would escape these control characters.
                 use std::io::Write as _;
                 let _ = std::io::stdout().write_all(b"\x1b[H\x1b[J");
             }

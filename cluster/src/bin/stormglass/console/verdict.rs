@@ -1,12 +1,12 @@
-//! What the summaries of all nodes come to: whether writes are safe, which node is unwell and why, what the cluster is doing.
+//! Derives cluster health from all nodes' summaries: write safety, unhealthy nodes and why, and background activity.
 //!
 //! ```text
 //!   partitions and their replicas ┐
 //!   nodes that answer             ┴─▶ the partition with the fewest replicas up: 3 of 3 good │ 2 of 3 one failure left │ 1 of 3 refused
-//!   pressure, hints, failures     ───▶ one line for each trouble, with what to do about it
+//!   pressure, hints, failures     ───▶ one line per problem, with a remedy
 //! ```
 //!
-//! Pure: rows go in, a judgement comes out.
+//! This module does no I/O.
 
 use std::collections::BTreeSet;
 
@@ -15,13 +15,13 @@ use serde_json::{Value, json};
 
 use crate::output::size;
 
-/// From here on an engine's pressure is worth a word, in percent of where writers are slowed down. The last sorted run before that makes 88.
+/// Write pressure at which to warn, in percent of the throttling threshold. One sorted run below that threshold gives 88.
 const PRESSURE_HIGH: u64 = 85;
 
-/// Fewer failed requests a second are not worth a word.
+/// Lower rates of failed requests are not reported.
 const FAILURES_A_SECOND: f64 = 1.0;
 
-/// A node, and what it said of itself, or why it said nothing.
+/// A node with its summary, or the reason that it gave none.
 #[derive(Debug)]
 pub(crate) struct Seen {
     pub(crate) node: NodeId,
@@ -29,7 +29,7 @@ pub(crate) struct Seen {
     pub(crate) summary: Result<Value, String>,
 }
 
-/// How bad something is.
+/// Severity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Level {
     Good,
@@ -55,7 +55,7 @@ struct Trouble {
     remedy: String,
 }
 
-/// The judgement, with the summaries themselves.
+/// The health verdict, together with the summaries.
 pub(crate) fn overview(nodes: &[Seen], partitions: &[Value]) -> Value {
     let summaries = || nodes.iter().filter_map(|seen| seen.summary.as_ref().ok());
     let newest = summaries().max_by_key(|summary| summary["epoch"].as_u64());
@@ -95,9 +95,9 @@ pub(crate) fn overview(nodes: &[Seen], partitions: &[Value]) -> Value {
     })
 }
 
-/// Whether a write at quorum is stored wherever its key lives.
+/// Whether quorum writes can succeed on every partition.
 fn writes(nodes: &[Seen], partitions: &[Value]) -> (Level, String) {
-    // A node that is cut off from the others answers here, and gets no writes.
+    // A node that is partitioned from the others may respond here but receives no writes.
     let can_write = |seen: &&Seen| {
         let takes_writes = |summary: &Value| summary["engine_state"].is_null() && summary["can_write"] != false;
         seen.summary.as_ref().is_ok_and(takes_writes)
@@ -205,7 +205,7 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
     found
 }
 
-/// What a node is busy with.
+/// A node's background activities.
 fn activities_of(summary: &Value) -> Vec<String> {
     let node = summary["node"].as_str().unwrap_or("?");
     let mut doing = Vec::new();

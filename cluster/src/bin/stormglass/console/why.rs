@@ -25,10 +25,10 @@ use crate::client_commands::connect;
 use crate::output::{Failed, print, wrapped};
 use crate::values::{object_of_key, typed_key};
 
-/// Reasons that are told.
+/// The most reasons reported.
 const REASONS_MAX: usize = 3;
 
-/// Earlier slow requests that are told.
+/// The most earlier slow requests reported.
 const EARLIER_MAX: usize = 5;
 
 #[derive(Debug, Args)]
@@ -40,24 +40,24 @@ pub(crate) struct Why {
     /// The key.
     #[arg(allow_negative_numbers = true)]
     key: String,
-    /// KEY is written in base64, as in key_base64 of --json output.
+    /// KEY is base64, as in the key_base64 field of --json output.
     #[arg(long)]
     key_base64: bool,
-    /// The node to read through, as HOST:PORT.
+    /// The node that coordinates the read.
     #[arg(long, value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     node: String,
-    /// The keyspace; default: the unnamed one.
+    /// The keyspace [default: the default keyspace].
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     keyspace: String,
-    /// How many replicas must answer: one, quorum, local_quorum, all, or a number; default: what the keyspace says.
+    /// Consistency level: one, quorum, local_quorum, all, or a number [default: the keyspace's level].
     #[arg(long, value_name = "LEVEL")]
     consistency: Option<Level>,
-    /// How long the read may take.
+    /// Read timeout.
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_duration)]
     timeout: Duration,
 }
 
-/// A cause, what it cost this read, and what would change it.
+/// A cause of latency, its cost to this read, and its remedy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Reason {
     micros: u64,
@@ -65,7 +65,7 @@ struct Reason {
     remedy: String,
 }
 
-/// What a replica's engine says of the key and of itself.
+/// A replica's engine diagnostics, for the key and overall.
 #[derive(Debug, Default)]
 struct Replica {
     explained: Value,
@@ -162,7 +162,7 @@ fn millis(micros: u64) -> String {
     }
 }
 
-/// Where the time of a read went, the most first.
+/// The causes of a read's latency, largest first.
 fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> Vec<Reason> {
     let mut found = Vec::new();
     let Some((decisive, node)) = report.decisive() else {
@@ -216,7 +216,7 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> 
     found
 }
 
-/// Whether writes of the key wait, and for what.
+/// Whether writes to the key are being throttled, and why.
 fn writes(replicas: &BTreeMap<NodeId, Replica>) -> Vec<String> {
     let of_node = replicas.iter().flat_map(|(node, replica)| replica.pressure.iter().map(move |part| (node, part)));
     let waits = of_node.filter_map(|(node, part)| {
@@ -230,7 +230,7 @@ fn writes(replicas: &BTreeMap<NodeId, Replica>) -> Vec<String> {
     waits.collect()
 }
 
-/// The explanation for people.
+/// Formats the explanation as text.
 fn text(answer: &Value) -> Vec<String> {
     let string = |value: &Value| value.as_str().unwrap_or_default().to_string();
     let time = |value: &Value| value.as_u64().map_or("-".to_string(), millis);

@@ -1,11 +1,11 @@
-//! The nodes of the demo: one process each, and between them a proxy whose links can be cut and slowed.
+//! The demo's nodes: one process each, connected through a proxy that can cut and delay links.
 //!
 //! ```text
 //!   clients, dashboards ─────────────▶ n1's own ports          a node that is cut off still answers its clients
-//!   n2 ─▶ n1's door, a port of the proxy ─▶ link n2 - n1 ─▶ n1's own port          members know each other by their doors
+//!   n2 ─▶ n1's proxy port ─▶ link n2 - n1 ─▶ n1's own port     members know each other by their proxy ports
 //! ```
 //!
-//! Everything that goes wrong here is noted in the record, of which `scenario` makes a file.
+//! Every injected fault is recorded, so that `scenario` can write it to a file.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -28,19 +28,19 @@ use crate::cluster_commands::{added, found_cluster, members};
 use crate::output::Failed;
 use crate::processes;
 
-/// How long a node may take to start, and the cluster to agree on something.
+/// Timeout for a node to start, or for a metadata change.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// How long one of many attempts may take.
+/// Timeout of one attempt in a retry loop.
 const ATTEMPT: Duration = Duration::from_secs(2);
 
-/// How long nodes may take to close their data.
+/// Timeout for a graceful shutdown.
 const CLOSING: Duration = Duration::from_secs(10);
 
 /// The most nodes there can be.
 pub(super) const NODES_MOST: u16 = 9;
 
-/// What a node's process does.
+/// The state of a node's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Condition {
@@ -49,14 +49,14 @@ pub(super) enum Condition {
     Killed,
 }
 
-/// A node, seen from outside.
+/// A node as the page shows it.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Seen {
     pub(super) node: NodeId,
     pub(super) condition: Condition,
-    /// Where clients reach it, whatever its links to other nodes are like.
+    /// Its client address, which link faults do not affect.
     pub(super) address: String,
-    /// Its own page.
+    /// Its dashboard address.
     pub(super) http: String,
 }
 
@@ -72,7 +72,7 @@ pub(super) struct SeenLink {
 struct Process {
     address: String,
     http: String,
-    /// `None` when it has ended.
+    /// `None` once the process has exited.
     child: Option<Child>,
     is_paused: bool,
 }
@@ -83,7 +83,7 @@ pub(super) struct Cluster {
     processes: Mutex<BTreeMap<NodeId, Process>>,
     record: Mutex<Record>,
     began: Instant,
-    /// Read and set under the lock of `processes`: none is started after the end.
+    /// Accessed under the `processes` lock, so that no process starts after shutdown.
     is_over: AtomicBool,
 }
 
@@ -107,7 +107,7 @@ fn end(process: &mut Process) {
 }
 
 impl Cluster {
-    /// Starts so many nodes in a folder, and founds a cluster of them.
+    /// Starts `count` nodes in `folder` and initializes a cluster.
     pub(super) async fn start(count: u16, folder: &Path) -> Result<Self, Failed> {
         let cluster = Self {
             folder: folder.to_path_buf(),
@@ -130,7 +130,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Starts a node that belongs to no cluster yet; returns the address at which other nodes will reach it.
+    /// Starts a node that belongs to no cluster yet, and returns its address for other nodes.
     async fn create(&self, node: NodeId) -> Result<String, Failed> {
         let failed = |error: std::io::Error| Failed::environment(format!("{node} cannot be created: {error}"));
         let free = processes::free_addresses(2).map_err(failed)?;
@@ -154,7 +154,7 @@ impl Cluster {
         let process = processes.get_mut(&node).ok_or_else(|| unknown(node))?;
         let log = std::fs::File::options().create(true).append(true).open(self.log(node)).map_err(failed)?;
         let mut command = processes::serve(&self.folder.join(format!("{node}.yaml"))).map_err(failed)?;
-        // A group of its own: Ctrl-C in the terminal is for the demo, which then ends its nodes.
+        // Use a separate process group, so that Ctrl-C reaches only the demo, which then stops its nodes.
         command.args(["--http", &process.http]).stderr(log).process_group(0);
         process.child = Some(command.spawn().map_err(failed)?);
         Ok(())
@@ -194,7 +194,7 @@ impl Cluster {
         self.began.elapsed()
     }
 
-    /// All nodes as they are now. One that has ended by itself counts as killed.
+    /// The current state of all nodes. One that exited by itself counts as killed.
     pub(super) fn nodes(&self) -> Vec<Seen> {
         let mut ended = Vec::new();
         let see = |(node, process): (&NodeId, &mut Process)| {
@@ -234,7 +234,7 @@ impl Cluster {
         self.processes().keys().copied().collect()
     }
 
-    /// Whether all nodes are up, and all links as they should be.
+    /// Whether all nodes are up and no link is cut or delayed.
     fn is_whole(&self) -> bool {
         self.is_up() && self.links().iter().all(|link| !link.is_cut && link.delay_ms == 0)
     }
@@ -275,7 +275,7 @@ impl Cluster {
         Ok(pairs(&self.names()).into_iter().filter(|(a, b)| *a == node || *b == node).collect())
     }
 
-    /// Has everything on the link between two nodes arrive so much later.
+    /// Adds a delay to the link between two nodes.
     pub(super) fn slow(&self, between: (NodeId, NodeId), delay: Duration) -> Result<(), Failed> {
         let link = self.link(between)?;
         let is_slow =
@@ -285,13 +285,13 @@ impl Cluster {
         Ok(())
     }
 
-    /// Makes one link whole and fast.
+    /// Restores one link.
     pub(super) fn mend(&self, between: (NodeId, NodeId)) -> Result<(), Failed> {
         self.mend_all(&[self.link(between)?]);
         Ok(())
     }
 
-    /// Makes all links of a node to other nodes whole and fast.
+    /// Restores all links of a node.
     pub(super) fn reconnect(&self, node: NodeId) -> Result<(), Failed> {
         self.mend_all(&self.links_of(node)?);
         Ok(())
@@ -306,13 +306,13 @@ impl Cluster {
         self.note(|record, now| record.end(now, is_meant));
     }
 
-    /// Makes all links whole and fast.
+    /// Restores all links.
     pub(super) fn heal(&self) {
         self.proxy.heal();
         self.note(|record, now| record.end(now, Fault::is_of_network));
     }
 
-    /// The link between two nodes that there are, the lower one first.
+    /// Validates a pair of nodes and orders it, lower id first.
     fn link(&self, (a, b): (NodeId, NodeId)) -> Result<(NodeId, NodeId), Failed> {
         self.seen(a)?;
         self.seen(b)?;
@@ -322,14 +322,14 @@ impl Cluster {
         }
     }
 
-    /// Stops a process where it stands, as a long pause of the machine would.
+    /// Suspends a process, like a long pause of its machine.
     pub(super) fn pause(&self, node: NodeId) -> Result<(), Failed> {
         self.stand_still(node, Condition::Up, (true, Signal::STOP))?;
         self.note(|record, now| record.begin(Fault::Paused(node), now));
         Ok(())
     }
 
-    /// Lets a paused process go on.
+    /// Resumes a paused process.
     pub(super) fn resume(&self, node: NodeId) -> Result<(), Failed> {
         self.stand_still(node, Condition::Paused, (false, Signal::CONT))?;
         self.note(|record, now| record.end(now, |fault| *fault == Fault::Paused(node)));
@@ -348,7 +348,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Ends a process at once; what it had not synced to its disk survives in the system's cache.
+    /// Kills a process. Its unsynced writes survive in the page cache.
     pub(super) fn kill(&self, node: NodeId) -> Result<(), Failed> {
         if self.seen(node)?.condition == Condition::Killed {
             return Err(Failed::usage(format!("{node} is killed already")));
@@ -370,7 +370,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts one more node, makes it a member, and has it take its share of the data.
+    /// Starts a new node, adds it to the cluster and rebalances.
     pub(super) async fn add(&self) -> Result<NodeId, Failed> {
         let nodes = self.names();
         let node = NodeId(nodes.len() as u16 + 1);
@@ -398,29 +398,29 @@ impl Cluster {
             Ok(node)
         };
         joined.await.inspect_err(|_| {
-            // So that it can be tried again.
+            // Clean up, so that the add can be retried.
             self.processes().remove(&node).iter_mut().for_each(end);
         })
     }
 
-    /// How many faults there were and are.
+    /// The number of past and active faults.
     pub(super) fn faults(&self) -> usize {
         locked(&self.record).count()
     }
 
-    /// All that was wrong so far, as a scenario.
+    /// All faults so far, as a scenario.
     pub(super) fn scenario(&self) -> String {
         locked(&self.record).scenario(self.age())
     }
 
-    /// Ends all processes at once.
+    /// Kills all processes.
     pub(super) fn end(&self) {
         let mut processes = self.processes();
         self.is_over.store(true, Ordering::Relaxed);
         processes.values_mut().for_each(end);
     }
 
-    /// Has all nodes close their data.
+    /// Shuts all nodes down gracefully.
     pub(super) async fn close(&self) {
         for process in self.processes().values() {
             for signal in [Signal::CONT, Signal::TERM] {
@@ -441,7 +441,7 @@ fn unknown(node: NodeId) -> Failed {
     Failed::usage(format!("there is no node {node}"))
 }
 
-/// Refuses what a node in another condition cannot do.
+/// Fails unless the node is in the `needed` state.
 fn check(seen: &Seen, needed: Condition) -> Result<(), Failed> {
     let node = seen.node;
     match (seen.condition, needed) {

@@ -1,18 +1,18 @@
-//! What the cluster has acknowledged, and whether an answer is older than that.
+//! Tracks acknowledged writes in order to detect stale reads.
 //!
 //! ```text
 //!   write v2 ─▶ acknowledged with version 12 ─▶ note
-//!   read: what is known now ─▶ ask a node ─▶ version 9 ─▶ judge ─▶ stale: the latest is v2
+//!   read: look up the latest write ─▶ query a node ─▶ version 9 ─▶ judge ─▶ stale: the latest is v2
 //! ```
 //!
-//! Only writes that were acknowledged before the read began count: a write that is under way may be missed by anybody.
+//! Only writes acknowledged before the read began count, because any read may miss a write in flight.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use cluster::versioning::Stamp;
 
-/// Keys of which the latest write is remembered; beyond it, the first ones are forgotten.
+/// The most keys tracked; beyond this, the first ones are evicted.
 const KEYS_MOST: usize = 10_000;
 
 /// The latest acknowledged write of a key.
@@ -22,12 +22,12 @@ pub(super) struct Acknowledged {
     pub(super) value: Bytes,
 }
 
-/// How what was read compares with what was acknowledged.
+/// How a read compares with the acknowledged writes.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// Nothing newer was acknowledged.
     Latest,
-    /// Something newer was.
+    /// A newer write was acknowledged.
     Stale,
     /// The demo has seen no write of this key.
     Unjudged,
@@ -54,7 +54,7 @@ impl Ledger {
     }
 }
 
-/// Judges what was read against what had been acknowledged before the read began.
+/// Compares a read with the latest write acknowledged before it began.
 pub(super) fn judge(read: Option<Stamp>, acknowledged: Option<&Acknowledged>) -> Verdict {
     match acknowledged {
         None => Verdict::Unjudged,

@@ -1,12 +1,12 @@
-//! The demo's own load: through every node a read and a write five times a second, at QUORUM, and a strip of how they fared.
+//! The demo's background load: five QUORUM reads and writes per second through each node, with a timeline strip of the results.
 //!
 //! ```text
 //!            half a minute ago                                     now
-//!   n1 reads  o o o o o o o x x x x x x x o o o o o o o o o o o o o       o  all answered
-//!   n1 writes o o o o o o o x x x x x x x o o o o o o o o o o o o o       x  at least one was not, while it waited
+//!   n1 reads  o o o o o o o x x x x x x x o o o o o o o o o o o o o       o  all succeeded
+//!   n1 writes o o o o o o o x x x x x x x o o o o o o o o o o o o o       x  a request in flight at this time failed
 //! ```
 //!
-//! One client reads and one writes through each node, with one request in flight: a node that does not answer is asked less.
+//! Each node has one reader and one writer, each with one request in flight, so an unresponsive node gets fewer requests.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, PoisonError};
@@ -20,26 +20,26 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::Demo;
 use super::requests::{Asked, Outcome, ask, connect};
 
-/// Between two requests of one client.
+/// The interval between one client's requests.
 const PERIOD: Duration = Duration::from_millis(200);
 
 /// How many keys there are.
 const KEYS: u64 = 16;
 
-/// How long one place of a strip is, and how many places there are.
+/// The duration of one slot of a strip, and the number of slots.
 const PLACE: Duration = Duration::from_millis(500);
 const PLACES: usize = 60;
 
-/// How the requests of one kind fared, one letter a place, the latest last.
+/// Results of one kind of request, one character per slot, newest last.
 #[derive(Debug, Default)]
 struct Strip {
     letters: VecDeque<char>,
-    /// The number of the last place.
+    /// The number of the last slot.
     last: u64,
 }
 
 impl Strip {
-    /// Goes on to the place of this moment; returns its number.
+    /// Advances to the current slot and returns its number.
     fn advance(&mut self, now: Duration) -> u64 {
         let place = (now.as_millis() / PLACE.as_millis()) as u64;
         for _ in 0..place.saturating_sub(self.last).min(PLACES as u64) {
@@ -55,7 +55,7 @@ impl Strip {
     fn note(&mut self, is_ok: bool, began: Duration, now: Duration) {
         let first = (began.as_millis() / PLACE.as_millis()) as u64;
         let last = self.advance(now);
-        // A request that fails has been waited for all the time.
+        // A failed request marks every slot in which it was in flight.
         let places = if is_ok { 1 } else { last.saturating_sub(first) as usize + 1 };
         for letter in self.letters.iter_mut().rev().take(places) {
             *letter = if is_ok && *letter != 'x' { 'o' } else { 'x' };
@@ -73,7 +73,7 @@ impl Strip {
 pub(super) struct Strips(BTreeMap<(NodeId, bool), Strip>);
 
 impl Strips {
-    /// How the requests of one kind fared through a node.
+    /// The strip of a node's reads or writes.
     pub(super) fn text(&mut self, node: NodeId, is_write: bool, now: Duration) -> String {
         self.0.entry((node, is_write)).or_default().text(now)
     }
@@ -105,7 +105,7 @@ async fn run(demo: Arc<Demo>, node: NodeId, is_write: bool) {
             Some(connected) => {
                 let asked = Asked { node, key: key.into(), value, level: Level::Quorum };
                 let outcome = ask(connected, &demo.ledger, &asked).await.outcome;
-                // Whether the connection is still good, only a new one tells.
+                // The connection may be broken, so reconnect.
                 if outcome != Outcome::Done {
                     client = None;
                 }

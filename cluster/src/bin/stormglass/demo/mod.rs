@@ -1,13 +1,13 @@
-//! `stormglass demo`: a cluster of real processes on this machine, and a page on which it can be broken and healed.
+//! `stormglass demo`: a local cluster of real processes, with a web page for injecting and healing faults.
 //!
 //! ```text
 //!   browser ─▶ page.rs ─▶ cluster.rs   processes: pause, kill, restart, add      proxy: cut, slow, heal
 //!                     ├─▶ requests.rs  one read or write through one node ─▶ ledger.rs: is the answer stale?
 //!                     ├─▶ show.rs      ONE returns an old value, QUORUM refuses
-//!                     └─▶ scenario.rs  what was done, for `storm run`             load.rs: reads and writes all the time
+//!                     └─▶ scenario.rs  the faults, for `storm run`                load.rs: background reads and writes
 //! ```
 //!
-//! Everything listens on loopback, and ends with this process. Nothing here is for data that matters.
+//! Everything listens on loopback and exits with this process. Do not use the demo for data that matters.
 
 mod cluster;
 mod ledger;
@@ -46,14 +46,14 @@ use crate::output::{Failed, print, say};
     ends all of them."
 )]
 pub(crate) struct Arguments {
-    /// Nodes to begin with.
+    /// Initial number of nodes.
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(3..=i64::from(NODES_MOST)))]
     nodes: u16,
-    /// The port of the page; 0: any that is free.
+    /// The port of the web page; 0 picks a free one.
     #[arg(long, value_name = "PORT", default_value_t = 8400)]
     port: u16,
-    /// Keep configurations, data and logs in this folder, which must be empty or not exist. Without it: a temporary folder, removed
-    /// at the end.
+    /// Keep configurations, data and logs in this directory, which must be empty or missing [default: a temporary directory, removed on
+    /// exit].
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 }
@@ -65,7 +65,7 @@ struct Demo {
     strips: Mutex<Strips>,
     /// The steps of the sequence that was shown last.
     steps: Mutex<Vec<Step>>,
-    /// Held by what changes nodes or links: one thing after the other.
+    /// Serializes changes to nodes and links.
     turn: tokio::sync::Mutex<()>,
 }
 
@@ -76,7 +76,7 @@ impl Demo {
     }
 }
 
-/// Looks at something again and again until the time is up.
+/// A polling loop with a deadline.
 struct Looks {
     until: Instant,
 }
@@ -86,7 +86,7 @@ impl Looks {
         Self { until: Instant::now() + time }
     }
 
-    /// Waits for a moment; returns whether there is time for another look.
+    /// Sleeps briefly, and returns whether there is time to poll again.
     async fn again(&self) -> bool {
         tokio::time::sleep(Duration::from_millis(20)).await;
         Instant::now() < self.until
@@ -101,7 +101,7 @@ pub(crate) async fn run(arguments: &Arguments, json: bool) -> Result<ExitCode, F
     let taken = |error| {
         Failed::environment(format!("the page cannot be served on {address}: {error}; --port 0 takes any free port"))
     };
-    // The port first: nothing is started in vain.
+    // Bind the port first, so that no node is started if it is taken.
     let listener = TcpListener::bind(&address).await.map_err(taken)?;
     let page = format!("http://{}/", listener.local_addr().map_err(taken)?);
     let folder = Folder::new(arguments.data.clone())?;
@@ -141,13 +141,13 @@ pub(crate) async fn run(arguments: &Arguments, json: bool) -> Result<ExitCode, F
         demo.cluster.close().await;
         say(&format!("data and logs are in {}", folder.path.display()));
     }
-    // Tasks that still run hold the cluster too, and the processes must be gone before their folder is.
+    // Running tasks also hold the cluster, so stop the processes explicitly before their directory is removed.
     demo.cluster.end();
     served.map_err(|error| Failed::environment(format!("the page is not served any more: {error}")))?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Ends when the demo is to end: Ctrl-C, SIGTERM, or a terminal that is closed.
+/// Completes on Ctrl-C, SIGTERM or SIGHUP.
 fn interrupted() -> Result<impl Future<Output = ()>, Failed> {
     let listen =
         |kind| signal(kind).map_err(|error| Failed::environment(format!("signals cannot be received: {error}")));
@@ -163,7 +163,7 @@ fn interrupted() -> Result<impl Future<Output = ()>, Failed> {
     })
 }
 
-/// Where the nodes keep their files. A temporary one goes when this is dropped.
+/// The nodes' directory. A temporary one is removed on drop.
 struct Folder {
     path: PathBuf,
     is_temporary: bool,
@@ -175,7 +175,7 @@ impl Folder {
         let path =
             named.unwrap_or_else(|| std::env::temp_dir().join(format!("stormglass-demo-{}", std::process::id())));
         let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", path.display()));
-        // In a folder that everybody can write to, one that is there already may be somebody else's.
+        // In a world-writable directory, an existing entry may belong to another user.
         std::fs::DirBuilder::new().mode(0o700).recursive(!is_temporary).create(&path).map_err(failed)?;
         if std::fs::read_dir(&path).map_err(failed)?.next().is_some() {
             return Err(Failed::usage(format!("{}: the folder is not empty; name one that is", path.display())));
@@ -187,7 +187,7 @@ impl Folder {
 impl Drop for Folder {
     fn drop(&mut self) {
         if self.is_temporary {
-            // What cannot be removed lies in the temporary directory, where the system removes it.
+            // Errors are ignored: the system cleans up its temporary directory.
             let _ = std::fs::remove_dir_all(&self.path);
         }
     }

@@ -1,15 +1,14 @@
-//! The page of the demo, and the doors behind its buttons.
+//! The demo's web page and its API endpoints.
 //!
 //! ```text
-//!   GET /                       page.html, page.js, page.css: all in this program
+//!   GET /                       page.html, page.js, page.css: embedded in the executable
 //!   GET /api/state              nodes, links, strips of the load, steps of the sequence
-//!   GET /api/scenario           what was done, as a file for `storm run`
+//!   GET /api/scenario           the faults so far, as a file for `storm run`
 //!   POST /api/isolate           {"node":"n1"} ─▶ {"done":"n1 is cut off"}           or 400 {"error":"there is no node n7"}
-//!   POST /api/read              {"node":"n1","key":"a","level":"one"} ─▶ the answer, with who said it and whether it is stale
+//!   POST /api/read              {"node":"n1","key":"a","level":"one"} ─▶ the result, the replicas that responded, and whether it is stale
 //! ```
 //!
-//! A page of another site can do nothing here: it is known by `Sec-Fetch-Site`, by a body that is not JSON, and, when its
-//! name leads to this machine (DNS rebinding), by `Host`.
+//! Cross-site requests are rejected. They are detected by `Sec-Fetch-Site`, by a non-JSON body, and, for DNS rebinding, by `Host`.
 
 use std::io;
 use std::sync::Arc;
@@ -37,17 +36,17 @@ use super::requests::{Asked, ask_once};
 use super::{Demo, load, show};
 use crate::output::Failed;
 
-/// The most that a request may bring.
+/// The maximum size of a request body.
 const BODY_BYTES_MAX: usize = 256 << 10;
 
 /// The longest delay of a link.
 const DELAY_MS_MAX: u64 = 10_000;
 
-/// All comes from here, and nobody else's page may show this one in a frame.
+/// Allows only same-origin resources, and forbids framing.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; \
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/// What a button does: the last part of its path, with its fields in the body.
+/// A button's action: named by the last path segment, with its fields in the body.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 enum Action {
@@ -67,7 +66,7 @@ enum Action {
     Read { node: NodeId, key: String, level: String },
 }
 
-/// Serves until something breaks.
+/// Serves until an I/O error occurs.
 pub(super) async fn serve(listener: TcpListener, demo: Arc<Demo>) -> io::Result<()> {
     let file = |kind: &'static str, text: &'static str| get(async move || ([(CONTENT_TYPE, kind)], text));
     let router = Router::new()
@@ -97,7 +96,7 @@ async fn guard(request: Request, next: Next) -> Response {
     response
 }
 
-/// Why a request is not served: it comes from a page of another site, or could.
+/// The reason to reject a request that is, or could be, cross-site.
 fn objection(method: &Method, path: &str, headers: &HeaderMap) -> Option<(StatusCode, &'static str)> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let host = text(HOST.as_str());
@@ -108,7 +107,7 @@ fn objection(method: &Method, path: &str, headers: &HeaderMap) -> Option<(Status
     if !["127.0.0.1", "localhost", "[::1]"].iter().any(|loopback| name.eq_ignore_ascii_case(loopback)) {
         return Some((StatusCode::FORBIDDEN, "open the demo at 127.0.0.1 or localhost: other names are refused"));
     }
-    // A link to the page itself may stand anywhere.
+    // Any site may link to the page itself.
     if path.starts_with("/api/") && matches!(text("sec-fetch-site"), "cross-site" | "same-site") {
         return Some((StatusCode::FORBIDDEN, "a page of another site may not use this demo"));
     }
@@ -166,7 +165,7 @@ async fn act(State(demo): State<Arc<Demo>>, Path(name): Path<String>, body: Resu
             return refuse(StatusCode::BAD_REQUEST, &why);
         }
     };
-    // A browser that goes away leaves nothing half done.
+    // Run in a separate task, so that a browser disconnect does not cancel the action halfway.
     let done = tokio::spawn(async move { perform(&demo, action).await }).await;
     match done {
         Ok(Ok(body)) => answer(StatusCode::OK, &body),

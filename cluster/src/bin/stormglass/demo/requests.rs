@@ -1,10 +1,10 @@
-//! One read or write through one node, with what a reader of the page wants to know of it.
+//! One read or write through one node, with the details that the page displays.
 //!
 //! ```text
 //!   n1, key, ONE ─▶ n1's own port ─▶ Client ─▶ v1 + the replicas that answered ─▶ ledger: v2 was acknowledged ─▶ "v1, stale"
 //! ```
 //!
-//! Nothing is retried, and no client remembers what it has read: ONE may go back in time here, which is what is to be seen.
+//! There are no retries and no session guarantees, so reads at ONE can go back in time. Showing that is the purpose.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -36,28 +36,28 @@ pub(super) enum Outcome {
     Refused,
     /// A write that may have been applied.
     Unknown,
-    /// The node did not answer.
+    /// The node did not respond.
     Unreachable,
 }
 
-/// What a request is about.
+/// A request.
 #[derive(Debug, Clone)]
 pub(super) struct Asked {
     pub(super) node: NodeId,
     pub(super) key: Bytes,
-    /// What is written; `None` reads.
+    /// The value to write; `None` for a read.
     pub(super) value: Option<Bytes>,
     pub(super) level: Level,
 }
 
 impl Asked {
-    /// A read as most clients make it.
+    /// A read at QUORUM.
     pub(super) fn read(node: NodeId, key: &'static str) -> Self {
         Self { node, key: Bytes::from_static(key.as_bytes()), value: None, level: Level::Quorum }
     }
 }
 
-/// What came of it.
+/// The result of a request.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Answer {
     node: NodeId,
@@ -75,12 +75,12 @@ pub(super) struct Answer {
     reason: Option<String>,
     /// How many replicas the level needs.
     needed: usize,
-    /// Every replica that was asked, and whether it had answered by then.
+    /// Every replica contacted, and whether it had responded in time.
     pub(super) replicas: BTreeMap<NodeId, bool>,
     took_ms: u64,
 }
 
-/// A client of the node at this address. It waits no longer for a paused node than for an answer.
+/// Connects to a node. The request timeout applies, because the node may be paused.
 pub(super) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failure> {
     let connected = tokio::time::timeout(TIMEOUT, crate::client_commands::connect(address)).await;
     let refused = |reason: &str| Failure::not_applied(FailureKind::Timeout, reason);
@@ -91,7 +91,7 @@ pub(super) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, F
     }
 }
 
-/// Asks a node once, through a client of its own.
+/// Sends one request over a new connection.
 pub(super) async fn ask_once(address: &str, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
     let began = Instant::now();
     match connect(address).await {
@@ -103,7 +103,7 @@ pub(super) async fn ask_once(address: &str, ledger: &Mutex<Ledger>, asked: &Aske
     }
 }
 
-/// Asks a node, and compares what it says with what was acknowledged before.
+/// Sends a request, and compares the result with the writes acknowledged earlier.
 pub(super) async fn ask(client: &mut Client<RealClusterWorld>, ledger: &Mutex<Ledger>, asked: &Asked) -> Answer {
     let ledger = || ledger.lock().unwrap_or_else(PoisonError::into_inner);
     let (began, key) = (Instant::now(), asked.key.clone());
@@ -132,7 +132,7 @@ pub(super) async fn ask(client: &mut Client<RealClusterWorld>, ledger: &Mutex<Le
 }
 
 impl Answer {
-    /// One that succeeded.
+    /// A successful result.
     fn new(asked: &Asked, report: Option<&ConsistencyReport>, began: Instant) -> Self {
         let replicas = report.map(|report| &report.answers).into_iter().flatten();
         Self {
@@ -154,7 +154,7 @@ impl Answer {
     fn failed(self, failure: Failure) -> Self {
         let outcome = match failure.kind {
             _ if failure.unknown && self.is_write => Outcome::Unknown,
-            // A coordinator that gives up says whom it has asked.
+            // A coordinator that times out reports its replicas, so an empty list means that it never responded.
             FailureKind::Timeout if self.replicas.is_empty() => Outcome::Unreachable,
             _ => Outcome::Refused,
         };

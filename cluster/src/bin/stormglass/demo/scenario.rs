@@ -1,4 +1,4 @@
-//! What was done to the cluster, kept as spans of time and written as a scenario that `storm run` replays.
+//! Records injected faults as time spans, and writes them as a scenario that `storm run` replays.
 //!
 //! ```text
 //!   cut n1-n2 ├──────────────┤ heal                                isolate: { node: n1 }      all links of n1, at once
@@ -6,8 +6,8 @@
 //!   cut n2-n3        ├───────┤ heal                                partition: [[n2], [n3]]    one link of several
 //! ```
 //!
-//! Times are those of the demo, except that the time in which nothing was wrong is shortened to a few seconds. What was
-//! written and read is not replayed: the scenario brings a workload of its own, at the levels for which the cluster makes promises.
+//! Times match the demo's, except that fault-free periods are shortened to a few seconds. Reads and writes are not replayed: the scenario
+//! has its own workload, at consistency levels for which the cluster gives guarantees.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -18,10 +18,10 @@ use cluster::world::NodeId;
 /// The longest time without a fault, also before the first and after the last one.
 const CALM_MOST: Duration = Duration::from_secs(3);
 
-/// A shorter fault would meet nothing.
+/// A shorter fault would affect no request.
 const FAULT_LEAST: Duration = Duration::from_millis(500);
 
-/// Something wrong with the cluster. Of a link, the lower node stands first.
+/// An injected fault. For a link, the lower node id comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fault {
     Cut(NodeId, NodeId),
@@ -36,7 +36,7 @@ impl Fault {
     }
 }
 
-/// When something was wrong, since the demo began.
+/// The period of a fault, relative to the start of the demo.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Span {
     from: Duration,
@@ -46,7 +46,7 @@ struct Span {
     nodes: u16,
 }
 
-/// All that was wrong so far.
+/// All faults so far.
 #[derive(Debug, Default)]
 pub(super) struct Record {
     nodes: u16,
@@ -60,12 +60,12 @@ impl Record {
         self.nodes += 1;
     }
 
-    /// Notes that something is wrong from now on; where it is already, nothing changes.
+    /// Records the start of a fault, unless it is already active.
     pub(super) fn begin(&mut self, fault: Fault, now: Duration) {
         self.open.entry(fault).or_insert(now);
     }
 
-    /// Notes the end of all faults that are meant.
+    /// Records the end of all faults that match `is_meant`.
     pub(super) fn end(&mut self, now: Duration, is_meant: impl Fn(&Fault) -> bool) {
         let (over, open) = std::mem::take(&mut self.open).into_iter().partition(|(fault, _)| is_meant(fault));
         self.open = open;
@@ -73,12 +73,12 @@ impl Record {
         self.over.extend(over.into_iter().map(|(fault, from)| Span { from, until: now, fault, nodes: self.nodes }));
     }
 
-    /// How many faults there were and are.
+    /// The number of past and active faults.
     pub(super) fn count(&self) -> usize {
         self.open.len() + self.over.len()
     }
 
-    /// The scenario: all nodes are there from the beginning, and what is wrong now ends now.
+    /// The scenario text. All nodes exist from the start, and active faults end at `now`.
     pub(super) fn scenario(&self, now: Duration) -> String {
         let open =
             self.open.iter().map(|(fault, from)| Span { from: *from, until: now, fault: *fault, nodes: self.nodes });
@@ -114,7 +114,7 @@ impl Record {
     }
 }
 
-/// Takes out most of the time in which nothing is wrong; returns how long the rest is. The spans are ordered by their beginning.
+/// Shortens fault-free periods and returns the total duration. `spans` must be sorted by start time.
 fn shorten(spans: &mut [Span]) -> Duration {
     let (mut wrong_until, mut taken_out) = (Duration::ZERO, Duration::ZERO);
     for span in spans {
@@ -129,7 +129,7 @@ fn shorten(spans: &mut [Span]) -> Duration {
 
 /// The entries under `faults`.
 fn faults(spans: &[Span]) -> Vec<String> {
-    // Links that were cut from the same moment until the same moment.
+    // Cuts grouped by identical start and end times.
     let mut cuts: BTreeMap<(Duration, Duration, u16), Vec<(NodeId, NodeId)>> = BTreeMap::new();
     let mut written = Vec::new();
     for Span { from, until, fault, nodes } in spans {

@@ -5,7 +5,7 @@
 //!                                                                          healed ─▶ n1 at QUORUM: v2 ◀─┘
 //! ```
 //!
-//! Each step says what must come of it. Where something else does, the sequence ends there, healed, and says so.
+//! Each step has an expected result. On any other result, the sequence heals the cluster, stops and reports it.
 
 use std::time::Duration;
 
@@ -18,21 +18,21 @@ use super::requests::{Answer, Asked, Outcome, ask_once};
 use super::{Demo, Looks};
 use crate::output::Failed;
 
-/// How long the nodes may take to find each other again after the links are healed.
+/// How long the nodes may take to reconnect after the links are healed.
 const HEALING: Duration = Duration::from_secs(15);
 
-/// One step, as the page tells it.
+/// One step, as the page shows it.
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Step {
     title: String,
-    /// `None` when nobody was asked.
+    /// `None` if the step made no request.
     answer: Option<Answer>,
-    /// Whether the answer is the one that the explanation speaks of.
+    /// Whether the result matches the explanation.
     is_expected: bool,
     explanation: String,
 }
 
-/// What must come of a request.
+/// The expected result of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Expected {
     Acknowledged,
@@ -51,7 +51,7 @@ impl Expected {
     }
 }
 
-/// Goes through all steps; the page sees each one as soon as it is done.
+/// Runs all steps. The page shows each as soon as it is done.
 pub(super) async fn run(demo: &Demo) -> Result<Vec<Step>, Failed> {
     if !demo.cluster.is_up() {
         return Err(Failed::usage("all nodes must be up: resume or restart the others first"));
@@ -116,7 +116,7 @@ async fn steps(demo: &Demo) -> Result<(), Failed> {
     take(demo, &read, "Read", Expected::Read, &why).await.map(drop)
 }
 
-/// Waits until a request succeeds, as it does when the nodes have found each other.
+/// Retries a request until it succeeds, which shows that the nodes have reconnected.
 pub(super) async fn settle(demo: &Demo, asked: &Asked) -> Result<(), Failed> {
     let address = demo.cluster.seen(asked.node)?.address;
     let looks = Looks::within(HEALING);
@@ -124,7 +124,7 @@ pub(super) async fn settle(demo: &Demo, asked: &Asked) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Makes one request and tells what came of it; returns the answer if it is the expected one.
+/// Sends one request and records it as a step. Returns the result if it is the expected one.
 async fn take(demo: &Demo, asked: &Asked, what: &str, expected: Expected, why: &str) -> Result<Option<Answer>, Failed> {
     let address = demo.cluster.seen(asked.node)?.address;
     let answer = ask_once(&address, &demo.ledger, asked).await;

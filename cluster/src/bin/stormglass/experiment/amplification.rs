@@ -1,13 +1,12 @@
-//! `experiment amplification`: what one written byte, one live byte and one read cost, and whether the engine's counters
-//! can be believed.
+//! `experiment amplification`: measures write, space and read amplification, and checks the engine's counters against the kernel's.
 //!
 //! ```text
-//!   load all keys ─▶ overwrite as many, evenly or unevenly ─▶ settle ─▶ read at random
+//!   load all keys ─▶ overwrite as many, uniform or skewed ──▶ settle ─▶ read at random
 //!        └──────────── /proc/self/io before and after ──────────┘
 //!
 //!   writes   bytes written to files / bytes that were put        log, manifest, flushes, compactions
 //!   space    bytes of tables / bytes of live keys and values     when everything has settled
-//!   reads    tables asked and blocks looked into, a read         of keys that exist, drawn as the overwrites were
+//!   reads    tables and blocks accessed per read                 existing keys, distributed like the overwrites
 //! ```
 
 use std::path::Path;
@@ -37,27 +36,27 @@ use crate::output::Failed;
     at the end of the load, tables are synced as always.\n\nClaim: both agree in every run."
 )]
 pub(crate) struct Amplification {
-    /// The memtable; the levels' sizes follow from it.
+    /// Memtable size; level sizes are derived from it.
     #[arg(long, value_name = "BYTES", default_value = "256KiB", value_parser = parse_bytes)]
     memtable: usize,
-    /// Sizes of the data, in memtables.
+    /// Data sizes, as multiples of the memtable size.
     #[arg(long, value_name = "N", value_delimiter = ',', default_values_t = [10, 100],
         value_parser = clap::value_parser!(u64).range(1..=100_000))]
     sizes: Vec<u64>,
-    /// Add the size of 1,000 memtables.
+    /// Also run with 1,000 times the memtable size.
     #[arg(long)]
     large: bool,
-    /// Bytes of each value; keys have 16.
+    /// Value size; keys are 16 bytes.
     #[arg(long, value_name = "BYTES", default_value = "100", value_parser = parse_bytes)]
     value_bytes: usize,
-    /// Point reads.
+    /// Number of point reads.
     #[arg(long, value_name = "N", default_value_t = 20_000)]
     reads: u64,
     #[command(flatten)]
     common: Common,
 }
 
-/// Sizes from which on the kernel's pages are held against the engine's bytes.
+/// The smallest data size, in memtables, at which the kernel's dirty page count is compared with the engine's byte count.
 const PAGES_COUNT_FROM: u64 = 100;
 const COLUMNS: &[Column] = &[
     ("strategy", "strategy", 12),
@@ -80,7 +79,7 @@ struct Trial {
     keys: u64,
 }
 
-/// What came of it.
+/// The results of one run.
 struct Measured {
     statistics: Statistics,
     kernel: Written,
@@ -166,7 +165,7 @@ fn measure(arguments: &Amplification, trial: &Trial, directory: &Path, json: boo
     Ok(Measured { statistics, kernel, tables_a_read, blocks_a_read })
 }
 
-/// Tables asked and blocks looked into, a read.
+/// Measures the tables and blocks accessed per read.
 fn read(
     arguments: &Amplification,
     database: &Database,
@@ -183,15 +182,15 @@ fn read(
     Ok((ratio(cost.tables, arguments.reads), ratio(cost.blocks, arguments.reads)))
 }
 
-/// Prints a run, and returns how far the kernel's two counts are from the engine's, where it has them.
+/// Prints a run, and returns how far the kernel's two counters, where available, differ from the engine's.
 fn show(table: &Table<'_>, arguments: &Amplification, trial: &Trial, measured: &Measured) -> (f64, Option<f64>) {
     let Measured { statistics, kernel, .. } = measured;
     let written = statistics.bytes_written();
-    // The engine counts the two bytes of keyspace of each key as the user's.
+    // The engine counts each key's two-byte keyspace prefix as user data.
     let user_bytes = statistics.user_bytes_written - 2 * statistics.operations_committed;
     let live_bytes = trial.keys * (16 + arguments.value_bytes) as u64;
     let difference = |counted: u64| ratio(counted, written) - 1.0;
-    // A file system in memory makes no pages dirty: there is nothing to compare.
+    // An in-memory file system dirties no pages, so there is nothing to compare.
     let dirtied = (kernel.dirtied > 0).then(|| difference(kernel.dirtied));
     let handed = difference(kernel.handed);
     table.row(&[

@@ -1,4 +1,4 @@
-//! `experiment cache`: a hot set that fits the cache is read at a steady rate, and somebody scans everything.
+//! `experiment cache`: a hot set that fits in the cache is read at a steady rate while a full scan runs.
 //!
 //! ```text
 //!   reader   r r r r r r r r r r r r r r r r r r r r r     every hot block again and again
@@ -6,8 +6,8 @@
 //!            before    │         during           │ after: as many reads as the hot set has blocks
 //! ```
 //!
-//! An LRU cache takes each scanned block for the best it has, and throws out the hot ones. S3-FIFO keeps what was read
-//! again; a scan that does not fill the cache never asks for room.
+//! LRU admits every scanned block as the most recent, and evicts the hot ones. S3-FIFO keeps blocks that were read again. A scan that
+//! bypasses the cache evicts nothing.
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -34,16 +34,16 @@ use crate::output::Failed;
     points of what it was, during the scan and after; with LRU it falls by more than ten."
 )]
 pub(crate) struct Cache {
-    /// Bytes of data, in values of 1 KiB.
+    /// Data size, in 1 KiB values.
     #[arg(long, value_name = "BYTES", default_value = "256MiB", value_parser = parse_bytes)]
     data: usize,
-    /// The block cache.
+    /// Block cache size.
     #[arg(long, value_name = "BYTES", default_value = "16MiB", value_parser = parse_bytes)]
     cache: usize,
-    /// The hot set, which should fit the cache.
+    /// Size of the hot set, which should fit in the cache.
     #[arg(long, value_name = "BYTES", default_value = "8MiB", value_parser = parse_bytes)]
     hot: usize,
-    /// Reads a second.
+    /// Reads per second.
     #[arg(long, value_name = "N", default_value_t = 5_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000_000))]
     rate: u64,
     #[command(flatten)]
@@ -61,7 +61,7 @@ const COLUMNS: &[Column] = &[
     ("p99_micros", "p99/us", 8),
 ];
 
-/// What the reader met in one phase.
+/// The reader's results in one phase.
 struct Phase {
     name: &'static str,
     reads: u64,
@@ -155,7 +155,7 @@ fn measure(
     let hot = keys(arguments.hot);
     let mut reader =
         Reader { database: &database, hot, rate: arguments.rate, random: Rng::from_seed(arguments.common.seed) };
-    // The hot set comes in, and each block is seen to be read again.
+    // Warm the cache. Each block is read twice, so that S3-FIFO keeps it.
     for number in (0..hot).chain(0..hot) {
         database.get(&data::ordered_key(number))?;
     }
@@ -170,7 +170,7 @@ fn measure(
             scanned
         });
         let during = reader.phase("during", |reads| reads == 0 || !is_over.load(Ordering::Acquire));
-        // What the scan touched is counted when its iterator goes, which is here: not among what the reader touched.
+        // The scan's cost is counted when its iterator is dropped. Drop it here, so that it is not attributed to the reader.
         let scanned = scan.join().expect("the scan does not panic")?;
         drop(scanned);
         during
@@ -181,7 +181,7 @@ fn measure(
     Ok([before, during, after])
 }
 
-/// Reads everything once, and returns the iterator that did.
+/// Scans everything once, and returns the iterator.
 fn scan(
     database: &Database,
     fill_cache: bool,
@@ -215,7 +215,7 @@ impl Reader<'_> {
             }
             reads += 1;
             let due = Duration::from_nanos(reads * 1_000_000_000 / self.rate);
-            // Timers are coarse: short waits are saved up.
+            // Timers are coarse, so short waits are accumulated.
             let early = due.saturating_sub(begun.elapsed());
             if early > Duration::from_millis(2) {
                 thread::sleep(early);

@@ -1,9 +1,9 @@
-//! `experiment cells`: what reads of a wide keyspace touch, what retention gives back, and what row keys do to partitions.
+//! `experiment cells`: the read cost of a wide keyspace, the space that retention frees, and how row keys spread over partitions.
 //!
 //! ```text
 //!   row        readings: 4 columns of 20 short cells │ notes: 20 long ones
 //!   read       latest of a column ─ a family ─ the row ─ a family of 100 rows ─ 100 rows      cells looked at, blocks, bytes
-//!   retention  keep 2 of 20                                                                   disk before and behind
+//!   retention  keep 2 of 20                                                                   disk before and after
 //!   row keys   1797944600 …  │  07-1797944600 …       in 16 ordered ranges                    the busiest partition's share
 //! ```
 
@@ -37,14 +37,14 @@ use crate::output::{Failed, size};
     until two digits of a hash stand in front."
 )]
 pub(crate) struct Cells {
-    /// Cells that the node holds.
+    /// Number of cells to store.
     #[arg(long, value_name = "N", default_value_t = 200_000, value_parser = clap::value_parser!(u64).range(10_000..=1_000_000_000))]
     cells: u64,
     #[command(flatten)]
     common: Common,
 }
 
-/// Clients that write at once.
+/// Concurrent writers.
 const CLIENTS: u64 = 256;
 
 /// Cells of a row: columns of readings, versions of each, and notes.
@@ -52,7 +52,7 @@ const COLUMNS: u64 = 4;
 const VERSIONS: u64 = 20;
 const IN_ROW: u64 = COLUMNS * VERSIONS + VERSIONS;
 
-/// What a reading and a note measure.
+/// The value of a reading, and the size of a note.
 const READING: &[u8] = b"21.4 C, no wind";
 const NOTE_BYTES: usize = 400;
 
@@ -65,13 +65,13 @@ fn row(number: u64) -> Bytes {
     format!("station-{number:09}").into()
 }
 
-/// Text that no compression shortens.
+/// Incompressible data.
 fn note(number: u64) -> Bytes {
     let mut rng = Rng::from_seed(number);
     (0..NOTE_BYTES.div_ceil(8)).flat_map(|_| rng.next_u64().to_le_bytes()).collect::<Vec<u8>>().into()
 }
 
-/// The cells of a row by their numbers.
+/// The cell with this number.
 fn cell(number: u64) -> (Address, Bytes) {
     let (row, within) = (row(number / IN_ROW), number % IN_ROW);
     let (column, version) = (within / VERSIONS, within % VERSIONS);
@@ -87,7 +87,7 @@ fn cell(number: u64) -> (Address, Bytes) {
 pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Failed> {
     let workplace = Workplace::new(&arguments.common)?;
     let mut nodes = Nodes::start(1, &workplace.path)?;
-    // Small memtables: nearly everything is in tables, as where there is much more.
+    // Small memtables put nearly all data in tables, as in a much larger database.
     nodes.stop(NodeId(1))?;
     nodes.configure(NodeId(1), &workplace.path, "memtable_bytes: 4194304\n")?;
     nodes.begin(NodeId(1), &workplace.path)?;
@@ -103,7 +103,7 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     let began = Instant::now();
     write(&address, KEYSPACE, rows * IN_ROW, json, cell).await?;
     let took = began.elapsed().as_secs_f64();
-    // What is in memory costs no block, and young tables lie above each other: it starts again as after a quiet night.
+    // Memtable reads cost no blocks and new tables overlap, so compact and restart to measure a settled tree.
     let (mut client, before) = begin_again(&mut nodes, &workplace).await?;
 
     let about = format!(
@@ -153,7 +153,7 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     change(&address, Command::AlterFamilies { keyspace: KEYSPACE.to_string(), families: families(Some(2)) }).await?;
     let kept = rows * (COLUMNS + 1) * 2;
     let began = Instant::now();
-    // Has the node go through its cells now.
+    // Trigger retention now: it runs as part of a repair.
     client.repair(true, ANSWER).await?;
     while began.elapsed() < PATIENCE * 10 && fact(&mut client, "cells_reclaimed").await? < rows * IN_ROW - kept {
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -187,7 +187,7 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     Ok(table.conclude(holds, &text))
 }
 
-/// What several reads took together.
+/// The total cost of several reads.
 #[derive(Default)]
 struct Sum {
     cells: u64,
@@ -245,7 +245,7 @@ async fn write(
         let (bar, address, keyspace) = (bar.clone(), address.to_string(), keyspace.to_string());
         tokio::spawn(async move {
             let mut client = connect(&address).await?.in_keyspace(keyspace).without_session();
-            // A row has one writer, who writes its older cells first.
+            // Each row has one writer, which writes the older cells first.
             for first in (writer * IN_ROW..cells).step_by((CLIENTS * IN_ROW) as usize) {
                 for number in first..cells.min(first + IN_ROW) {
                     let (address, value) = cell(number);
@@ -263,7 +263,7 @@ async fn write(
     Ok(())
 }
 
-/// Starts the node again when its tables are merged into one level; returns how much they have.
+/// Stops the node, compacts it into one level and restarts it. Returns a client and the size of the tables.
 async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client<RealClusterWorld>, u64), Failed> {
     let (node, data) = (NodeId(1), workplace.path.join("data-n1"));
     nodes.stop(node)?;
@@ -290,10 +290,10 @@ async fn fact(client: &mut Client<RealClusterWorld>, name: &str) -> Result<u64, 
     count.ok_or_else(|| Failed::environment(format!("the node does not tell its {name}")))
 }
 
-/// Writes rows whose keys begin with the time, or with two digits of its hash, and returns the share of the busiest partition.
+/// Writes rows whose keys start with a timestamp or with a two-digit hash prefix, and returns the busiest partition's share.
 async fn busiest(address: &str, keyspace: &str, is_salted: bool, json: bool) -> Result<f64, Failed> {
     let families = [("f".to_string(), Family::default())].into();
-    // Ranges for the seconds of a year, and for two digits.
+    // Split points over the seconds of a year, or over the two-digit prefixes.
     let split = |place: u64| match is_salted {
         true => format!("{:02}", place * 100 / RANGES),
         false => format!("{}", 1_797_000_000 + place * 31_536_000 / RANGES),

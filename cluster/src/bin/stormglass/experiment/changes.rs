@@ -1,8 +1,8 @@
-//! `experiment changes`: more changes of the metadata than anybody keeps, each by a client of its own.
+//! `experiment changes`: makes more metadata changes than the cluster retains, each from a new client.
 //!
 //! ```text
-//!   three processes   n1 n2 n3 ── n3 is killed ──▶ n1 n2 ── 10 x changes ──▶ weighed each time ── n3 starts ──▶ it has all of them
-//!   clients           connect, one change, gone; the names of settings come round again
+//!   three processes   n1 n2 n3 ── n3 is killed ──▶ n1 n2 ── 10 x changes ──▶ measured each time ── n3 starts ──▶ it catches up
+//!   clients           connect, make one change, disconnect; setting names are reused
 //! ```
 
 use std::path::Path;
@@ -32,10 +32,10 @@ use crate::output::Failed;
     within a minute."
 )]
 pub(crate) struct Changes {
-    /// Changes, and clients.
+    /// Number of changes, each from a new client.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(10..))]
     changes: u64,
-    /// Clients at a time.
+    /// Concurrent clients.
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u64).range(1..=512))]
     at_once: u64,
     #[command(flatten)]
@@ -50,10 +50,10 @@ const COLUMNS: &[Column] = &[
     ("start_ms", "start/ms", 8),
 ];
 
-/// Names of settings; then they come round again.
+/// Distinct setting names.
 const NAMES: u64 = 1_000;
 
-/// Growth that is no growth: what allocators and half-full logs make of a small run.
+/// Growth below this is noise from the allocator and partly filled logs.
 const SLACK_BYTES: u64 = 32 << 20;
 
 pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Failed> {
@@ -87,7 +87,7 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
         let rate = (until - before) as f64 / begun.elapsed().as_secs_f64();
         let resident = Resident::of(nodes.process(first))?.now;
         let disk = bytes_in(&workplace.path.join(format!("data-{first}/metadata")))?;
-        // Looked at while it does not run: what it has to read at its start.
+        // Measure while the node is stopped: this is what it must read at startup.
         let begun = Instant::now();
         nodes.kill(first);
         nodes.begin(first, &workplace.path)?;
@@ -126,7 +126,7 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
     Ok(table.conclude(is_flat(one.0, last.0) && is_flat(one.1, last.1), &text))
 }
 
-/// A client that makes one change, however often it has to ask.
+/// Makes one change from a new client, retrying until it succeeds.
 async fn change(address: &str, number: u64) {
     let (name, value) = (format!("s{}", number % NAMES), Some(number.to_string()));
     let set = Request::Change(Command::Set { name, value, expected: None });
@@ -149,7 +149,7 @@ fn bytes_in(folder: &Path) -> Result<u64, Failed> {
     let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", folder.display()));
     let mut bytes = 0;
     for entry in std::fs::read_dir(folder).map_err(failed)? {
-        // A file may go meanwhile.
+        // A file may be deleted concurrently.
         bytes += entry.map_err(failed)?.metadata().map_or(0, |metadata| metadata.len());
     }
     Ok(bytes)

@@ -1,9 +1,9 @@
-//! What experiments write and ask for: the same from the same seed.
+//! Deterministic keys and values for experiments.
 //!
 //! ```text
-//!   key      16 hexadecimal digits: the number's bits, mixed, so that neighbouring numbers lie far apart
-//!            numbers below N are written; N and above lie between them and are not there
-//!   value    pseudo-random bytes, which no compression shortens
+//!   key      16 hexadecimal digits: a bit mix of the number, so that consecutive numbers are far apart
+//!            numbers below N are written; N and above give absent keys between them
+//!   value    incompressible pseudo-random bytes
 //! ```
 
 use engine::world::Rng;
@@ -14,9 +14,9 @@ use crate::output::Failed;
 /// Writes that are committed together.
 const BATCH_WRITES: u64 = 64;
 
-/// The key with this number, in no order. Different numbers have different keys.
+/// The key with this number, in pseudo-random order. Distinct numbers give distinct keys.
 pub(super) fn scattered_key(number: u64) -> [u8; 16] {
-    // The finalizer of splitmix64: every step can be undone, so no two numbers meet.
+    // The splitmix64 finalizer is a bijection, so there are no collisions.
     let mut mixed = number.wrapping_add(0x9e37_79b9_7f4a_7c15);
     mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -68,9 +68,9 @@ pub(super) fn write<K: AsRef<[u8]>>(
     Ok(())
 }
 
-/// Draws numbers that are as uneven as words in a text: the second half as often as the first, the third a third.
+/// A Zipf distribution with exponent 1: rank r has weight 1 / r.
 pub(super) struct Zipf {
-    /// Up to each rank, the sum of all weights.
+    /// Cumulative weights by rank.
     sums: Vec<u64>,
 }
 
@@ -94,7 +94,7 @@ impl Zipf {
     }
 }
 
-/// No experiment uses more bytes of anything: 1 TiB.
+/// The largest accepted size: 1 TiB.
 const BYTES_MOST: usize = 1 << 40;
 
 /// Parses a number of bytes: `4096`, `64KiB`, `8MiB`, `1GiB`.

@@ -1,10 +1,10 @@
-//! `experiment failover`: the leader of the metadata group is killed again and again, under a stream of changes.
+//! `experiment failover`: repeatedly kills the metadata leader during a stream of changes.
 //!
 //! ```text
-//!   five processes on loopback, founded like any cluster
-//!   writers   set w0 1, 2, 3 ...   set w1 1, 2, 3 ...        each change waits for its answer
-//!   killer    who leads? ─▶ kill -9 ─▶ the next change that is made ─▶ started again ─▶ a new epoch ─▶ who leads? ...
-//!   in the end   every setting is at least what was acknowledged last; one placement an epoch, whoever is asked
+//!   five processes on loopback, initialized like any cluster
+//!   writers   set w0 1, 2, 3 ...   set w1 1, 2, 3 ...        each change waits for its response
+//!   killer    find the leader ─▶ kill -9 ─▶ the next committed change ─▶ restart ─▶ a new epoch ─▶ repeat
+//!   finally   every setting is at least its last acknowledged value; all nodes report one placement per epoch
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,13 +34,13 @@ use crate::output::Failed;
     nodes that name the same epoch name the same placement."
 )]
 pub(crate) struct Failover {
-    /// Nodes.
+    /// Number of nodes.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u16).range(3..=9))]
     nodes: u16,
-    /// Leaders to kill, one after the other.
+    /// Number of leaders to kill in turn.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_000))]
     kills: u64,
-    /// Clients that make changes, each one after the other.
+    /// Number of clients, each with one change in flight.
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..=256))]
     writers: u64,
     #[command(flatten)]
@@ -64,7 +64,7 @@ struct Shared {
     changes: AtomicU64,
 }
 
-/// How far a writer has come: what was acknowledged last, and what was sent last.
+/// A writer's last acknowledged and last sent values.
 struct Written {
     acknowledged: u64,
     sent: u64,
@@ -85,7 +85,7 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
         let (leader, _) = wait_for("a leader", async || leader(&addresses).await).await?;
         nodes.kill(leader);
         let (killed_at, before) = (Instant::now(), shared.changes.load(Ordering::Acquire));
-        // What was under way at the kill may still be answered; of two more from each writer one was begun after it.
+        // Changes in flight at the kill may still complete. With two more per writer, at least one started after it.
         let enough = before + 2 * arguments.writers;
         wait_for("the next change", async || (shared.changes.load(Ordering::Acquire) >= enough).then_some(())).await?;
         let gap = killed_at.elapsed();
@@ -138,7 +138,7 @@ async fn leader_but(addresses: &BTreeMap<NodeId, String>, killed: NodeId) -> Opt
     leader(addresses).await.filter(|(node, _)| *node != killed)
 }
 
-/// Everybody goes on holding what he holds, in the next epoch.
+/// Advances the epoch without changing the placement.
 async fn new_epoch(addresses: &BTreeMap<NodeId, String>, but: NodeId) -> Option<u64> {
     let (_, address) = addresses.iter().find(|(node, _)| **node != but)?;
     let mut client = connect(address).await.ok()?;
@@ -156,7 +156,7 @@ async fn plan(client: &mut Client, stale: bool) -> Option<Plan> {
 
 type Client = cluster::client::Client<cluster::world::real::RealClusterWorld>;
 
-/// Notes what each node says of its epoch.
+/// Records the placement that each node reports for its epoch.
 async fn look_at_plans(addresses: &BTreeMap<NodeId, String>, plans: &mut BTreeMap<u64, BTreeSet<String>>) {
     for address in addresses.values() {
         if let Ok(mut client) = connect(address).await
@@ -175,7 +175,7 @@ async fn setting(addresses: &BTreeMap<NodeId, String>, name: &str) -> Option<u64
     documents.remove(&format!("setting/{name}"))?["value"].as_str()?.parse().ok()
 }
 
-/// Changes one setting again and again, through whichever node answers.
+/// Repeatedly changes one setting through any node that responds.
 async fn write(writer: u64, addresses: BTreeMap<NodeId, String>, shared: Arc<Shared>) -> Written {
     let mut written = Written { acknowledged: 0, sent: 0 };
     let mut turn = writer as usize;

@@ -1,13 +1,13 @@
-//! `experiment filters`: the same tables, three times: without filters, with the same bits everywhere, with Monkey's
-//! division. The same queries go to each, half of them for keys that do not exist.
+//! `experiment filters`: builds the same tables without filters, with uniform bits per key, and with Monkey's allocation. Each gets the
+//! same queries, half of them for absent keys.
 //!
 //! ```text
 //!   query ─▶ run 1: filter? no ─▶ run 2: filter? no ─▶ run 3: filter? perhaps ─▶ block
 //!            without filters: a block       a block              a block
 //! ```
 //!
-//! Tables are built in steps that wait for each other, so that all three trees have the same shape. Nothing is
-//! compressed: what the filters take is what their tables are longer by.
+//! Tables are built in sequential steps, so that all three trees have the same shape. Compression is off, so the difference in table size
+//! is the size of the filters.
 
 use std::process::ExitCode;
 
@@ -32,22 +32,22 @@ use crate::output::Failed;
     false positives are no more than those of even bits."
 )]
 pub(crate) struct Filters {
-    /// Keys that are written, of 16 bytes.
+    /// Number of 16-byte keys to write.
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(1..=1 << 40))]
     keys: u64,
-    /// Bytes of each value.
+    /// Value size.
     #[arg(long, value_name = "BYTES", default_value = "100", value_parser = parse_bytes)]
     value_bytes: usize,
-    /// Point reads.
+    /// Number of point reads.
     #[arg(long, value_name = "N", default_value_t = 200_000, value_parser = clap::value_parser!(u64).range(2..=1 << 40))]
     queries: u64,
-    /// Bits of filter a key.
+    /// Filter bits per key.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=32))]
     bits: u32,
-    /// The block cache: enough for filters and indexes, not for the data.
+    /// Block cache size: enough for filters and indexes, but not for the data.
     #[arg(long, value_name = "BYTES", default_value = "8MiB", value_parser = parse_bytes)]
     cache: usize,
-    /// The memtable; the levels' sizes follow from it.
+    /// Memtable size; level sizes are derived from it.
     #[arg(long, value_name = "BYTES", default_value = "2MiB", value_parser = parse_bytes)]
     memtable: usize,
     #[command(flatten)]
@@ -67,7 +67,7 @@ const COLUMNS: &[Column] = &[
     ("p99_micros", "p99/us", 6),
 ];
 
-/// What one tree's queries took.
+/// The query cost for one tree.
 struct Measured {
     cost: ReadCost,
     found: u64,
@@ -98,7 +98,7 @@ pub(super) fn run(arguments: &Filters, json: bool) -> Result<ExitCode, Failed> {
     let expected = arguments.queries.div_ceil(2);
     let is_right = measured.iter().all(|one| one.found == expected);
     let (wasted_even, wasted_monkey) = (even.cost.filters_false_positive, monkey.cost.filters_false_positive);
-    // False positives are drawn by hashes: three standard deviations are chance.
+    // False positives are random, so allow three standard deviations.
     let is_no_worse = wasted_monkey as f64 <= wasted_even as f64 + 3.0 * (wasted_even as f64).sqrt();
     let text = format!(
         "Filters cut disk reads by {:.0}% (even bits were wrong in {:.2}% of answers for keys that are not there); \
@@ -139,14 +139,14 @@ fn measure(
     load(arguments, &database, json)?;
     database.close()?;
     drop(database);
-    // A small memtable leaves the cache its share.
+    // A small memtable leaves the memory budget to the cache.
     let memtable_bytes = 64 * 1024;
     let asked =
         Options { memtable_bytes, memory_bytes: memtable_bytes + arguments.cache, compaction_jobs: 0, ..options };
     let database = open(&directory, asked)?;
     let mut random = Rng::from_seed(arguments.common.seed).fork("queries");
     let mut latencies = Latencies::new();
-    // Filters and indexes come into the cache before anything is counted.
+    // Warm the cache with filters and indexes before measuring.
     ask(arguments, &database, arguments.queries / 4, &mut random, &mut Latencies::new(), json)?;
     forget_pages(&directory)?;
     let before = database.statistics().reads;
@@ -174,7 +174,7 @@ fn load(arguments: &Filters, database: &Database, json: bool) -> Result<(), Fail
     Ok(())
 }
 
-/// Asks, every second time for a key that does not exist; returns how many were found.
+/// Runs the queries, every second one for an absent key. Returns how many keys were found.
 fn ask(
     arguments: &Filters,
     database: &Database,

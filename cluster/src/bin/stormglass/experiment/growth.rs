@@ -1,7 +1,7 @@
-//! `experiment growth`: ten times as much of what a long life leaves behind, and what that costs.
+//! `experiment growth`: the cost of ten times as many tombstones, versions, tables and keyspaces.
 //!
 //! ```text
-//!   for each kind, in a process of its own:   N / 10, then N  ─▶ written, read, scanned, opened again, resident
+//!   for each kind, in a separate process:   N / 10, then N  ─▶ write, get, scan and open times, resident memory
 //!
 //!   tombstones   deleted keys that a snapshot still needs      tables      small ones, in one tree
 //!   versions     of a single key                               keyspaces   each with a few keys
@@ -30,13 +30,13 @@ use crate::output::Failed;
     memory, and a get, for which not everything is in memory any more, at most five times as long."
 )]
 pub(crate) struct Growth {
-    /// How much: at 1 a million tombstones, 100,000 versions, 1,000 tables, 100 keyspaces.
+    /// Scale factor: 1 means a million tombstones, 100,000 versions, 1,000 tables and 100 keyspaces.
     #[arg(long, value_name = "N", default_value_t = 1.0, value_parser = scale)]
     scale: f64,
     /// Only this kind.
     #[arg(long, value_enum)]
     only: Option<Kind>,
-    /// Only so many of it, and no comparison.
+    /// Measure only this count, without a comparison.
     #[arg(long, value_name = "N", requires = "only")]
     count: Option<u64>,
     #[command(flatten)]
@@ -49,7 +49,7 @@ fn scale(text: &str) -> Result<f64, String> {
     is_possible.then_some(number).ok_or_else(|| format!("{text}: it must be at least 0.1, and at most 1000"))
 }
 
-/// What there is much of.
+/// What accumulates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Kind {
     Tombstones,
@@ -88,15 +88,15 @@ const COLUMNS: &[Column] = &[
     ("resident_bytes", "resident/MiB", 9),
 ];
 
-/// Bytes of a table where many are wanted.
+/// The table size for the many-tables case.
 const TABLE_BYTES: u64 = 16 * 1024;
 
 const VALUE_BYTES: usize = 1_000;
 
-/// Gets whose mean is told.
+/// The number of gets averaged.
 const GETS: u64 = 1_000;
 
-/// Times and memory that are too small to be compared: milliseconds, microseconds, bytes.
+/// Floors below which times and memory are too small to compare, in milliseconds, microseconds or bytes.
 const FLOORS: [(&str, f64, f64); 5] = [
     ("write_ms", 50.0, 20.0),
     ("get_micros", 10.0, 5.0),
@@ -134,7 +134,7 @@ pub(super) fn run(arguments: &Growth, json: bool) -> Result<ExitCode, Failed> {
     Ok(table.conclude(holds, if holds { &text } else { &failed }))
 }
 
-/// The row of one measurement, made by a process that has nothing else in its memory.
+/// Runs one measurement in a fresh process and returns its row.
 fn in_a_process(arguments: &Growth, kind: Kind, count: u64) -> Result<Value, Failed> {
     let failed = |error: std::io::Error| Failed::environment(format!("no process for the measurement: {error}"));
     let mut process = Command::new(std::env::current_exe().map_err(failed)?);
@@ -211,7 +211,7 @@ fn measure(arguments: &Growth, kind: Kind, count: u64) -> Result<Vec<Cell>, Fail
         }
         begun.elapsed()
     };
-    // After the scan, so that it is the tree that is measured and not the disk.
+    // Runs after the scan has warmed the page cache, so that it measures the tree and not the disk.
     let get = read(&database, kind, count, &mut random)?;
     let resident = Resident::now()?.most;
     database.close()?;
@@ -231,11 +231,11 @@ fn rows_of_tables(tables: u64) -> u64 {
     tables * TABLE_BYTES / VALUE_BYTES as u64
 }
 
-/// Makes so much of a kind; what it returns keeps it from being merged away before the database is closed.
+/// Creates `count` items of a kind. The returned snapshot keeps compaction from dropping them before the database is closed.
 fn write(database: &Database, kind: Kind, count: u64, random: &mut Rng) -> Result<Option<engine::Snapshot>, Failed> {
     match kind {
         Kind::Tombstones => {
-            // One key lives, behind all the others.
+            // One live key follows all the deleted ones.
             data::write(database, (0..=count).map(data::ordered_key), 16, random, |_| {})?;
             let snapshot = database.snapshot();
             for from in (0..count).step_by(64) {

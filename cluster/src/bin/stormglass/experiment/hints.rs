@@ -1,8 +1,8 @@
-//! `experiment hints`: a node is away while many keys are written, and has them when it is back.
+//! `experiment hints`: a node is down while many keys are written, and catches up when it returns.
 //!
 //! ```text
-//!   n3 is killed ─▶ writes that fit the hints of n1 and n2   ─▶ n3 is back ─▶ it gets them ─▶ compare: nothing is missing
-//!   n3 is killed ─▶ six times as many, which do not fit      ─▶ n3 is back ─▶ it gets these, and compares the rest by itself
+//!   n3 is killed ─▶ writes within the hint limit of n1 and n2 ─▶ n3 returns ─▶ hint replay ─▶ repair finds nothing missing
+//!   n3 is killed ─▶ six times as many, over the limit         ─▶ n3 returns ─▶ hint replay, and automatic repair of the rest
 //! ```
 
 use std::process::ExitCode;
@@ -30,10 +30,10 @@ use crate::repairing::repair_now;
     Claim: while hints fit they are enough, and when they do not fit the node still gets everything by itself."
 )]
 pub(crate) struct Hints {
-    /// Keys that are written while the node is away for the first time; six times as many for the second time.
+    /// Keys written during the first outage; the second has six times as many.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(100_000..=300_000))]
     missed: u64,
-    /// Bytes of each value.
+    /// Value size.
     #[arg(long, value_name = "BYTES", default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     value_bytes: u64,
     #[command(flatten)]
@@ -49,10 +49,10 @@ const COLUMNS: &[Column] = &[
     ("left", "left to/heal", 8),
 ];
 
-/// How long a node may take until it has everything.
+/// How long a node may take to catch up.
 const LONG: Duration = Duration::from_secs(900);
 
-/// What the nodes have counted, all together.
+/// Counters summed over all nodes.
 #[derive(Default)]
 struct Counted {
     given: u64,

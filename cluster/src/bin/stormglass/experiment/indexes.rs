@@ -1,11 +1,11 @@
-//! `experiment indexes`: an index is built while clients write, and what queries find is held against what was written.
+//! `experiment indexes`: builds an index while clients write, and checks query results against the writes.
 //!
 //! ```text
 //!   three processes, full of documents     {"owner": 17, "group": 4, ...}     writers move documents from group to group, at half speed
-//!   by-owner exists ─▶ by-group is built ─▶ both are asked                    each answer: nothing missing, nothing that does not belong
+//!   by-owner exists ─▶ by-group is built ─▶ both are queried                  each result: no missing and no extra documents
 //! ```
 //!
-//! A document that is written while a query runs may be found or not; all others are known.
+//! A document written during a query may or may not match. The expected result is known for all others.
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -43,10 +43,10 @@ const LONG: Duration = Duration::from_secs(900);
     although they had never matched.\n\nClaim: no answer is wrong, neither while an index is built nor after."
 )]
 pub(crate) struct Indexes {
-    /// Documents.
+    /// Number of documents.
     #[arg(long, value_name = "N", default_value_t = 50_000, value_parser = clap::value_parser!(u64).range(1_000..=10_000_000))]
     documents: u64,
-    /// Clients that write.
+    /// Number of writing clients.
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     clients: u64,
     #[command(flatten)]
@@ -85,7 +85,7 @@ struct Shared {
     documents: Mutex<Vec<Known>>,
     is_over: AtomicBool,
     pause_micros: AtomicU64,
-    /// Of writes since somebody asked last, in microseconds.
+    /// Write latencies since the last report, in microseconds.
     took: Mutex<Vec<u64>>,
 }
 
@@ -179,7 +179,7 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     Ok(table.conclude(wrong == 0, &text))
 }
 
-/// Moves documents of its own to other groups.
+/// Moves this writer's documents to other groups.
 async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>) -> Result<(), Failed> {
     let mut rng = Rng::from_seed(seed).fork(&format!("writer {writer}"));
     let count = lock(&shared.documents).len() as u64;
@@ -205,7 +205,7 @@ async fn write(writer: u64, writers: u64, seed: u64, shared: Arc<Shared>) -> Res
     Ok(())
 }
 
-/// How long queries go on.
+/// When to stop querying.
 #[derive(Clone, Copy, PartialEq)]
 enum Until {
     Seconds(u64),
@@ -213,7 +213,7 @@ enum Until {
     Built,
 }
 
-/// Asks one query after the other, and prints a row; returns how many documents were missed or did not belong.
+/// Runs queries in sequence and prints a row. Returns the number of missing or extra documents.
 async fn ask(
     table: &Table<'_>,
     phase: &str,
@@ -277,7 +277,7 @@ async fn is_built(nodes: &[String]) -> Result<bool, Failed> {
     Ok(is_built)
 }
 
-/// Asks for all documents with one value; returns how many came, and how many were missed or did not belong.
+/// Queries one value. Returns the number of results, and the number of missing or extra documents.
 async fn query(
     client: &mut Client<RealClusterWorld>,
     path: &str,

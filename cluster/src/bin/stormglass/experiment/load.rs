@@ -1,5 +1,5 @@
-//! The keys that nodes hold before an experiment begins: put there by as many clients as keep three processes busy, each with every
-//! so-manieth key.
+//! Loads the initial keys of a cluster experiment.
+//! It uses enough clients to keep three processes busy, and each writes every Nth key.
 
 use std::sync::Arc;
 
@@ -11,10 +11,10 @@ use super::nodes::PATIENCE;
 use crate::client_commands::connect;
 use crate::output::Failed;
 
-/// Clients that fill, and that read in the end.
+/// Concurrent clients for loading and for the final reads.
 pub(super) const CLIENTS: u64 = 128;
 
-/// One of them.
+/// The key with this number.
 pub(super) fn key(number: u64) -> Bytes {
     format!("key{number:012}").into()
 }
@@ -29,7 +29,7 @@ pub(super) async fn put(nodes: &[String], keys: Vec<u64>, value: Bytes, json: bo
     put_each("", nodes, keys, Arc::new(move |_| value.clone()), json).await
 }
 
-/// What is put under each key, by its number.
+/// Maps a key's number to its value.
 pub(super) type ValueOf = Arc<dyn Fn(u64) -> Bytes + Send + Sync>;
 
 /// Puts a value of its own under each of these keys of a keyspace.

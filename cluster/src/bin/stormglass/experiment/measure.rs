@@ -1,10 +1,10 @@
-//! How experiments measure: what the kernel says of this process, latencies, and what the engine's reads touched.
+//! Measurement helpers: the kernel's process counters, latencies and the engine's read costs.
 //!
 //! ```text
 //!   /proc/self/io       wchar         bytes handed to write calls
 //!                       write_bytes   bytes of pages that this process made dirty: a page that is written twice before
 //!                                     the kernel stores it counts once, a page of which one byte changes counts whole
-//!   /proc/self/status   VmRSS, VmHWM  resident memory now, and at its most
+//!   /proc/self/status   VmRSS, VmHWM  current and peak resident memory
 //! ```
 
 use std::io::IsTerminal;
@@ -40,9 +40,9 @@ impl Written {
 /// Resident memory.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Resident {
-    /// Bytes now.
+    /// Current bytes.
     pub(super) now: u64,
-    /// Bytes at the most.
+    /// Peak bytes.
     pub(super) most: u64,
 }
 
@@ -69,7 +69,7 @@ fn field(text: &str, name: &str) -> Result<u64, Failed> {
         .ok_or_else(|| Failed::environment(format!("the kernel does not tell `{name}` of this process")))
 }
 
-/// How long things took.
+/// A latency histogram.
 pub(super) struct Latencies(Histogram<u64>);
 
 impl Latencies {
@@ -77,7 +77,7 @@ impl Latencies {
         Self(Histogram::new_with_max(60_000_000_000, 3).expect("three significant digits are allowed"))
     }
 
-    /// Does something and notes how long it took.
+    /// Runs `act` and records its latency.
     pub(super) fn time<T>(&mut self, act: impl FnOnce() -> T) -> T {
         let begun = Instant::now();
         let done = act();
@@ -90,16 +90,16 @@ impl Latencies {
     }
 }
 
-/// The processor time that another process has taken so far, in the kernel's hundredths of a second (proc_pid_stat(5): fields 14 and 15).
+/// Another process's CPU time so far, at a resolution of 10 ms (proc_pid_stat(5), fields 14 and 15).
 pub(super) fn processor_time(process: u32) -> Result<Duration, Failed> {
     let text = proc(&process.to_string(), "stat")?;
-    // The name stands in brackets, and may contain anything.
+    // The name is in parentheses and may contain any character.
     let fields = text.rsplit_once(") ").map_or("", |(_, fields)| fields).split(' ').skip(11).take(2);
     let ticks: u64 = fields.filter_map(|field| field.parse::<u64>().ok()).sum();
     Ok(Duration::from_millis(ticks * 10))
 }
 
-/// What was touched between two looks at the engine's counters.
+/// The difference between two readings of the engine's counters.
 pub(super) fn between(before: &ReadCost, after: &ReadCost) -> ReadCost {
     ReadCost {
         memtables: after.memtables - before.memtables,
@@ -115,12 +115,12 @@ pub(super) fn between(before: &ReadCost, after: &ReadCost) -> ReadCost {
     }
 }
 
-/// A part of a whole; 0 of nothing.
+/// `part / whole`, or 0 if `whole` is 0.
 pub(super) fn ratio(part: u64, whole: u64) -> f64 {
     if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
 }
 
-/// The least, the mean and the most of something.
+/// Minimum, mean and maximum.
 #[derive(Default)]
 pub(super) struct Spread {
     pub(super) least: Option<u64>,
@@ -142,14 +142,13 @@ impl Spread {
     }
 }
 
-/// Asks the kernel to forget what it keeps of a folder's files, so that reads go to the disk again. Other kernels than
-/// Linux keep it.
+/// Evicts a directory's files from the page cache, so that reads go to the disk again. This works only on Linux.
 pub(super) fn forget_pages(folder: &Path) -> Result<(), Failed> {
     let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", folder.display()));
     for entry in std::fs::read_dir(folder).map_err(failed)? {
         let file = std::fs::File::open(entry.map_err(failed)?.path()).map_err(failed)?;
         if file.metadata().map_err(failed)?.is_file() {
-            // Dirty pages cannot be forgotten.
+            // Dirty pages cannot be evicted.
             file.sync_data().map_err(failed)?;
             #[cfg(target_os = "linux")]
             rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed).map_err(|error| failed(error.into()))?;
@@ -158,7 +157,7 @@ pub(super) fn forget_pages(folder: &Path) -> Result<(), Failed> {
     Ok(())
 }
 
-/// A bar on a terminal, nothing in a pipe.
+/// A progress bar, shown only on a terminal.
 pub(super) fn progress(what: &'static str, length: u64, json: bool) -> ProgressBar {
     if json || !std::io::stderr().is_terminal() {
         return ProgressBar::hidden();

@@ -1,12 +1,12 @@
-//! `experiment memory`: much more data than memory, and what stays resident.
+//! `experiment memory`: resident memory when the data is much larger than the memory budget.
 //!
 //! ```text
 //!   budget   [ memtable ][ indexes ][ block cache: what the others leave ]      Options::memory_bytes
-//!   process  budget + code + stacks + merges under way + what the allocator keeps    VmRSS, VmHWM
+//!   process  budget + code + stacks + running compactions + allocator overhead    VmRSS, VmHWM
 //! ```
 //!
-//! Loading and reading both count. The kernel's page cache holds pages of the files as well, but gives them up for
-//! others: they are not part of the process.
+//! Both loading and reading are measured. The kernel's page cache also holds file pages, but they are reclaimable and do not count towards
+//! the process.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -31,19 +31,19 @@ use crate::output::Failed;
     exceeds --limit, neither while loading nor while reading."
 )]
 pub(crate) struct Memory {
-    /// GiB of data, in values of 1 KiB.
+    /// Data size in GiB, in 1 KiB values.
     #[arg(long, value_name = "N", default_value = "4", value_parser = gibibytes)]
     gib: f64,
     /// The engine's memory budget.
     #[arg(long, value_name = "BYTES", default_value = "64MiB", value_parser = parse_bytes)]
     memory: usize,
-    /// The memtable's part of it.
+    /// The memtable's share of the budget.
     #[arg(long, value_name = "BYTES", default_value = "8MiB", value_parser = parse_bytes)]
     memtable: usize,
-    /// What the process may have resident at the most.
+    /// Maximum allowed resident memory.
     #[arg(long, value_name = "BYTES", default_value = "128MiB", value_parser = parse_bytes)]
     limit: usize,
-    /// How long to read.
+    /// How long to read, in seconds.
     #[arg(long, value_name = "N", default_value_t = 20)]
     seconds: u64,
     #[command(flatten)]
@@ -51,9 +51,9 @@ pub(crate) struct Memory {
 }
 
 const VALUE_BYTES: usize = 1024;
-/// Rows of each phase.
+/// Output rows per phase.
 const LOOKS: u64 = 8;
-/// One read of so many is looked at closely.
+/// The cost of one read in this many is sampled.
 const SAMPLE: u64 = 64;
 const COLUMNS: &[Column] = &[
     ("phase", "phase", 5),
@@ -66,7 +66,7 @@ const COLUMNS: &[Column] = &[
     ("blocks_a_read", "blocks/min mean max", 14),
 ];
 
-/// What sampled reads touched.
+/// The cost of the sampled reads.
 #[derive(Default)]
 struct Touched {
     tables: Spread,
@@ -148,7 +148,7 @@ fn load(arguments: &Memory, database: &Database, keys: u64, table: &Table<'_>) -
     Ok(())
 }
 
-/// Reads for a while; returns reads a second, and what the sampled ones touched.
+/// Runs the read phase. Returns reads per second and the cost of the sampled reads.
 fn read(arguments: &Memory, database: &Database, keys: u64, table: &Table<'_>) -> Result<(f64, Touched), Failed> {
     let mut random = Rng::from_seed(arguments.common.seed).fork("reads");
     let (begun, interval) = (Instant::now(), Duration::from_secs(arguments.seconds) / LOOKS as u32);

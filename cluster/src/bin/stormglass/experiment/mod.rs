@@ -1,23 +1,24 @@
-//! `stormglass experiment`: what storage engines promise, shown on this engine, this machine and its disk.
+//! `stormglass experiment`: tests claims about the database on this machine and its disk.
 //!
 //! ```text
-//!   filters         the same queries with and without filters          blocks that were not read
-//!   cache           a scan runs through a cache that somebody needs     hit rate before, during, after
-//!   snapshots       a reader of the past among busy writers             its hash, and what the past takes up
-//!   memory          much more data than memory                          resident bytes, reads a second
-//!   changes         more changes by more clients than anybody keeps      memory, disk, how long a start takes
-//!   growth          ten times as many tombstones, versions, tables ...  time and memory of everything
-//!   failover        leaders of a cluster of processes are killed          what was acknowledged, how long nothing was
-//!   movement        nodes join, leave and die under load                what was acknowledged, what was copied, how clients fared
-//!   indexes         an index is built while clients write              what queries found, what the index costs
-//!   cells           rows of a wide keyspace, and ten times too many        blocks that reads touch, disk, the busiest partition
-//!   repair          a node misses a few writes among many keys          rows that it got, bytes that were sent
+//!   filters         the same queries with and without filters           block reads avoided
+//!   cache           a full scan competes with a hot set                 hit rate before, during and after
+//!   snapshots       a long-lived snapshot under heavy writes            its hash, and the space that it retains
+//!   memory          much more data than memory                          resident bytes, reads per second
+//!   changes         many metadata changes from many clients             memory, disk, startup time
+//!   growth          ten times as many tombstones, versions, tables ...  time and memory of each operation
+//!   failover        metadata leaders are killed                         acknowledged changes, downtime
+//!   movement        nodes join, leave and die under load                acknowledged writes, data copied, client latency
+//!   hints           a node is down during many writes                   rows delivered by hints and by repair
+//!   indexes         an index is built while clients write               query results, index overhead
+//!   cells           reads and retention in a wide keyspace              blocks read, disk, the busiest partition
+//!   repair          a node misses a few writes among many keys          rows repaired, bytes sent
 //!   rebuild         a lost disk: many keyspaces, ten times the data     time and memory
-//!   amplification   strategies, sizes, distributions                    what the engine counts, what the kernel counts
+//!   amplification   strategies, sizes, distributions                    the engine's counters against the kernel's
 //! ```
 //!
-//! Each experiment states a claim, prints what it measured row by row, and ends with one sentence and exit code 1 when
-//! the claim does not hold. `measure` is how things are measured, `data` is what is written, `table` is what is printed.
+//! Each experiment states a claim, prints its measurements row by row, and ends with a one-sentence conclusion. It exits with 1 if the
+//! claim is false. `measure` takes measurements, `data` generates keys and values, and `table` prints the results.
 
 mod amplification;
 mod cache;
@@ -50,55 +51,55 @@ use engine::world::real::{RealWorld, wait};
 use crate::output::Failed;
 use data::parse_bytes;
 
-/// The engine that experiments are made on.
+/// The engine under test.
 type Database = BlockingDb<RealWorld>;
 
 /// Which experiment.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Experiment {
-    /// What filters save, and how their memory is best divided.
+    /// Measure the reads that filters save, and the best allocation of filter memory.
     Filters(filters::Filters),
-    /// What a long scan does to a cache, and what helps.
+    /// Measure how a long scan pollutes the block cache, and what prevents it.
     Cache(cache::Cache),
-    /// That a snapshot stands still while writers go on, and what that costs.
+    /// Show that a snapshot is stable under concurrent writes, and measure its space cost.
     Snapshots(snapshots::Snapshots),
-    /// That memory stays within its budget, however much data there is.
+    /// Show that memory stays within its budget for any data size.
     Memory(memory::Memory),
-    /// That time and memory grow no faster than what a long life leaves behind.
+    /// Show that time and memory scale with accumulated tombstones, versions, tables and keyspaces.
     Growth(growth::Growth),
-    /// That a cluster goes on when its leader is killed, and forgets nothing.
+    /// Show that a cluster survives the loss of its metadata leader without losing changes.
     Failover(failover::Failover),
-    /// That data moves to nodes that join, and from those that leave or die, while clients go on.
+    /// Show that data moves as nodes join, leave and die, while clients keep running.
     Movement(movement::Movement),
-    /// That a node which was away gets what it has missed: by hints, and by comparing where those had no room.
+    /// Show that a returning node catches up by hinted handoff, and by repair when hints overflow.
     Hints(hints::Hints),
-    /// That an index is built while clients write, and that no query is ever wrong.
+    /// Show that queries stay correct while an index is built under concurrent writes.
     Indexes(indexes::Indexes),
-    /// That replicas which missed something get it, and nearly nothing else.
+    /// Show that repair sends replicas the rows that they missed, and little else.
     Repair(repair::Repair),
-    /// That a rebuild takes time for its data and not for its keyspaces, in bounded memory.
+    /// Show that rebuild time depends on data size and not on keyspace count, with bounded memory.
     Rebuild(rebuild::Rebuild),
-    /// That reads of cells touch what they return, that retention frees the disk, and what row keys do to partitions.
+    /// Measure cell read costs, the space freed by retention, and how row keys spread over partitions.
     Cells(cells::Cells),
-    /// That members and settings may be changed for years: memory, disk and starts stay as they are.
+    /// Show that memory, disk and startup time stay bounded over many metadata changes.
     Changes(changes::Changes),
-    /// What writes, space and reads cost under each strategy, held against the kernel's counters.
+    /// Measure write, space and read amplification per strategy, checked against the kernel's counters.
     Amplification(amplification::Amplification),
 }
 
-/// What every experiment can be told.
+/// Options shared by all experiments.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Common {
-    /// Work in this folder, which must be empty or not exist, and leave the data there. Without it: a fresh folder in
-    /// the system's temporary directory, removed afterwards. Name a folder on a disk where that directory lies in memory.
+    /// Work in this directory, which must be empty or missing, and keep the data. Use it if the system's temporary directory is in memory
+    /// [default: a temporary directory, removed afterwards].
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Keys, values and queries follow from it.
+    /// Random seed for keys, values and queries.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
 }
 
-/// Makes an experiment, on a thread that may wait.
+/// Runs an experiment, on a thread that may block.
 pub(crate) async fn run(experiment: Experiment, json: bool) -> Result<ExitCode, Failed> {
     match &experiment {
         Experiment::Failover(failover) => return failover::run(failover, json).await,
@@ -132,7 +133,7 @@ pub(crate) async fn run(experiment: Experiment, json: bool) -> Result<ExitCode, 
     made.await.map_err(|error| Failed::environment(format!("the experiment ended early: {error}")))?
 }
 
-/// The folder of one run. A fresh one goes when this is dropped.
+/// The working directory of one run. A temporary one is removed on drop.
 struct Workplace {
     path: PathBuf,
     is_ours: bool,
@@ -164,7 +165,7 @@ impl Workplace {
 impl Drop for Workplace {
     fn drop(&mut self) {
         if self.is_ours {
-            // What cannot be removed lies in the temporary directory, where somebody else removes it.
+            // Errors are ignored: the system cleans up its temporary directory.
             let _ = std::fs::remove_dir_all(&self.path);
         }
     }

@@ -1,9 +1,9 @@
-//! `experiment movement`: nodes join, leave and die under load, and nothing that was acknowledged is missing.
+//! `experiment movement`: nodes join, leave and die under load, and no acknowledged write is lost.
 //!
 //! ```text
-//!   five processes, full of keys     clients at half of what they could do, each writing its own keys and reading them again
-//!   two join ─▶ one is drained ─▶ one is killed and replaced        how long each took, what was copied, how clients fared
-//!   in the end   every key is read at a quorum; every node's part is held against its share
+//!   five processes, full of keys     clients at half their peak rate, each writing and reading back its own keys
+//!   two join ─▶ one is drained ─▶ one is killed and replaced        duration, data copied and client latency of each phase
+//!   finally   every key is read at quorum; each node's data is compared with its fair share
 //! ```
 
 use std::collections::BTreeMap;
@@ -36,13 +36,13 @@ use crate::output::Failed;
     share."
 )]
 pub(crate) struct Movement {
-    /// Keys that the nodes hold before anything moves.
+    /// Number of keys loaded before data moves.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(100..=100_000_000))]
     keys: u64,
-    /// Bytes of each value.
+    /// Value size.
     #[arg(long, value_name = "BYTES", default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     value_bytes: u64,
-    /// Clients at work while data moves.
+    /// Number of clients running while data moves.
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     clients: u64,
     #[command(flatten)]
@@ -60,25 +60,25 @@ const COLUMNS: &[Column] = &[
     ("p99_ms", "p99/ms", 7),
 ];
 
-/// What clients and the rest share.
+/// State shared with the clients.
 struct Shared {
     addresses: BTreeMap<NodeId, String>,
-    /// Of nodes that belong to the cluster now.
+    /// The current members, which clients send requests to.
     asked: Mutex<Vec<NodeId>>,
     is_over: AtomicBool,
-    /// Between two requests of one client, in microseconds.
+    /// The pause between one client's requests, in microseconds.
     pause_micros: AtomicU64,
     seen: Mutex<Seen>,
 }
 
-/// What clients saw since somebody asked last.
+/// Client results since the last report.
 #[derive(Default)]
 struct Seen {
     requests: u64,
     succeeded: u64,
-    /// Of those that succeeded, in microseconds.
+    /// Latencies of successful requests, in microseconds.
     took: Vec<u64>,
-    /// Reads that returned less than what had been acknowledged.
+    /// Reads that missed an acknowledged write.
     missing: u64,
 }
 
@@ -112,7 +112,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         .map(|client| tokio::spawn(write(client, arguments.value_bytes, arguments.common.seed, shared.clone())))
         .collect();
     let table = Table::new("Nodes join, leave and die while clients go on.", COLUMNS, json);
-    // How much they can do, of which they do half from then on.
+    // Measure the peak rate; clients then run at half of it.
     tokio::time::sleep(Duration::from_secs(1)).await;
     drop(shared.seen());
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -222,7 +222,7 @@ fn arrived(before: &Metadata, after: &Metadata) -> u64 {
     after.all().map(new).sum()
 }
 
-/// How many must be copied for these nodes to hold their shares, whatever the plan.
+/// The minimum number of replicas that any plan must copy to give these nodes their shares.
 fn least(before: &Metadata, after: &Metadata) -> u64 {
     let (Some(before), Some(after)) = (before.placement(), after.placement()) else { return 0 };
     let share = (after.partitions() as usize * after.replication()) as f64 / after.members().len() as f64;
@@ -255,7 +255,7 @@ async fn count_missing(arguments: &Movement, shared: &Arc<Shared>, json: bool) -
     Ok(missing)
 }
 
-/// Writes keys of its own, and reads them again, through whichever node answers; returns how many of them are missing in the end.
+/// Writes and reads back this client's keys through any node that responds. Returns how many are missing at the end.
 async fn write(client: u64, value_bytes: u64, seed: u64, shared: Arc<Shared>) -> u64 {
     let mut rng = Rng::from_seed(seed).fork(&format!("client {client}"));
     let (mut acknowledged, mut sent, mut turn) = (BTreeMap::new(), 0_u64, client as usize);

@@ -1,7 +1,7 @@
-//! Nodes of a cluster as processes of this machine, for experiments that kill and weigh them.
+//! A cluster of local node processes, for experiments that kill and measure them.
 //!
 //! ```text
-//!   folder/n1.yaml, data-n1, ...   one process each, on loopback and ports of its own; gone with the experiment
+//!   folder/n1.yaml, data-n1, ...   one process each, on its own loopback port; stopped when the experiment ends
 //! ```
 
 use std::collections::BTreeMap;
@@ -18,17 +18,17 @@ use crate::cluster_commands::{self, found_cluster, status_of};
 use crate::output::Failed;
 use crate::processes;
 
-/// How long anything may take before the claim does not hold.
+/// The experiment fails if any step takes longer than this.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What a client waits for one answer.
+/// Timeout of one request.
 pub(super) const ANSWER: Duration = Duration::from_secs(3);
 
 /// The nodes, as processes.
 pub(super) struct Nodes {
     pub(super) addresses: BTreeMap<NodeId, String>,
     processes: BTreeMap<NodeId, Child>,
-    /// What `serve` is told beside its file.
+    /// Extra arguments for `serve`.
     options: &'static [&'static str],
 }
 
@@ -61,7 +61,7 @@ impl Nodes {
         Ok(nodes)
     }
 
-    /// Waits until all nodes answer, and has the first so many of them found a cluster.
+    /// Waits until all nodes respond, and initializes a cluster of the first `founders`.
     pub(super) async fn found(&self, founders: u16, replication: Option<usize>, partitions: u32) -> Result<(), Failed> {
         for address in self.addresses.values() {
             wait_for("a node that answers", async || connect(address).await.ok()).await?;
@@ -78,7 +78,7 @@ impl Nodes {
         Ok(())
     }
 
-    /// The number of its process.
+    /// A node's process id.
     pub(super) fn process(&self, node: NodeId) -> u32 {
         self.processes.get(&node).map_or(0, Child::id)
     }
@@ -91,7 +91,7 @@ impl Nodes {
         std::fs::write(&path, text + lines).map_err(failed)
     }
 
-    /// Has it close its data, as before a restart.
+    /// Shuts a node down gracefully.
     pub(super) fn stop(&mut self, node: NodeId) -> Result<(), Failed> {
         let Some(mut process) = self.processes.remove(&node) else { return Ok(()) };
         let failed = |error: std::io::Error| Failed::environment(format!("{node} does not stop: {error}"));
@@ -112,7 +112,7 @@ pub(super) async fn wait_for<T>(what: &str, look: impl AsyncFnMut() -> Option<T>
     found.ok_or_else(|| Failed::check(format!("{what} did not come within {PATIENCE:?}")))
 }
 
-/// Who leads in the latest term, of those that say they do.
+/// The node that claims leadership in the latest term, and that term.
 pub(super) async fn leader(addresses: &BTreeMap<NodeId, String>) -> Option<(NodeId, u64)> {
     let mut leaders = BTreeMap::new();
     for address in addresses.values() {

@@ -36,10 +36,10 @@ use crate::output::Failed;
     times as long in at most one and a half times the memory.\n\nExample:\n  stormglass experiment rebuild --keyspaces 50 --keys 20000"
 )]
 pub(crate) struct Rebuild {
-    /// Keyspaces in the second row; each has four keys.
+    /// Number of keyspaces in the second run; each has four keys.
     #[arg(long, value_name = "N", default_value_t = 500, value_parser = clap::value_parser!(u64).range(2..=5_000))]
     keyspaces: u64,
-    /// Keys in the third row; the fourth has ten times as many.
+    /// Number of keys in the third run; the fourth has ten times as many.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=10_000_000))]
     keys: u64,
     #[command(flatten)]

@@ -1,8 +1,8 @@
-//! `experiment repair`: a node misses a few writes among many keys; its replicas get them, and nearly nothing else.
+//! `experiment repair`: a node misses a few writes among many keys, and repair sends it those and little else.
 //!
 //! ```text
-//!   three processes with the same rows     compare: nothing to heal        and what comparing costs when nobody asks for it
-//!   n3 is killed ─▶ one key in a thousand is written ─▶ the others forget that ─▶ n3 is back ─▶ compare: these rows, and what was sent
+//!   three processes with the same rows     repair: nothing to fix        and the cost of background repair
+//!   n3 is killed ─▶ one key in a thousand is written ─▶ the others restart ─▶ n3 returns ─▶ repair: rows fixed, bytes sent
 //! ```
 
 use std::process::ExitCode;
@@ -31,16 +31,16 @@ use crate::repairing::{Totals, repair_now};
     nothing else, less than 1/50 of a full copy is sent, and a node with nothing to heal takes less than 1% of a core."
 )]
 pub(crate) struct Repair {
-    /// Keys that the nodes hold.
+    /// Number of keys.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1_000..=100_000_000))]
     keys: u64,
-    /// One key in so many is written while a node is away.
+    /// One key in N is written while a node is down.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     missed_one_in: u64,
-    /// Bytes of each value.
+    /// Value size.
     #[arg(long, value_name = "BYTES", default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     value_bytes: u64,
-    /// How long the nodes are left alone, in seconds.
+    /// How long to measure the idle nodes.
     #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     quiet: u64,
     #[command(flatten)]
@@ -56,7 +56,7 @@ const COLUMNS: &[Column] = &[
     ("core", "core", 6),
 ];
 
-/// Rows of the last seconds are not compared, and what was sent to a dead node reaches it if it is back soon.
+/// Repair skips rows from the last few seconds, and messages to a dead node are still delivered if it returns soon.
 const ON_THEIR_WAY: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Failed> {
@@ -93,7 +93,7 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
     let count = missed.len() as u64;
     put(&all[..2], missed, Bytes::from(vec![b'w'; arguments.value_bytes as usize]), json).await?;
     tokio::time::sleep(ON_THEIR_WAY).await;
-    // Without hints they still know which partitions it has missed something of, until they are started again.
+    // Even without hints, they track the partitions in which n3 missed writes, until they restart.
     for node in [1, 2].map(NodeId) {
         nodes.kill(node);
         nodes.begin(node, &workplace.path)?;

@@ -1,9 +1,9 @@
-//! `experiment snapshots`: a reader of the past among busy writers.
+//! `experiment snapshots`: a long-lived snapshot under heavy writes.
 //!
 //! ```text
 //!   writers    put put put put put put put put put ... over the same keys
 //!   reader     snapshot ─▶ hash of all ─▶ hash of all ─▶ hash of all ─▶ ... ─▶ released
-//!   versions   ▁▂▅▇▇▇▇▇▇▇ one kept for the snapshot, one for now, more that no merge has met ─▶ ▁
+//!   versions   ▁▂▅▇▇▇▇▇▇▇ one for the snapshot, the current one, and others not yet compacted ─▶ ▁
 //! ```
 
 use std::process::ExitCode;
@@ -33,19 +33,19 @@ use crate::output::Failed;
     most once merged, and when the snapshot is released one version a key is left."
 )]
 pub(crate) struct Snapshots {
-    /// How long writers write.
+    /// How long to write, in seconds.
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=1 << 20))]
     seconds: u64,
-    /// Keys that are overwritten.
+    /// Number of keys to overwrite.
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..=1 << 40))]
     keys: u64,
-    /// Bytes of each value.
+    /// Value size.
     #[arg(long, value_name = "BYTES", default_value = "100", value_parser = parse_bytes)]
     value_bytes: usize,
-    /// Threads that write.
+    /// Number of writer threads.
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=256))]
     writers: u64,
-    /// The memtable; the levels' sizes follow from it.
+    /// Memtable size; level sizes are derived from it.
     #[arg(long, value_name = "BYTES", default_value = "4MiB", value_parser = parse_bytes)]
     memtable: usize,
     #[command(flatten)]
@@ -64,7 +64,7 @@ const COLUMNS: &[Column] = &[
     ("hash", "hash", 8),
 ];
 
-/// What writers and reader share with whoever prints.
+/// State shared by the writers, the reader and the reporting thread.
 #[derive(Default)]
 struct Shared {
     is_over: AtomicBool,
@@ -93,7 +93,7 @@ pub(super) fn run(arguments: &Snapshots, json: bool) -> Result<ExitCode, Failed>
     let began = versions(&database.statistics());
     show(&table, "loaded", Duration::ZERO, &database.statistics(), &shared, Some(first));
     let most = watch(arguments, &database, &snapshot, first, &shared, &table)?;
-    // What is left now is left for the snapshot, and nothing else.
+    // After a full compaction, the only old versions left are those that the snapshot needs.
     database.compact()?;
     look(&database, &snapshot, first, &shared)?;
     let held = database.statistics();
@@ -137,7 +137,7 @@ fn options(arguments: &Snapshots) -> Options {
     }
 }
 
-/// Lets writers write and the reader read, prints what becomes of it, and returns the most versions that were seen.
+/// Runs the writers and the reader, and prints progress. Returns the peak number of versions.
 fn watch(
     arguments: &Snapshots,
     database: &Database,
@@ -173,7 +173,7 @@ fn watch(
     })
 }
 
-/// Takes the hash once more, and notes whether it is still the first one.
+/// Hashes the snapshot again, and records whether the hash has changed.
 fn look(database: &Database, snapshot: &Snapshot, first: u64, shared: &Shared) -> Result<(), Failed> {
     let changed = u64::from(hash(database, snapshot)? != first);
     shared.changed.fetch_add(changed, Ordering::Relaxed);
@@ -192,7 +192,7 @@ fn overwrite(arguments: &Snapshots, database: &Database, writer: u64, shared: &S
     Ok(())
 }
 
-/// Everything that a snapshot shows, as one number.
+/// A hash of everything visible in a snapshot.
 fn hash(database: &Database, snapshot: &Snapshot) -> Result<u64, Failed> {
     let mut hasher = Xxh3Default::new();
     let options = IterateOptions { fill_cache: false, readahead_bytes: 256 * 1024 };

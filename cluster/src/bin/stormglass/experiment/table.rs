@@ -1,4 +1,4 @@
-//! What an experiment prints: a table whose rows appear as they are known, and one sentence; or a JSON object for each.
+//! Experiment output: a table printed row by row and a one-sentence conclusion, or one JSON object for each.
 //!
 //! ```text
 //!                    disk
@@ -14,7 +14,7 @@ use serde_json::{Map, Value, json};
 use super::measure::Spread;
 use crate::output::{print, wrapped};
 
-/// One value of a row: for people, and for programs.
+/// One table cell, as text and as JSON.
 pub(super) struct Cell {
     text: String,
     value: Value,
@@ -39,30 +39,30 @@ impl Cell {
         Self { text: format!("{:.decimals$}%", part * 100.0), value: json!((part * 100_000.0).round() / 1_000.0) }
     }
 
-    /// Bytes, which people read in MiB.
+    /// A byte count, displayed in MiB.
     pub(super) fn mib(bytes: u64) -> Self {
         Self { text: format!("{:.1}", bytes as f64 / (1 << 20) as f64), value: bytes.into() }
     }
 
-    /// The least, the mean and the most; none of nothing.
+    /// Minimum, mean and maximum; empty without samples.
     pub(super) fn spread(spread: &Spread) -> Self {
         let Some(least) = spread.least else { return Self { text: "-".to_string(), value: Value::Null } };
         let (mean, most) = (spread.mean(), spread.most);
         Self { text: format!("{least} {mean:.2} {most:3}"), value: json!({ "min": least, "mean": mean, "max": most }) }
     }
 
-    /// Nothing to tell.
+    /// An empty cell.
     pub(super) fn none() -> Self {
         Self { text: "-".to_string(), value: Value::Null }
     }
 
-    /// Microseconds out of nanoseconds.
+    /// Nanoseconds, displayed in microseconds.
     pub(super) fn micros(nanos: u64) -> Self {
         Self::number(nanos as f64 / 1_000.0, 1)
     }
 }
 
-/// A column: its name for programs, its heading (`/` between the lines), its width.
+/// A column: its JSON name, its heading (`/` separates lines) and its width.
 pub(super) type Column = (&'static str, &'static str, usize);
 
 /// Rows that appear one by one.
@@ -72,7 +72,7 @@ pub(super) struct Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    /// Says what is measured, and prints the heading.
+    /// Prints the description and the heading.
     pub(super) fn new(about: &str, columns: &'a [Column], json: bool) -> Self {
         if !json {
             print(about);
@@ -102,7 +102,7 @@ impl<'a> Table<'a> {
         print(&Value::Object(facts).to_string());
     }
 
-    /// The last line: whether what was claimed holds, with figures.
+    /// Prints the conclusion and returns the exit code.
     pub(super) fn conclude(&self, holds: bool, text: &str) -> ExitCode {
         if self.json {
             print(&json!({ "line": "conclusion", "holds": holds, "text": text }).to_string());
@@ -116,7 +116,7 @@ impl<'a> Table<'a> {
     }
 }
 
-/// The first column to the left, the others to the right.
+/// Left-aligns the first column and right-aligns the others.
 fn aligned<'t>(columns: &[Column], texts: impl Iterator<Item = &'t str>) -> String {
     let mut line = String::new();
     for (place, ((.., width), text)) in columns.iter().zip(texts).enumerate() {

@@ -1,4 +1,4 @@
-//! Cells: `/v1/cells/KEYSPACE/ROW` is a row of a wide keyspace, `/v1/cells/KEYSPACE` all of its rows.
+//! The cell API: `/v1/cells/KEYSPACE/ROW` is one row of a wide keyspace, and `/v1/cells/KEYSPACE` is all its rows.
 //!
 //! ```text
 //!   GET     ?column=readings&latest=3&since=1h     200 {"cells": [{"family", "qualifier", "timestamp", "value"}, ...], "next", "costs"}
@@ -7,7 +7,7 @@
 //!   GET     /v1/cells/KEYSPACE?from=a&reverse      200 cells of many rows
 //! ```
 //!
-//! Several columns stand in one `column`, with commas between them.
+//! `column` accepts a comma-separated list.
 
 use axum::body::Body;
 use axum::extract::State;
@@ -29,7 +29,7 @@ use crate::scan::narrowed;
 
 const PATH: &str = "/v1/cells/";
 
-/// What reads understand.
+/// Query parameters accepted by reads.
 const READ: [&str; 10] =
     ["column", "latest", "since", "before", "limit", "after", "from", "until", "prefix", "reverse"];
 
@@ -46,7 +46,7 @@ fn addressed(uri: &Uri, more: &[&str]) -> Result<(Query, Bytes), Problem> {
     Ok((query, percent_decode(row.as_bytes()).collect::<Vec<u8>>().into()))
 }
 
-/// Something that was said as text, if it was.
+/// Parses an optional text parameter.
 fn said<T>(query: &Query, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Result<Option<T>, Problem> {
     let bytes = query.bytes(name);
     if bytes.is_empty() {

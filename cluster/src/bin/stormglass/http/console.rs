@@ -1,9 +1,9 @@
-//! The dashboard and everything behind it: the page, the system tables, explanations, metrics, health.
+//! The dashboard and its endpoints: system tables, read explanations, metrics and health.
 //!
 //! ```text
-//!   GET /                       the page; it needs nothing but this node
-//!   GET /v1/overview            how the cluster is, as `stormglass top --json`: asked at most once a second, however many look
-//!   GET /v1/system/levels       rows of this node, as `stormglass system levels --json`; ?node=n2 another one's, ?node=all everybody's
+//!   GET /                       the dashboard, served entirely by this node
+//!   GET /v1/overview            cluster health, as `stormglass top --json`; cached for one second
+//!   GET /v1/system/levels       this node's rows, as `stormglass system levels --json`; ?node=n2 or ?node=all for other nodes
 //!   GET /v1/why/user1           where the time of a read goes, as `stormglass why user1 --json`
 //!   GET /metrics /health /ready for monitoring
 //! ```
@@ -31,13 +31,13 @@ use crate::console::tables::with_node;
 use crate::console::{metrics, why};
 use crate::output::Failed;
 
-/// How long an overview is shown to others who ask.
+/// How long an overview is cached.
 const FRESH: Duration = Duration::from_secs(1);
 
-/// How long the node may take to say whether it can write.
+/// Timeout of the readiness check.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// What the page may load: its own script and style, and this node's figures.
+/// The dashboard may load only its own script and style, and data from this node.
 const PAGE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; \
                            base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -48,7 +48,7 @@ type Known = Option<(Instant, Arc<String>)>;
 #[derive(Clone, Default)]
 pub(super) struct Console {
     connections: Connections,
-    /// The members of a cluster whose members are fixed.
+    /// The members, for a cluster with fixed membership.
     fixed: Arc<BTreeMap<NodeId, String>>,
     seen: Arc<Mutex<Known>>,
 }
@@ -145,12 +145,12 @@ pub(super) async fn metrics(State(door): Door) -> Response {
     ([(CONTENT_TYPE, HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"))], text).into_response()
 }
 
-/// The process answers.
+/// Liveness: succeeds whenever the process responds.
 pub(super) async fn health() -> Response {
     json_of(json!({ "status": "ok" }).to_string())
 }
 
-/// Whether the node can write: a load balancer sends requests elsewhere while it cannot.
+/// Readiness: whether the node can write. A load balancer should route around it while it cannot.
 pub(super) async fn ready(State(door): Door) -> Result<Response, Problem> {
     let facts = Client::within(&door.node).health(PATIENCE).await.map_err(|failure| Problem::of_read(failure, None))?;
     let fact = |name: &str| facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str());

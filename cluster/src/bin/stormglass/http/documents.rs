@@ -1,11 +1,11 @@
-//! Documents: `/v1/documents/KEYSPACE/ID` is a JSON value, and `PATCH` changes a part of it.
+//! The document API: `/v1/documents/KEYSPACE/ID` is a JSON document, and `PATCH` changes part of it.
 //!
 //! ```text
 //!   GET     200 the document as it was written, ETag its version           304, 404 as for keys
-//!   PUT     200 {"key", "version"}                                         400 it is no JSON
-//!   PATCH   200 {"key", "version", "cost"}    409 the patch does not fit   415 neither JSON Patch nor merge patch
+//!   PUT     200 {"key", "version"}                                         400 invalid JSON
+//!   PATCH   200 {"key", "version", "cost"}    409 the patch does not apply   415 neither JSON Patch nor merge patch
 //!   GET     /v1/documents/KEYSPACE?on=PATH&equals=VALUE: 200 {"documents": [{"key", "document"}, ...], "next"}
-//!   POST    /v1/documents/KEYSPACE: 201, with an identity that was made for it in Location
+//!   POST    /v1/documents/KEYSPACE: 201, with the generated id in Location
 //! ```
 
 use axum::body::Body;
@@ -38,7 +38,7 @@ fn addressed(uri: &Uri) -> Result<(Query, Bytes), Problem> {
     addressed_with(uri, &[])
 }
 
-/// The same of a request that understands more than most.
+/// Like `addressed`, for a request that accepts the extra parameters `more`.
 fn addressed_with(uri: &Uri, more: &[&str]) -> Result<(Query, Bytes), Problem> {
     let mut query = Query::of(uri, more)?;
     if !query.keyspace.is_empty() {
@@ -121,7 +121,7 @@ pub(super) async fn patch(State(door): Door, uri: Uri, headers: HeaderMap, body:
     };
     let version = match precondition(&headers)? {
         None => None,
-        // Operations need a document anyway; a merge patch makes one where there is none.
+        // JSON Patch already requires an existing document; a merge patch would create one.
         Some(Precondition::Present) if kind == OPERATIONS => None,
         Some(Precondition::Of(Condition::Version(version))) => Some(version),
         Some(Precondition::Present | Precondition::Of(_)) => {

@@ -1,14 +1,14 @@
-//! Keys: `/v1/keys/KEY` is a value's own bytes, and `/v1/keys` lists them.
+//! The key-value API: `/v1/keys/KEY` is a value's raw bytes, and `/v1/keys` lists keys.
 //!
 //! ```text
-//!   GET     200 the value, ETag its version       304 it is still the one of If-None-Match      404 there is none
-//!   PUT     200 {"key", "version"}                412 what If-Match or If-None-Match wants does not hold, with what is there
+//!   GET     200 the value, ETag its version       304 it matches If-None-Match      404 no value
+//!   PUT     200 {"key", "version"}                412 If-Match or If-None-Match failed; the body has the current state
 //!   DELETE  200 the same
 //!   GET /v1/keys?prefix=a&limit=2                 200 {"rows": [{"key", "value"}, ...], "next": "/v1/keys?from=..."}
 //! ```
 //!
-//! With `Accept: application/json` a value comes as `stormglass get --json` prints it. A key that keeps siblings and has several values
-//! answers 300, with all of them and a context; whoever sends that along in `Stormglass-Context` replaces them.
+//! With `Accept: application/json`, a value is returned as `stormglass get --json` prints it. A key with several siblings returns 300, with
+//! all of them and a causal context. A write that sends this context in `Stormglass-Context` replaces them.
 
 use std::time::Duration;
 
@@ -37,13 +37,13 @@ use crate::values::{add_bytes, context, context_text, object_of_key};
 
 const PATH: &str = "/v1/keys/";
 
-/// Who said what, where it was asked for and the body is the value's.
+/// Carries the requested consistency report when the body is the raw value.
 const REPORT: HeaderName = HeaderName::from_static("stormglass-report");
 
-/// What a client knows that has read a key with several values.
+/// Carries the causal context of a key with siblings.
 const CONTEXT: HeaderName = HeaderName::from_static("stormglass-context");
 
-/// Rows of a page that says no limit.
+/// The default page size.
 const USUAL_ROWS: usize = 100;
 
 pub(super) async fn get(State(door): Door, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
@@ -51,7 +51,7 @@ pub(super) async fn get(State(door): Door, uri: Uri, headers: HeaderMap) -> Resu
     read(&door, &headers, query, rest_of_path(&uri, PATH), "application/octet-stream").await
 }
 
-/// Reads a key, whose value is said to be of this kind.
+/// Reads a key and returns its value with the content type `kind`.
 pub(super) async fn read(
     door: &Served,
     headers: &HeaderMap,
@@ -73,7 +73,7 @@ pub(super) async fn read(
         more.insert(CONTEXT, header(&context_text(&read.context)));
     }
     let wants_fields = |accept: &HeaderValue| accept.as_bytes().starts_with(b"application/json");
-    // A document is JSON by itself.
+    // A document is already JSON.
     let wants_json = kind != "application/json" && headers.get_all(ACCEPT).iter().any(wants_fields);
     match &read.values[..] {
         [] => {
@@ -133,7 +133,7 @@ pub(super) async fn scan(State(door): Door, uri: Uri) -> Result<Response, Proble
     Ok(json(fields))
 }
 
-/// How many rows a page may have.
+/// The page size of a request.
 pub(super) fn rows_of(query: &Query) -> Result<usize, Problem> {
     match query.number("limit")?.unwrap_or(USUAL_ROWS) {
         limit if (1..=MAX_SCAN_ROWS).contains(&limit) => Ok(limit),
@@ -141,7 +141,7 @@ pub(super) fn rows_of(query: &Query) -> Result<usize, Problem> {
     }
 }
 
-/// Where a page goes on: the same request from another place, which `name` says.
+/// The link to the next page: the same request with the parameter `name` set to `from`.
 pub(super) fn link(uri: &Uri, name: &str, from: &[u8]) -> String {
     let name = format!("{name}=");
     let others = uri.query().unwrap_or_default().split('&').filter(|part| !part.is_empty() && !part.starts_with(&name));
@@ -149,7 +149,7 @@ pub(super) fn link(uri: &Uri, name: &str, from: &[u8]) -> String {
     format!("{}?{}", uri.path(), others.chain([&from[..]]).collect::<Vec<_>>().join("&"))
 }
 
-/// Writes or deletes a key, on the condition that the headers name.
+/// Writes or deletes a key, subject to the request's conditional headers.
 pub(super) async fn change(
     door: &Served,
     headers: &HeaderMap,
@@ -185,7 +185,7 @@ pub(super) async fn change(
     }
 }
 
-/// A condition does not hold: this is there.
+/// The 412 response for a failed condition, with the current state.
 pub(super) fn differs(there: Versioned, report: Option<Value>) -> Response {
     let problem = Problem::new(StatusCode::PRECONDITION_FAILED, "the condition does not hold: nothing was changed");
     let problem = problem.with("version", there.version.map(|version| version.to_string()));
@@ -198,7 +198,7 @@ pub(super) fn differs(there: Versioned, report: Option<Value>) -> Response {
     (more, problem).into_response()
 }
 
-/// Changes a key if it has any value: the one that it has is read first, and must be there still.
+/// Changes a key only if it has a value: reads it, then writes on condition that it is unchanged.
 async fn change_present(
     client: &mut Client<RealClusterWorld>,
     key: &Bytes,
@@ -223,7 +223,7 @@ async fn change_present(
     Completed { result: Ok(Changed::Differs(there)), report }
 }
 
-/// What is said of a change that was made.
+/// The response fields for a successful write.
 pub(super) fn object_of_change(key: &[u8], version: Stamp, report: Option<ConsistencyReport>) -> Map<String, Value> {
     let mut fields = object_of_key(key);
     fields.insert("version".to_string(), version.to_string().into());
@@ -231,7 +231,7 @@ pub(super) fn object_of_change(key: &[u8], version: Stamp, report: Option<Consis
     fields
 }
 
-/// What is wrong with the document that was written, by the schema of its keyspace.
+/// Adds the schema validation warnings for the document just written.
 pub(super) fn add_warnings(fields: &mut Map<String, Value>, client: &mut Client<RealClusterWorld>) {
     let warnings = client.take_warnings();
     if !warnings.is_empty() {
@@ -239,7 +239,7 @@ pub(super) fn add_warnings(fields: &mut Map<String, Value>, client: &mut Client<
     }
 }
 
-/// The body of a request, when there is room for it.
+/// Reads a request body once it fits in the memory budget.
 pub(super) async fn read_body(
     door: &Served,
     headers: &HeaderMap,
@@ -250,7 +250,7 @@ pub(super) async fn read_body(
         let why = format!("the body has more than {MAX_VALUE_BYTES} bytes: split the value over several keys");
         Problem::new(StatusCode::PAYLOAD_TOO_LARGE, why)
     };
-    // Whoever does not say how long it is may send as much as is allowed.
+    // Without a Content-Length, reserve the maximum size.
     let said = single(headers, CONTENT_LENGTH)?.and_then(|length| length.parse().ok());
     let length: usize = said.unwrap_or(MAX_VALUE_BYTES);
     if length > MAX_VALUE_BYTES {
@@ -271,12 +271,12 @@ pub(super) fn json(fields: Map<String, Value>) -> Response {
     ([(CONTENT_TYPE, "application/json")], Value::Object(fields).to_string() + "\n").into_response()
 }
 
-/// Text of ours in a header: it has no control characters, and nothing but ASCII.
+/// A header value from text that we generated, which is printable ASCII.
 pub(super) fn header(text: &str) -> HeaderValue {
     HeaderValue::from_str(text).unwrap_or_else(|_| HeaderValue::from_static("?"))
 }
 
-/// JSON without a letter that a header could not have.
+/// Escapes JSON so that it is valid in a header.
 fn in_ascii(json: &str) -> String {
     let mut text = String::with_capacity(json.len());
     for letter in json.chars() {

@@ -1,11 +1,11 @@
-//! The door for HTTP: keys and documents for `curl` and every language, and the dashboard.
+//! The HTTP front end: keys, documents and cells for `curl` and any HTTP client, and the dashboard.
 //!
 //! ```text
-//!   GET /v1/keys/milk ─▶ router ─▶ query.rs: which keyspace, level, time ─▶ keys.rs ─▶ Client::within(node)
+//!   GET /v1/keys/milk ─▶ router ─▶ query.rs: keyspace, level, timeout ────▶ keys.rs ─▶ Client::within(node)
 //!                                                            200, value, ETag ◀─┴─▶ problem.rs: 412, not applied, why
 //! ```
 //!
-//! Nothing is decided here. A connection may be silent for half a minute; 1,024 of them are open at once, and others wait.
+//! This layer only translates requests. Connections may idle for 30 seconds. At most 1,024 are open at once; the rest wait.
 
 mod cells;
 mod console;
@@ -42,23 +42,23 @@ use self::problem::Problem;
 use crate::log::Log;
 use crate::output::Failed;
 
-/// Connections that are open at once; others wait until one ends.
+/// Maximum open connections; further ones wait.
 const CONNECTIONS_MAX: usize = 1_024;
 
-/// Path and headers of a request. A path has at most 64 KiB, so that a key whose bytes must all be escaped has a third of that.
+/// Size limit of a request's path and headers. A path is limited to 64 KiB, so a fully percent-encoded key gets a third of that.
 const HEAD_BYTES_MAX: usize = 128 << 10;
 
-/// How long accepting rests after it has failed: mostly there are too many open files.
+/// Backoff after a failed accept, which usually means too many open files.
 const REST: Duration = Duration::from_millis(100);
 
-/// Bytes of bodies that are on their way at once, and kept until their requests have ended.
+/// Memory budget for all request bodies in flight. Each is held until its request ends.
 const BODIES_BYTES_MAX: usize = 128 << 20;
 
-/// What every part of the door has at hand.
+/// State shared by all handlers.
 #[derive(Clone)]
 struct Served {
     node: Node<RealClusterWorld>,
-    /// Room for bodies, byte by byte.
+    /// The body memory budget, one permit per byte.
     bodies: Arc<Semaphore>,
     clock: RealClock,
     identities: Arc<Mutex<Rng>>,
@@ -68,7 +68,7 @@ struct Served {
 type Door = State<Served>;
 
 impl Served {
-    /// An identity for something new; later ones stand behind earlier ones (UUID, version 7).
+    /// A new time-ordered id (UUID version 7).
     fn new_identity(&self) -> String {
         let mut identities = self.identities.lock().unwrap_or_else(PoisonError::into_inner);
         let random = (u128::from(identities.next_u64()) << 64 | u128::from(identities.next_u64())).to_be_bytes();
@@ -77,13 +77,13 @@ impl Served {
     }
 }
 
-/// Takes the address, so that a node that cannot have it does not start.
+/// Binds the address early, so that the node fails to start if it is unavailable.
 pub(crate) async fn listen(address: &str) -> Result<TcpListener, Failed> {
     let refused = |error| Failed::environment(format!("cannot listen on {address} for HTTP: {error}"));
     TcpListener::bind(address).await.map_err(refused)
 }
 
-/// Serves until `stop` ends, and then until what has begun is answered.
+/// Serves until `stop` completes, then finishes in-flight requests.
 pub(crate) async fn serve(
     listener: TcpListener,
     (node, world): (&Node<RealClusterWorld>, &RealClusterWorld),
@@ -114,11 +114,11 @@ pub(crate) async fn serve(
         };
         match accepted {
             Ok((stream, _)) => {
-                // Answers are short, and their askers wait for them.
+                // Responses are small and latency-sensitive.
                 let _ = stream.set_nodelay(true);
                 let served = open.watch(connections.serve_connection(TokioIo::new(stream), service.clone()));
                 tokio::spawn(async move {
-                    // A client that breaks off, or speaks something else, harms nobody but itself.
+                    // A disconnect or protocol error affects only that client.
                     let _ = served.await;
                     drop(place);
                 });
@@ -165,9 +165,9 @@ fn router(served: Served) -> Router {
         .with_state(served)
 }
 
-/// Keeps pages of other sites out, and has browsers show what users have stored as nothing but bytes.
+/// Rejects cross-site requests, and stops browsers from executing stored values.
 async fn guard(request: Request, next: Next) -> Response {
-    // A link to the dashboard is all that another page may have: what the page then asks for is its own.
+    // Other sites may only link to the dashboard. Its own requests are then same-origin.
     let is_link_to_page = request.uri().path() == "/" && request.method() == Method::GET;
     let is_of_another_site = !is_link_to_page
         && request
@@ -181,7 +181,7 @@ async fn guard(request: Request, next: Next) -> Response {
     };
     let headers = response.headers_mut();
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    // The dashboard's own files say what they need.
+    // The dashboard's files set their own policy.
     headers.entry(CONTENT_SECURITY_POLICY).or_insert(HeaderValue::from_static("default-src 'none'; sandbox"));
     response
 }

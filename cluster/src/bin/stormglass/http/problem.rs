@@ -1,4 +1,4 @@
-//! What went wrong, as a problem document (RFC 9457), with what may be said of the request.
+//! Error responses as problem documents (RFC 9457), which also say whether the request was applied.
 //!
 //! ```text
 //!   HTTP/1.1 503 Service Unavailable
@@ -9,11 +9,11 @@
 //!
 //! | status | when |
 //! |--:|---|
-//! | 400 | the request cannot be: an impossible level, a key that is too long |
+//! | 400 | invalid request: an impossible consistency level, a key that is too long |
 //! | 404, 405 | no value, no such path, no such method there |
-//! | 412 | a condition does not hold |
+//! | 412 | a condition failed |
 //! | 413 | a value or document above the limit |
-//! | 503 | nothing was applied, and it may work later |
+//! | 503 | not applied; a retry may succeed |
 //! | 504 | unknown whether it was applied |
 
 use axum::body::Body;
@@ -25,7 +25,7 @@ use serde_json::{Map, Value};
 
 use crate::output::report_json;
 
-/// See the module.
+/// An error response; see the module documentation.
 #[derive(Debug)]
 pub(super) struct Problem {
     status: StatusCode,
@@ -35,7 +35,7 @@ pub(super) struct Problem {
 }
 
 impl Problem {
-    /// Something that was certainly not applied.
+    /// An error for a request that was definitely not applied.
     pub(super) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
         Self { status, detail: detail.into(), is_unknown: false, more: Map::new() }
     }
@@ -58,12 +58,12 @@ impl Problem {
         }
     }
 
-    /// The same of a request that changes nothing: there is nothing of which one could not know whether it was applied.
+    /// Like `of`, for a read. A read changes nothing, so its outcome is never unknown.
     pub(super) fn of_read(failure: Failure, report: Option<&ConsistencyReport>) -> Self {
         Self::of(Failure { unknown: false, ..failure }, report)
     }
 
-    /// Says more in a field of its own.
+    /// Adds an extension field.
     pub(super) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.more.insert(name.to_string(), value.into());
         self

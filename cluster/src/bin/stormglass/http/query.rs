@@ -1,4 +1,4 @@
-//! What a request says behind its path, and in its headers.
+//! Parses a request's query string and conditional headers.
 //!
 //! ```text
 //!   /v1/keys/caf%C3%A9?keyspace=users&consistency=one&timeout=2s&report
@@ -21,26 +21,26 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, percent_decode
 use super::Served;
 use super::problem::Problem;
 
-/// What every request about keys may say.
+/// Parameters that every data request accepts.
 const COMMON: [&str; 4] = ["keyspace", "consistency", "timeout", "report"];
 
-/// How long a request may take that does not say it.
+/// The default request timeout.
 const USUAL_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What a request says of the keys that it is about.
+/// A request's parsed query parameters.
 #[derive(Debug)]
 pub(super) struct Query {
     pub(super) keyspace: String,
     pub(super) level: Option<Level>,
     pub(super) timeout: Duration,
-    /// Whether the answer tells who said what.
+    /// Whether the response includes the consistency report.
     pub(super) wants_report: bool,
-    /// What only some requests understand.
+    /// Endpoint-specific parameters.
     more: BTreeMap<String, Bytes>,
 }
 
 impl Query {
-    /// Reads what stands behind the path; `more` are the names that this request understands beside the common ones.
+    /// Parses the query string. `more` lists the parameters accepted in addition to the common ones.
     pub(super) fn of(uri: &Uri, more: &[&str]) -> Result<Self, Problem> {
         let mut said: BTreeMap<String, Bytes> = BTreeMap::new();
         for part in uri.query().unwrap_or_default().split('&').filter(|part| !part.is_empty()) {
@@ -67,18 +67,18 @@ impl Query {
         Ok(Self { keyspace, level, timeout, wants_report, more: said })
     }
 
-    /// Something that only some requests understand.
+    /// An endpoint-specific parameter; empty if absent.
     pub(super) fn bytes(&self, name: &str) -> Bytes {
         self.more.get(name).cloned().unwrap_or_default()
     }
 
-    /// The same as text; `None` when it is not said.
+    /// An endpoint-specific parameter as text; `None` if absent.
     pub(super) fn text(&self, name: &str) -> Result<Option<String>, Problem> {
         let text = self.more.get(name).map(|said| String::from_utf8(said.to_vec()));
         text.transpose().map_err(|_| Problem::bad_request(format!("`{name}` is no text")))
     }
 
-    /// Whether it says something, with a value or without.
+    /// Whether a parameter is present, with or without a value.
     pub(super) fn has(&self, name: &str) -> bool {
         self.more.contains_key(name)
     }
@@ -89,39 +89,39 @@ impl Query {
         number.map(Some).ok_or_else(|| Problem::bad_request(format!("`{name}` is no number")))
     }
 
-    /// A client for these keys. What a browser has seen before is for its own headers to say.
+    /// A client for the keyspace. It has no session: HTTP clients state what they have seen in their own headers.
     pub(super) fn client(&self, served: &Served) -> Client<RealClusterWorld> {
         Client::within(&served.node).in_keyspace(&self.keyspace).without_session()
     }
 }
 
-/// The bytes behind `before` in a path.
+/// The decoded part of the path after the prefix `before`.
 pub(super) fn rest_of_path(uri: &Uri, before: &str) -> Bytes {
     let rest = uri.path().strip_prefix(before).unwrap_or_default();
     percent_decode(rest.as_bytes()).collect::<Vec<u8>>().into()
 }
 
-/// Bytes as a part of a path.
+/// Percent-encodes bytes as a path segment.
 pub(super) fn part_of_path(bytes: &[u8]) -> PercentEncode<'_> {
     const ESCAPED: AsciiSet = NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     percent_encode(bytes, &ESCAPED)
 }
 
-/// A version as HTTP writes it.
+/// A version as an ETag.
 pub(super) fn etag(version: Stamp) -> String {
     format!("\"{version}\"")
 }
 
-/// What must hold for a change.
+/// The precondition of a write.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Precondition {
-    /// There is any value.
+    /// The key has a value.
     Present,
-    /// What the cluster itself can check.
+    /// A condition that the cluster checks itself.
     Of(Condition),
 }
 
-/// What `If-Match` and `If-None-Match` demand of a change.
+/// Parses a write's `If-Match` and `If-None-Match` headers.
 pub(super) fn precondition(headers: &HeaderMap) -> Result<Option<Precondition>, Problem> {
     let both = (single(headers, IF_MATCH)?, single(headers, IF_NONE_MATCH)?);
     match both {
@@ -134,14 +134,14 @@ pub(super) fn precondition(headers: &HeaderMap) -> Result<Option<Precondition>, 
     }
 }
 
-/// Whether a reader has this version already.
+/// Whether `If-None-Match` names this version.
 pub(super) fn is_known(headers: &HeaderMap, present: Stamp) -> Result<bool, Problem> {
     let tags = single(headers, IF_NONE_MATCH)?.unwrap_or_default();
     let present = etag(present);
     Ok(tags.split(',').map(|tag| tag.trim().trim_start_matches("W/")).any(|tag| tag == "*" || tag == present))
 }
 
-/// A header that may be there once.
+/// A header that may occur at most once.
 pub(super) fn single(headers: &HeaderMap, name: HeaderName) -> Result<Option<&str>, Problem> {
     let mut values = headers.get_all(&name).iter();
     let (first, second) = (values.next(), values.next());
