@@ -25,9 +25,12 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[command(
     name = "cargo replay",
     max_term_width = 100,
-    after_help = "Examples:\n  cargo replay a-cut-off-minority-refuses --seed 42\n  cargo replay swarm --seed 17\n\n`cargo storm` is \
-    the whole laboratory: cargo storm list, cargo storm run NAME --out DIR, cargo storm fuzz.\n\nExit codes: 0 it holds; 1 it does \
-    not, or too little happened; 2 bad input or usage; 4 undecided."
+    after_help = "Examples:\n  \
+    cargo replay a-cut-off-minority-refuses --seed 42\n  \
+    cargo replay swarm --seed 17\n\n\
+    `cargo storm` is the full simulator: cargo storm list, cargo storm run NAME --out DIR, cargo storm fuzz.\n\n\
+    Exit codes: 0 all checks passed; 1 a check failed, or too little happened to prove anything; 2 invalid input or \
+    usage; 4 undecided."
 )]
 struct Arguments {
     /// A file, a library scenario, or `swarm` to generate a scenario from the seed.

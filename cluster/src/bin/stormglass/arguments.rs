@@ -33,10 +33,13 @@ pub(crate) fn usual_node() -> String {
     name = "stormglass",
     version,
     max_term_width = 100,
-    after_help = "Exit codes: 0 done; 1 a check failed, the key \
-    has no value, or the node cannot write; 2 bad input or usage; 3 the environment failed (disk full, port taken, no node there); 4 unknown \
-    whether it happened: read to find out.\n\nSTORMGLASS_NODE=HOST:PORT names the node to ask for every command with --node; \
-    a flag wins."
+    after_help = "Exit codes: 0 success; 1 a check failed, the key has no value, or the node cannot write; 2 invalid input or usage; 3 \
+    environment failure (disk full, port in use, node unreachable); 4 outcome unknown: read to find out.\n\n\
+    STORMGLASS_NODE=HOST:PORT sets the default for --node in every command.\n\n\
+    Examples:\n  \
+    stormglass serve --config n1.yaml\n  \
+    stormglass put user1 Ada\n  \
+    stormglass get user1"
 )]
 pub(crate) struct Arguments {
     /// Print JSON, one value per line.
@@ -60,22 +63,38 @@ pub(crate) enum Command {
     Scan(Scan),
     /// Read, write, patch and query JSON documents.
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create users --kind document\n  \
+        stormglass document put ada '{\"name\": \"Ada\"}' --keyspace users")]
     Document(crate::documents::Document),
     /// Read and write timestamped cells in wide-column keyspaces.
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create metrics --kind wide --family readings\n  \
+        stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics")]
     Cell(crate::cells::CellCommand),
     /// Show a node's state and counters; the exit code says whether it can write.
+    #[command(
+        after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot; 3 it does not respond.\n\n\
+        Example:\n  \
+        stormglass status --node 10.0.0.7:7101"
+    )]
     Status(Health),
     /// Check whether a node can write; the exit code is the answer.
     Health(Health),
     /// Initialize a cluster, show its status and change its membership.
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass cluster init n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103\n  \
+        stormglass cluster status")]
     Cluster(Cluster),
     /// Read and change the cluster metadata.
     #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass metadata get member/")]
     Metadata(Metadata),
     /// Create, alter, drop and list keyspaces.
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  stormglass keyspace create users --kind document\n  stormglass keyspace list")]
     Keyspace(Keyspace),
     /// Run anti-entropy repair now, or show the results of the last repair.
     Repair(crate::repairing::Repair),
@@ -89,9 +108,11 @@ pub(crate) enum Command {
     System(crate::console::tables::System),
     /// Show how keys are placed on the ring.
     #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass ring explain user1")]
     Ring(Ring),
     /// Dump on-disk files and locate corruption. Read-only; safe while the node is running.
     #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass inspect tree ./data")]
     Inspect(Inspect),
     /// Check a whole data directory for corruption.
     Verify(Verify),
@@ -101,6 +122,7 @@ pub(crate) enum Command {
     #[command(visible_alias = "stats")]
     Statistics(Statistics),
     /// Flush all data that is only in the write-ahead log to a table.
+    #[command(after_help = "Example:\n  stormglass flush --data ./data")]
     Flush(Maintain),
     /// Compact everything into the last level, dropping old versions and tombstones.
     Compact(crate::operator_maintenance::Compact),
@@ -120,21 +142,32 @@ pub(crate) enum Command {
     Bench(Bench),
     /// Measure the database's behavior on this machine. Each experiment's --help says what it shows.
     #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass experiment filters --keys 100000")]
     Experiment(crate::experiment::Experiment),
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "A node.yaml:\n\n  node: n1\n  data: ./data/n1\n  nodes:                  # who found the cluster, once, when all are \
-    there\n    n1: 127.0.0.1:7101\n    n2: 127.0.0.1:7102\n    n3: 127.0.0.1:7103\n  replication: 3          # replicas of each \
-    key\n  partitions: 64          # a power of two; for ever\n  durability: always      # always | interval 10ms | none\n  \
-    wal_segment_bytes: 67108864  # the log goes on in a new file at about this length\n  max_clock_offset: 500ms # newer \
-    versions from further in the future are refused\n  request_timeout: 1s\n\nor, for a node that is told whose it is (`stormglass \
-    cluster init`, `stormglass cluster add`), instead of nodes:\n\n  listen: 127.0.0.1:7101\n\nThe log goes to standard error: time, level \
-    (INFO, WARN, ERROR) and reason in each line; JSON with --json.\n\nSIGTERM and SIGINT let the requests that have begun end, \
-    for at most request_timeout, and close the data. A second one stops at once (exit code 4): the next start recovers. SIGHUP \
-    changes nothing."
-)]
+#[command(after_help = "A node.yaml:\n\n  \
+    node: n1\n  \
+    data: ./data/n1\n  \
+    nodes:                  # initial members; the cluster forms once all are up\n    \
+    n1: 127.0.0.1:7101\n    \
+    n2: 127.0.0.1:7102\n    \
+    n3: 127.0.0.1:7103\n  \
+    replication: 3          # replicas of each key\n  \
+    partitions: 64          # a power of two; cannot be changed later\n  \
+    durability: always      # always | interval 10ms | none\n  \
+    wal_segment_bytes: 67108864  # approximate size of a WAL segment\n  \
+    max_clock_offset: 500ms # timestamps further in the future are rejected\n  \
+    request_timeout: 1s\n\n\
+    For a node that joins through `stormglass cluster init` or `stormglass cluster add`, replace `nodes` with:\n\n  \
+    listen: 127.0.0.1:7101\n\n\
+    The log goes to standard error. Each line has a time, a level (INFO, WARN, ERROR) and a message; with --json it is \
+    JSON.\n\n\
+    On SIGTERM or SIGINT, the node waits up to request_timeout for in-flight requests and closes its data. A second \
+    signal stops it at once (exit code 4), and the next start recovers. SIGHUP is ignored.\n\n\
+    Example:\n  \
+    stormglass serve --config n1.yaml --http 127.0.0.1:8101")]
 pub(crate) struct Serve {
     /// The node's configuration file.
     #[arg(long, value_name = "FILE")]
@@ -185,12 +218,12 @@ pub(crate) struct Target {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass get user1\n  stormglass get portrait > portrait.png   # exactly the bytes that were \
-    put\n  stormglass get --key-base64 /wE= --json\n\nOn a terminal the value ends with a line end, and control characters are \
-    escaped. With --json, a value that is not UTF-8 text has a field value_base64, and a key key_base64: read these where they \
-    are, and value and key where they are not."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass get user1\n  \
+    stormglass get portrait > portrait.png   # the exact bytes that were stored\n  \
+    stormglass get --key-base64 /wE= --json\n\n\
+    On a terminal, control characters are escaped and a newline is added. With --json, a value or key that is not UTF-8 \
+    also has a value_base64 or key_base64 field; use that field when it is present.")]
 pub(crate) struct Get {
     /// The key.
     #[arg(allow_negative_numbers = true)]
@@ -229,6 +262,9 @@ pub(crate) struct Put {
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass delete user1\n  \
+    stormglass delete leader --keyspace locks --if-value n1")]
 pub(crate) struct Delete {
     /// The key.
     #[arg(allow_negative_numbers = true)]
@@ -243,13 +279,15 @@ pub(crate) struct Delete {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass scan --prefix user/ --limit 10\n  stormglass scan --from b --until d --data \
-    ./data\n  stormglass scan --reverse --limit 1 --data ./data   # the last key\n  stormglass scan --all --json > rows.json\n\nOne row a line: key, tab, \
-    value; a line end within a row is shown as \\n. With --json, what is not UTF-8 text has a field key_base64 or value_base64: \
-    read these where they are. When the limit was reached and there is more, standard error says where to go on: with --json \
-    as {\"more\": true, \"from\": KEY}, or \"until\" with --reverse."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass scan --prefix user/ --limit 10\n  \
+    stormglass scan --from b --until d --data ./data\n  \
+    stormglass scan --reverse --limit 1 --data ./data   # the last key\n  \
+    stormglass scan --all --json > rows.json\n\n\
+    Each line is one row: key, tab, value. A newline within a row is shown as \\n. With --json, a key or value that is \
+    not UTF-8 also has a key_base64 or value_base64 field; use that field when it is present. If rows remain at the \
+    limit, the resume key is printed to standard error: with --json as {\"more\": true, \"from\": KEY}, or \"until\" with \
+    --reverse.")]
 pub(crate) struct Scan {
     /// Start key, inclusive.
     #[arg(long, value_name = "KEY", default_value = "", allow_negative_numbers = true)]
@@ -275,10 +313,11 @@ pub(crate) struct Scan {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit codes: 0 the node can write at the default level; 1 it cannot, and the reason is said: its engine has stopped \
-    after an I/O error, its disk is full, too few replicas can be reached for a quorum; 3 no node answers.\n\nExamples:\n  \
-    stormglass health --node 10.0.0.7:7101 || page-somebody\n  stormglass health --json    # {\"can_write\": false, \
-    \"reason\": \"...\", ...}"
+    after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot, and the reason is printed (its engine \
+    stopped after an I/O error, its disk is full, or it cannot reach a quorum); 3 it does not respond.\n\n\
+    Examples:\n  \
+    stormglass health --node 10.0.0.7:7101 || page-somebody\n  \
+    stormglass health --json    # {\"can_write\": false, \"reason\": \"...\", ...}"
 )]
 pub(crate) struct Health {
     /// The node to connect to.
@@ -296,12 +335,12 @@ pub(crate) enum Ring {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass ring explain user1 --node 10.0.0.7:7101\n  stormglass ring explain user1 --config n1.yaml\n\n\
-    A node.yaml with `nodes:` is enough to know, and no node needs to run. The members of a cluster with `listen:` change: \
-    then the node of that file is asked, unless --node names another. Keyspaces with a replication of their own have more or fewer \
-    of these replicas."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass ring explain user1 --node 10.0.0.7:7101\n  \
+    stormglass ring explain user1 --config n1.yaml\n\n\
+    With --config, the node in that file is queried, unless --node names another. If it is down and the file has \
+    `nodes:`, the cluster's initial placement is shown. Keyspaces with their own replication factor use more or fewer of \
+    these replicas.")]
 pub(crate) struct Explain {
     /// The key.
     #[arg(allow_negative_numbers = true)]
@@ -318,14 +357,18 @@ pub(crate) struct Explain {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "On nodes:\n  stormglass bench --node 127.0.0.1:7101 --operations 10000 --acked acked.tsv\n  \
-    stormglass bench --node 127.0.0.1:7101 --verify acked.tsv\n  stormglass bench --time 30s --keys 1000 --reads 90\n\nOn a directory, without a server:\n  stormglass bench \
-    --data ./b --workload fill-random --keys 1000000\n  stormglass bench --data ./b --workload read-random --keys 1000000 \
-    --time 10s --threads 2\n  stormglass bench --data ./b --workload a --keys 1000000 --strategy tiered --memory \
-    64MiB\n\nWorkloads: fill-sequential, fill-random, overwrite, read-random, read-missing, seek, and the mixes of YCSB:\n  \
-    a half reads, half updates   b 95% reads      c reads only\n  d 95% reads of the newest    e 95% short scans   f half \
-    read-modify-writes\nWhat a workload reads is loaded first when it is not there. Values cannot be compressed unless \
-    --compressible says so.")]
+#[command(after_help = "Examples against nodes:\n  \
+    stormglass bench --node 127.0.0.1:7101 --operations 10000 --acked acked.tsv\n  \
+    stormglass bench --node 127.0.0.1:7101 --verify acked.tsv\n  \
+    stormglass bench --time 30s --keys 1000 --reads 90\n\n\
+    On a directory, without a server:\n  \
+    stormglass bench --data ./b --workload fill-random --keys 1000000\n  \
+    stormglass bench --data ./b --workload read-random --keys 1000000 --time 10s --threads 2\n  \
+    stormglass bench --data ./b --workload a --keys 1000000 --strategy tiered --memory 64MiB\n\n\
+    Workloads: fill-sequential, fill-random, overwrite, read-random, read-missing, seek, and the YCSB mixes:\n  \
+    a half reads, half updates   b 95% reads       c reads only\n  \
+    d 95% reads of the newest    e 95% short scans f half read-modify-writes\n\
+    A workload first loads its keys if they are missing. Values are incompressible unless --compressible is given.")]
 pub(crate) struct Bench {
     /// A node to connect to; repeat to spread the clients over several nodes [env: STORMGLASS_NODE] [default: 127.0.0.1:7101].
     #[arg(long, value_name = "HOST:PORT")]

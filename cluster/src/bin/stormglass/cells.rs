@@ -41,12 +41,12 @@ pub(crate) enum CellCommand {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass keyspace create metrics --kind wide --family readings:versions=100,age=7d\n  stormglass cell put \
-    station-7 readings:temperature 21.4 --keyspace metrics\n  stormglass cell put station-7 readings:temperature 20.9 --at \
-    2026-12-22T12:00:00Z --keyspace metrics\n\nA cell with the same row, column and time is replaced. TIME is a moment (2026-12-22T12:00:00Z), an \
-    age (5m: five minutes ago), or microseconds since 1970."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass keyspace create metrics --kind wide --family readings:versions=100,age=7d\n  \
+    stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics\n  \
+    stormglass cell put station-7 readings:temperature 20.9 --at 2026-12-22T12:00:00Z --keyspace metrics\n\n\
+    A cell with the same row, column and timestamp is replaced. TIME is a timestamp (2026-12-22T12:00:00Z), an age (5m \
+    means five minutes ago), or microseconds since 1970.")]
 pub(crate) struct PutCell {
     /// The row's key.
     #[arg(allow_negative_numbers = true)]
@@ -91,11 +91,12 @@ struct Wanted {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass cell get station-7 --keyspace metrics\n  stormglass cell get station-7 readings:temperature --latest 3 \
-    --keyspace metrics\n  stormglass cell get station-7 readings --since 1h --explain --keyspace metrics\n\nOne cell a line: column, time, value. Other \
-    families are not read.\n\nExit code 1: there are no such cells."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass cell get station-7 --keyspace metrics\n  \
+    stormglass cell get station-7 readings:temperature --latest 3 --keyspace metrics\n  \
+    stormglass cell get station-7 readings --since 1h --explain --keyspace metrics\n\n\
+    Each line is one cell: column, time, value. Other families are not read.\n\n\
+    Exit code 1: no cell matches.")]
 pub(crate) struct GetCells {
     /// The row's key.
     #[arg(allow_negative_numbers = true)]
@@ -110,12 +111,12 @@ pub(crate) struct GetCells {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass cell scan --prefix station- --column readings:temperature --latest 1 --keyspace metrics\n  stormglass cell \
-    scan --from 2026-12-21 --until 2026-12-22 --keyspace events\n  stormglass cell scan --reverse --limit 10 --keyspace events    # the last rows \
-    first\n\nOne cell a line: row, column, time, value. A keyspace made with --split has its rows in order, and reads only the partitions that a range is \
-    in; otherwise each node reads its part of it."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass cell scan --prefix station- --column readings:temperature --latest 1 --keyspace metrics\n  \
+    stormglass cell scan --from 2026-12-21 --until 2026-12-22 --keyspace events\n  \
+    stormglass cell scan --reverse --limit 10 --keyspace events    # the last rows first\n\n\
+    Each line is one cell: row, column, time, value. In a keyspace created with --split, a scan reads only the partitions \
+    that overlap its range; otherwise every node scans its part of the range.")]
 pub(crate) struct ScanCells {
     /// Start row, inclusive.
     #[arg(long, value_name = "ROW", default_value = "", allow_negative_numbers = true)]
@@ -139,12 +140,12 @@ pub(crate) struct ScanCells {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass cell delete station-7 --keyspace metrics                          # the row\n  stormglass cell delete \
-    station-7 readings --keyspace metrics                 # a family of it\n  stormglass cell delete station-7 readings:temperature --keyspace metrics     # a \
-    column\n  stormglass cell delete station-7 readings:temperature --at 2026-12-22T12:00:00Z --keyspace metrics\n\nWhat is written afterwards stays, also \
-    with an older time."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass cell delete station-7 --keyspace metrics                          # the row\n  \
+    stormglass cell delete station-7 readings --keyspace metrics                 # a family of it\n  \
+    stormglass cell delete station-7 readings:temperature --keyspace metrics     # a column\n  \
+    stormglass cell delete station-7 readings:temperature --at 2026-12-22T12:00:00Z --keyspace metrics\n\n\
+    Cells written after the delete are kept, even if they have an older timestamp.")]
 pub(crate) struct DeleteCells {
     /// The row's key.
     #[arg(allow_negative_numbers = true)]

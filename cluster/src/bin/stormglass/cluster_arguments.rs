@@ -29,54 +29,71 @@ pub(crate) struct Asked {
 pub(crate) enum Cluster {
     /// Initialize a cluster from nodes that do not belong to one yet.
     #[command(
-        after_help = "Start every node with a node.yaml that says who it is, where its data is and where it listens:\n\n  \
-        node: n1\n  data: ./data/n1\n  listen: 127.0.0.1:7101\n\nand then, once:\n\n  stormglass cluster init \
-        n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103\n\nA node accepts this once: a second cluster of the same nodes \
-        is refused. Nodes that come later are added with `stormglass cluster add`."
+        after_help = "First start every node with a node.yaml that gives its name, data directory and address:\n\n  \
+        node: n1\n  \
+        data: ./data/n1\n  \
+        listen: 127.0.0.1:7101\n\n\
+        Then run this command once. Nodes that already belong to a cluster reject it. Add later nodes with `stormglass \
+        cluster add`.\n\n\
+        Example:\n  \
+        stormglass cluster init n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103"
     )]
     Init(Init),
     /// Show the metadata leader, and each member's state and Raft log position.
+    #[command(after_help = "Example:\n  stormglass cluster status --node 10.0.0.1:7101")]
     Status(Asked),
     /// Add a node to the cluster. It holds no data until `stormglass cluster rebalance`.
     Add(Add),
     /// Move data until every node holds its share.
     Rebalance(Rebalance),
     /// Set a node's weight, so that it holds more or less data than the others.
-    #[command(
-        after_help = "Nothing moves before `stormglass cluster rebalance`, whose --plan shows what would.\n\nExample:\n  stormglass cluster weigh \
-        n4 200          # twice as much as a usual node"
-    )]
+    #[command(after_help = "No data moves until `stormglass cluster rebalance`; use its --plan for a preview.\n\n\
+        Example:\n  \
+        stormglass cluster weigh n4 200          # twice the default share")]
     Weigh(Weigh),
     /// Wait until the cluster automatically readmits a member that lost its disk.
+    #[command(after_help = "Example:\n  stormglass cluster readmit n3 --timeout 1m")]
     Readmit(OfNode),
     /// Stop waiting for a node's lost disk. DATA LOSS: writes held only by that disk are discarded.
     #[command(
-        after_help = "A rebuild or a move waits while too few replicas of a partition can be read, and `stormglass cluster status` names \
-        the node. Bring its disk back if you can. Otherwise this command lets those partitions go on with the rows that survive; all \
-        others are copied in full. The node must have a new disk, or be down.\n\nExample:\n  stormglass cluster accept-loss n3"
+        after_help = "A rebuild or a move waits while too few replicas of a partition are readable, and `stormglass cluster status` \
+        names the node that it is waiting for. Recover that node's disk if you can. Otherwise, this command lets those \
+        partitions continue with the surviving rows; all other partitions are copied in full. The node must have a new \
+        disk, or be down.\n\n\
+        Example:\n  \
+        stormglass cluster accept-loss n3"
     )]
     AcceptLoss(OfNode),
     /// Force a new metadata quorum from one surviving node after permanent quorum loss. May lose recent metadata changes.
     #[command(
-        after_help = "The metadata group changes nothing while most of its voters are away, and takes no lost disk back. If they will \
-        return, wait. If their disks are lost, ask a node that still has its own: it goes on as the group, takes the others back with \
-        new disks, and fills them with what is left. Changes of members and settings that only the lost ones had are gone.\n\n\
-        Of nodes that were restored from backups, the one with the latest metadata goes on with those that are there."
+        after_help = "Without a majority of its voters, the metadata group can neither commit changes nor readmit nodes with lost \
+        disks. If the voters will return, wait. If their disks are lost, run this against a node that still has its own. \
+        That node becomes the metadata group, readmits the others with new disks, and rebuilds them from the surviving \
+        data. Membership and setting changes that only the lost nodes had are discarded.\n\n\
+        If the nodes were restored from backups, the one with the latest metadata continues with those that are \
+        running.\n\n\
+        Example:\n  \
+        stormglass cluster recover --node 10.0.0.1:7101"
     )]
     Recover(Asked),
     /// Set the zone of a node that holds no data. Replicas are spread across zones.
     #[command(
-        after_help = "Nodes in one zone are likely to fail together. `eu/a` is the zone a of the data centre eu; `eu` is both. A zone decides \
-        where data lives, so it is said when a cluster is founded, when a node is added, or here, of a node that holds \
-        nothing.\n\nExample, for a node that holds data:\n  stormglass cluster drain n4           # and wait until it holds nothing\n  \
-        stormglass cluster zone n4 eu/b\n  stormglass cluster drain n4 --abort\n  stormglass cluster rebalance"
+        after_help = "Nodes in one zone are likely to fail together. `eu/a` is zone a of data centre eu; `eu` alone names both. Zones \
+        determine data placement, so a zone can be set only when the cluster is initialized, when a node is added, or \
+        with this command while the node holds no data.\n\n\
+        Example, for a node that holds data:\n  \
+        stormglass cluster drain n4           # and wait until it holds nothing\n  \
+        stormglass cluster zone n4 eu/b\n  \
+        stormglass cluster drain n4 --abort\n  \
+        stormglass cluster rebalance"
     )]
     Zone(Zone),
     /// Change a member's address.
     #[command(
-        after_help = "A member that comes back at another address says so itself, if the cluster knew it where it listened. Behind a \
-        mapped port, or under a name that means another machine now, it needs this command.\n\nExample:\n  stormglass cluster move n3 \
-        10.0.0.9:7101 --node 10.0.0.1:7101"
+        after_help = "A member that restarts at a new address announces it automatically if its registered address was its listen \
+        address. Use this command if it is behind a mapped port, or if its host name now refers to another machine.\n\n\
+        Example:\n  \
+        stormglass cluster move n3 10.0.0.9:7101 --node 10.0.0.1:7101"
     )]
     Move(Move),
     /// Drain a node: it stops voting, receives no new partitions, and its data moves to other nodes.
@@ -86,20 +103,27 @@ pub(crate) enum Cluster {
     )]
     Drain(Drain),
     /// Remove a drained node. If it is down, rows that it has not handed over are lost.
+    #[command(after_help = "Examples:\n  \
+        stormglass cluster drain n3\n  \
+        stormglass cluster rebalance           # waits until the data has moved\n  \
+        stormglass cluster remove n3")]
     Remove(OfNode),
     /// Replace a node, which may be down, with a new one.
     Replace(Replace),
     /// Change the replication factor of the default keyspace, and of keyspaces created later.
     #[command(
-        after_help = "Clients go on meanwhile. The command waits for the data to be copied; if it is interrupted, the cluster goes on by \
-        itself. Existing keyspaces change with `stormglass keyspace alter NAME --replication N`.\n\nExample:\n  stormglass cluster \
-        replication 3\n\nExit code 1: data movement is paused, or another factor was set meanwhile."
+        after_help = "The cluster keeps serving. The command waits for the data to be copied; if it is interrupted, the change \
+        continues in the background. For existing keyspaces, use `stormglass keyspace alter NAME --replication N`.\n\n\
+        Example:\n  \
+        stormglass cluster replication 3\n\n\
+        Exit code 1: data movement is paused, or another factor was set meanwhile."
     )]
     Replication(Replication),
     /// Raise the cluster version once every node runs this build. Older builds cannot rejoin afterwards.
     #[command(after_help = "Example:\n  stormglass cluster upgrade\n\nExit code 1: some node runs an older build.")]
     Upgrade(Asked),
     /// Transfer metadata leadership to another voter, for example before a restart.
+    #[command(after_help = "Example:\n  stormglass cluster transfer-leader n2")]
     TransferLeader(OfNode),
     /// Back up all nodes while they are running, each to its own machine.
     Backup(BackupCluster),
@@ -109,11 +133,14 @@ pub(crate) enum Cluster {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Each node writes into a folder of its own: `backups/n1` beside its data directory, or below the folder that `stormglass \
-    serve --backups` names, which is better on another disk. A backup copies only the tables that are new since the last one, and has \
-    the members, keyspaces and settings, too. All that was acknowledged before the command is in it.\n\nExamples:\n  stormglass cluster \
-    backup --node 10.0.0.1:7101\n  stormglass backups --verify data/backups/n1      # on the machine of n1\n\nExit code 1: the backup is \
-    incomplete, and is marked so; 3: a node does not answer or is not the expected member, and nothing was begun."
+    after_help = "Each node writes to its own folder: `backups/n1` next to its data directory, or under the folder given to `stormglass \
+    serve --backups`, which should be on another disk. A backup copies only the tables that are new since the last one. \
+    It includes the members, keyspaces and settings, and every write acknowledged before the command.\n\n\
+    Examples:\n  \
+    stormglass cluster backup --node 10.0.0.1:7101\n  \
+    stormglass backups --verify data/backups/n1      # on the machine of n1\n\n\
+    Exit code 1: the backup is incomplete, and is marked as such; 3: a node is unreachable or is not the expected member, \
+    and no backup was started."
 )]
 pub(crate) struct BackupCluster {
     /// Leave out a node that is down. The output names the write levels that the backup still covers.
@@ -181,12 +208,12 @@ fn parse_zone_name(name: &str) -> Result<String, String> {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example, with `node: n4` and `listen: 10.0.0.4:7101` in n4.yaml:\n  stormglass serve --config n4.yaml &\n  \
-    stormglass cluster add n4 10.0.0.4:7101\n\nThe node must run, under this name, and belong to no other cluster: this is asked \
-    first, and nothing is changed when it is not so. Exit code 2: another node answers there, or one of another cluster; 3: no node \
-    does."
-)]
+#[command(after_help = "Example, with `node: n4` and `listen: 10.0.0.4:7101` in n4.yaml:\n  \
+    stormglass serve --config n4.yaml &\n  \
+    stormglass cluster add n4 10.0.0.4:7101\n\n\
+    The node must be running under this name, and must not belong to another cluster. The command checks this before it \
+    changes anything. Exit code 2: a different node, or a node of another cluster, is at that address; 3: no node \
+    responds.")]
 pub(crate) struct Add {
     /// The new node's name.
     #[arg(value_name = "NODE")]
@@ -206,11 +233,15 @@ pub(crate) struct Add {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "After `stormglass cluster add` a node holds nothing. This command moves as little as can be, a few partitions at a \
-    time: a node is filled with them while the others go on serving, and takes over when it has all of them. It shows how far it is, and \
-    may be interrupted: the cluster goes on by itself, whoever stops meanwhile.\n\nExamples:\n  stormglass cluster rebalance --plan    # \
-    what would move\n  stormglass cluster rebalance           # move it\n  stormglass cluster rebalance --pause   # begin nothing new; \
-    without an option, it goes on\n\nExit code 1: somebody has paused it."
+    after_help = "A node holds no data after `stormglass cluster add`. This command moves as little data as possible, a few partitions \
+    at a time. The current replicas keep serving while a partition is streamed, and the new replica takes over once it \
+    has all of it. The command shows progress and is safe to interrupt: the rebalance continues in the background, even \
+    if nodes restart.\n\n\
+    Examples:\n  \
+    stormglass cluster rebalance --plan    # show what would move\n  \
+    stormglass cluster rebalance           # start or resume\n  \
+    stormglass cluster rebalance --pause   # start no new moves\n\n\
+    Exit code 1: the rebalance was paused."
 )]
 pub(crate) struct Rebalance {
     /// Only show what would move.
@@ -231,10 +262,12 @@ pub(crate) struct Rebalance {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Adds the new node, moves to it what the other one holds, and removes that. The rows come from the other replicas: the old \
-    node need not run. Interrupted, the cluster goes on by itself; the same command shows the rest, and removes the old node in the \
-    end.\n\nExample, with `node: n6` and `listen: 10.0.0.6:7101` in n6.yaml:\n  stormglass serve --config n6.yaml &\n  stormglass \
-    cluster replace n2 n6 10.0.0.6:7101"
+    after_help = "Adds the new node, moves the old node's partitions to it, and removes the old node. The data is streamed from the \
+    other replicas, so the old node may be down. If the command is interrupted, the data keeps moving; repeat it to \
+    follow the progress and remove the old node.\n\n\
+    Example, with `node: n6` and `listen: 10.0.0.6:7101` in n6.yaml:\n  \
+    stormglass serve --config n6.yaml &\n  \
+    stormglass cluster replace n2 n6 10.0.0.6:7101"
 )]
 pub(crate) struct Replace {
     /// The node to remove.
@@ -322,12 +355,15 @@ pub(crate) struct Drain {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Metadata {
     /// Print the cluster metadata, including all committed changes.
+    #[command(after_help = "Examples:\n  stormglass metadata get member/\n  stormglass metadata get setting/ --stale")]
     Get(GetMetadata),
     /// Change a cluster-wide setting.
     Set(Set),
     /// Print past metadata changes with their time and epoch.
+    #[command(after_help = "Example:\n  stormglass metadata history --after 20")]
     History(History),
     /// Print metadata changes as they happen, until interrupted.
+    #[command(after_help = "Example:\n  stormglass metadata watch --json")]
     Watch(History),
 }
 
@@ -344,8 +380,10 @@ pub(crate) struct GetMetadata {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  stormglass metadata set motd 'back at noon'\n  stormglass metadata set owner me \
-    --if-absent              # a lock, of those who agree on its name\n  stormglass metadata set owner --if-value me")]
+#[command(after_help = "Examples:\n  \
+    stormglass metadata set motd 'back at noon'\n  \
+    stormglass metadata set owner me --if-absent   # take an advisory lock\n  \
+    stormglass metadata set owner --if-value me    # release it")]
 pub(crate) struct Set {
     /// The setting's name.
     pub(crate) name: String,
@@ -374,10 +412,19 @@ pub(crate) struct History {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Keyspace {
     /// Create a keyspace: a separate namespace for keys.
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create sessions --read one --write all\n  \
+        stormglass keyspace create locks --conflict linearizable\n  \
+        stormglass keyspace create users --kind document\n  \
+        stormglass keyspace create metrics --kind wide --family readings:versions=3")]
     Create(OfKeyspace),
     /// Change a keyspace's settings. Omitted options keep their values.
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace alter sessions --read quorum --write quorum\n  \
+        stormglass keyspace alter users --replication 3")]
     Alter(OfKeyspace),
     /// Drop a keyspace and all its keys. Reusing its name requires all nodes to be up.
+    #[command(after_help = "Example:\n  stormglass keyspace drop sessions")]
     Drop(Named),
     /// Delete all keys of a keyspace, and keep its settings, indexes and schema.
     #[command(
@@ -386,15 +433,22 @@ pub(crate) enum Keyspace {
     )]
     Truncate(Named),
     /// List the keyspaces.
+    #[command(after_help = "Example:\n  stormglass keyspace list")]
     List(Asked),
     /// Create, drop and list secondary indexes on documents.
     #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass keyspace index create people by-city --on address.city")]
     Index(Indexes),
     /// Change the structure of documents while clients read and write them.
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace migration begin people '[{\"wrap\": {\"at\": \"phones\"}}]'\n  \
+        stormglass keyspace migration status people\n  \
+        stormglass keyspace migration close people")]
     Migration(Migrations),
     /// Validate documents against a JSON Schema.
     #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass keyspace schema set people person.json --refuse")]
     Schema(Schemas),
 }
 

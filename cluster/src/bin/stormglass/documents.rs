@@ -26,24 +26,29 @@ use crate::{client_commands, conditions};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Document {
     /// Read a document exactly as it was written.
+    #[command(after_help = "Example:\n  stormglass document get ada --keyspace users")]
     Get(Get),
     /// Store a document under a key, replacing any existing one.
+    #[command(after_help = "Examples:\n  \
+        stormglass document put ada '{\"name\": \"Ada\"}' --keyspace users\n  \
+        stormglass document put ada --file ada.json --keyspace users --if-absent")]
     Put(Put),
     /// Change part of a document atomically, even with concurrent writers.
     Patch(PatchDocument),
     /// Delete a document.
+    #[command(after_help = "Example:\n  stormglass document delete ada --keyspace users")]
     Delete(Delete),
     /// Find documents by a field's value, using an index.
     Query(QueryDocuments),
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass document patch ada --merge '{\"city\": \"London\", \"fax\": null}' --keyspace users\n  stormglass \
-    document patch ada '[{\"op\": \"add\", \"path\": \"/tags/-\", \"value\": \"new\"}]' --keyspace users\n\nOperations (JSON Patch, RFC 6902) are add, \
-    remove, replace, move, copy and test; all of them are made, or none. --merge (RFC 7396) sets what it names, and removes what it calls null.\n\nExit \
-    codes: 1 the patch does not fit the document, which is as it was; 2 it makes no sense; 4 unknown whether it was applied."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass document patch ada --merge '{\"city\": \"London\", \"fax\": null}' --keyspace users\n  \
+    stormglass document patch ada '[{\"op\": \"add\", \"path\": \"/tags/-\", \"value\": \"new\"}]' --keyspace users\n\n\
+    The operations (JSON Patch, RFC 6902) are add, remove, replace, move, copy and test; either all are applied or none. \
+    --merge (RFC 7396) sets the given fields, and removes those that are null.\n\n\
+    Exit codes: 1 the patch does not apply, and the document is unchanged; 2 the patch is malformed; 4 outcome unknown.")]
 pub(crate) struct PatchDocument {
     /// The document's key.
     #[arg(allow_negative_numbers = true)]

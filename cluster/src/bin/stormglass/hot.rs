@@ -43,9 +43,12 @@ const COUNTED_LEAST: u64 = 100;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Each node counts one in sixteen requests of its clients, for one to two minutes; scans are not counted. The nodes that hold \
-    a key do the work for it, whichever node clients ask. Of a wide keyspace rows are counted.\n\nExamples:\n  stormglass hot\n  stormglass hot --json | jq \
-    .keys\n  stormglass hot --svg hot.svg      # requests of each partition, as a picture"
+    after_help = "Each node samples one in sixteen client requests over the last one to two minutes; scans are not counted. The load of \
+    a key falls on its replicas, whichever node coordinates the request. In a wide keyspace, rows are counted.\n\n\
+    Examples:\n  \
+    stormglass hot\n  \
+    stormglass hot --json | jq .keys\n  \
+    stormglass hot --svg hot.svg      # a chart of requests per partition"
 )]
 pub(crate) struct Hot {
     /// Write an SVG chart of each keyspace's partitions to this file.

@@ -31,17 +31,20 @@ pub(crate) enum Indexes {
     /// Create an index and wait until every node has built it. Reads and writes continue meanwhile.
     Create(Create),
     /// Drop an index.
+    #[command(after_help = "Example:\n  stormglass keyspace index drop people by-city")]
     Drop(OfIndex),
     /// List a keyspace's indexes with their write overhead and usage.
+    #[command(after_help = "Example:\n  stormglass keyspace index list people")]
     List(List),
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass keyspace index create people by-city --on address.city\n  stormglass keyspace index create people \
-    by-age --on age --range\n  stormglass keyspace index create people by-tag --on tags --each\n\nText, numbers, true, false and null have \
-    entries. Arrays have one for each element with --each; objects have none."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass keyspace index create people by-city --on address.city\n  \
+    stormglass keyspace index create people by-age --on age --range\n  \
+    stormglass keyspace index create people by-tag --on tags --each\n\n\
+    Strings, numbers, true, false and null are indexed. With --each, so is every element of an array. Objects are not \
+    indexed.")]
 pub(crate) struct Create {
     #[command(flatten)]
     of: OfIndex,

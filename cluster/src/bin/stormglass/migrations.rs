@@ -22,26 +22,33 @@ pub(crate) enum Migrations {
     /// Start a migration. Reads return the new structure at once, and documents are rewritten in the background.
     Begin(Begin),
     /// Show the progress of the open migration.
+    #[command(after_help = "Example:\n  stormglass keyspace migration status people")]
     Status(Named),
     /// Pause the backfill. Reads still return the new structure.
+    #[command(after_help = "Example:\n  stormglass keyspace migration pause people")]
     Pause(Named),
     /// Resume the backfill.
+    #[command(after_help = "Example:\n  stormglass keyspace migration resume people")]
     Resume(Named),
     /// Roll back to the old structure. Run it again to reapply the migration.
+    #[command(after_help = "Example:\n  stormglass keyspace migration undo people")]
     Undo(Named),
     /// Close a finished migration. Documents are then served as stored.
+    #[command(after_help = "Example:\n  stormglass keyspace migration close people")]
     Close(Named),
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass keyspace migration begin people '[{\"move\": {\"from\": \"town\", \"to\": \"address.city\"}}]'\n  stormglass keyspace \
-    migration begin people '[{\"move\": {\"from\": \"phone\", \"to\": \"phones\"}}, {\"wrap\": {\"at\": \"phones\"}}]'\n  stormglass keyspace migration \
-    begin people '[{\"split\": {\"at\": \"name\", \"by\": \" \", \"into\": [\"first\", \"last\"]}}]'\n\nThe changes are move, wrap and unwrap (\"x\" and \
-    [\"x\"]), split and join. Each can be undone. The paths of a step must not overlap, except that a wrap may follow a move to the \
-    same path. Clients that still write the old shape go on: it becomes the new one. An index on a value that \
-    changes must be dropped before, and made again when the step is closed."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass keyspace migration begin people '[{\"move\": {\"from\": \"town\", \"to\": \"address.city\"}}]'\n  \
+    stormglass keyspace migration begin people '[{\"move\": {\"from\": \"phone\", \"to\": \"phones\"}}, {\"wrap\": \
+    {\"at\": \"phones\"}}]'\n  \
+    stormglass keyspace migration begin people '[{\"split\": {\"at\": \"name\", \"by\": \" \", \"into\": [\"first\", \
+    \"last\"]}}]'\n\n\
+    The changes are move, wrap and unwrap (between \"x\" and [\"x\"]), split and join. Each is reversible. The paths in \
+    one migration must not overlap, except that a wrap may follow a move to the same path. Documents that clients still \
+    write in the old structure are converted. Drop any index on a changed field first, and recreate it after the \
+    migration is closed.")]
 pub(crate) struct Begin {
     /// A keyspace created with `--kind document`.
     keyspace: String,

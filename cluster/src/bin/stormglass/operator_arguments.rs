@@ -21,21 +21,22 @@ pub(crate) enum Inspect {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  stormglass inspect wal ./data\n  stormglass inspect wal \
-    ./data/wal-00000000000000000001.log\n\nA torn tail is what a crash leaves: opening sets it aside. CORRUPT means \
-    bytes that had been synced are damaged: opening refuses, and the exit code is 1.")]
+#[command(after_help = "Examples:\n  \
+    stormglass inspect wal ./data\n  \
+    stormglass inspect wal ./data/wal-00000000000000000001.log\n\n\
+    A torn tail is normal after a crash, and is set aside when the database opens. CORRUPT means that synced bytes are \
+    damaged: the database will not open, and the exit code is 1.")]
 pub(crate) struct Wal {
     /// A log segment, or a data directory for all of its segments.
     pub(crate) path: PathBuf,
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass inspect table ./data/table-00000000000000000007.sst\n  stormglass inspect \
-    table --keys ./data/table-00000000000000000007.sst | grep 'old version'\n\nRows stand in key order, the newest \
-    version of a key first. A table under another name is known by its footer. Damaged blocks are named by offset and \
-    length, the rows of the others are shown; the exit code is then 1."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass inspect table ./data/table-00000000000000000007.sst\n  \
+    stormglass inspect table --keys ./data/table-00000000000000000007.sst | grep 'old version'\n\n\
+    Rows are in key order, with the newest version of a key first. A renamed table is recognized by its footer. Corrupt \
+    blocks are reported by offset and length, the rows of other blocks are still shown, and the exit code is 1.")]
 pub(crate) struct TableDump {
     /// A table file from a data directory or a backup folder.
     pub(crate) path: PathBuf,
@@ -45,21 +46,23 @@ pub(crate) struct TableDump {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  stormglass inspect manifest ./data\n  stormglass inspect manifest \
-    ./data/manifest-00000000000000000003.log\n\nThe first edit says everything, the others what changed. A torn end is \
-    what a crash leaves; CORRUPT makes opening refuse, and the exit code 1.")]
+#[command(after_help = "Examples:\n  \
+    stormglass inspect manifest ./data\n  \
+    stormglass inspect manifest ./data/manifest-00000000000000000003.log\n\n\
+    The first edit has the full state, and later edits have the changes. A torn tail is normal after a crash. CORRUPT \
+    means that the database will not open, and the exit code is 1.")]
 pub(crate) struct ManifestDump {
     /// A manifest file, or a data directory for its current manifest.
     pub(crate) path: PathBuf,
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass inspect tree ./data\n  stormglass inspect tree ./data --tables\n  stormglass \
-    inspect tree ./data --count --strategy tiered,runs=6\n\nA read looks into at most one table of each run. What overlaps \
-    below is what merging the level would rewrite. Debt is how far the tree is from what the strategy wants: 0 when it \
-    is right."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass inspect tree ./data\n  \
+    stormglass inspect tree ./data --tables\n  \
+    stormglass inspect tree ./data --count --strategy tiered,runs=6\n\n\
+    A read accesses at most one table per run. The overlap with the level below is what compacting a level would rewrite. \
+    Debt is how far the tree is from the strategy's target shape; 0 means that no compaction is due.")]
 pub(crate) struct TreeDump {
     /// The data directory.
     pub(crate) path: PathBuf,
@@ -75,21 +78,22 @@ pub(crate) struct TreeDump {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass verify ./data\n  stormglass verify ./data --json | jq .report.problems\n\nReads every \
-    byte: manifest, tables (checksums, order, filters, counts, sums against the manifest), log; of a node, also its metadata \
-    database. Nothing is changed. Exit code 0: sound; 1: damaged, each place with file, offset, length and what to do."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass verify ./data\n  \
+    stormglass verify ./data --json | jq .report.problems\n\n\
+    Reads every byte of the manifest, the tables (checksums, order, filters, counts, totals against the manifest) and the \
+    WAL, and of a node's metadata database. Nothing is changed. Exit code 0: no corruption; 1: corruption, listed with \
+    file, offset, length and remedy.")]
 pub(crate) struct Verify {
     /// The data directory, which may be in use.
     pub(crate) directory: PathBuf,
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example:\n  stormglass checkpoint ./data ./copy && stormglass get k --data ./copy\n\nTables are linked, \
-    not copied: it takes no time and no room until the original has changed. For another disk, use backup."
-)]
+#[command(after_help = "Example:\n  \
+    stormglass checkpoint ./data ./copy && stormglass get k --data ./copy\n\n\
+    Tables are hard-linked, so a checkpoint is fast and takes almost no space until the original changes. To copy to \
+    another disk, use `stormglass backup`.")]
 pub(crate) struct Checkpoint {
     /// The data directory, which must not be in use.
     pub(crate) directory: PathBuf,
@@ -98,12 +102,14 @@ pub(crate) struct Checkpoint {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass backup ./data /mnt/backups\n  stormglass backups /mnt/backups\n  stormglass \
-    restore /mnt/backups ./restored\n\nA folder holds each table once, so the next backup copies only what is new. Every \
-    copied table is read back before the backup counts. Use one folder a database, and one a node.\n\nOf a node, the members \
-    and keyspaces of its cluster are in the backup, too. The node must not run: `stormglass cluster backup` has nodes do it while they serve."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass backup ./data /mnt/backups\n  \
+    stormglass backups /mnt/backups\n  \
+    stormglass restore /mnt/backups ./restored\n\n\
+    A backup folder stores each table once, so later backups copy only new tables. Every copied table is read back before \
+    the backup is committed. Use a separate folder for each database and each node.\n\n\
+    A node's backup includes its cluster's members and keyspaces. The node must be stopped; to back up running nodes, use \
+    `stormglass cluster backup`.")]
 pub(crate) struct Backup {
     /// The data directory, which must not be in use.
     pub(crate) directory: PathBuf,
@@ -128,12 +134,13 @@ pub(crate) struct Backups {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass restore /mnt/backups ./data\n  stormglass restore /mnt/backups ./data \
-    --backup 7\n\nEvery byte is checked on the way. A damaged backup is refused with file and offset (exit code 1), and \
-    nothing is left in the new directory.\n\nTo restore a cluster, stop all nodes, restore each, and start them: they go on \
-    together. A single node that is restored beside others is filled by them."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass restore /mnt/backups ./data\n  \
+    stormglass restore /mnt/backups ./data --backup 7\n\n\
+    Every byte is verified. A corrupt backup is rejected with the file and offset (exit code 1), and the new directory is \
+    left empty.\n\n\
+    To restore a cluster, stop all nodes, restore each one, and start them. A single node that is restored into a running \
+    cluster is rebuilt from the other replicas.")]
 pub(crate) struct Restore {
     /// The backup folder.
     pub(crate) backups: PathBuf,
@@ -148,11 +155,11 @@ pub(crate) struct Restore {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass explain user1 --data ./data\n  stormglass explain user1 --data ./data/n1 \
-    --partition 23   # ring explain tells the partition\n\nReads beside a running node. One line a source, in the order in \
-    which they were asked, with filters, blocks and bytes; then the reasons that cost most. Exit code 1: no value."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass explain user1 --data ./data\n  \
+    stormglass explain user1 --data ./data/n1 --partition 23   # see `ring explain` for the partition\n\n\
+    Safe while the node is running. Prints one line per memtable or table, in lookup order, with filters, blocks and \
+    bytes, followed by the main causes of the cost. Exit code 1: the key has no value.")]
 pub(crate) struct ExplainKey {
     /// The key.
     pub(crate) key: String,
@@ -170,11 +177,12 @@ pub(crate) struct ExplainKey {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass statistics --data ./data\n  stormglass statistics --data ./data --count\n\nReads \
-    beside a running node, whose own counters it cannot know: for rates and write amplification, see bench. With \
-    --count it reads every table and every key: then space amplification, cache and filters have numbers."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass statistics --data ./data\n  \
+    stormglass statistics --data ./data --count\n\n\
+    Safe while the node is running, but cannot see its in-memory counters; for throughput and write amplification, use \
+    `stormglass bench`. With --count, it reads every table and key, and also reports space amplification and cache and \
+    filter statistics.")]
 pub(crate) struct Statistics {
     /// The data directory.
     #[arg(long, value_name = "DIR")]

@@ -21,12 +21,12 @@ use crate::output::{Failed, is_unread, not_read, print, say};
 use crate::values::{context, context_text, object_of_key, row_text};
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass document query address.city --equals London --keyspace people\n  stormglass document query age --from 18 \
-    --until 65 --keyspace people\n  stormglass document query postcode --equals '\"10115\"' --keyspace people   # text, not a number\n\nA value that \
-    is JSON is taken for that (36, true, null, \"text\"), anything else for text. The index is made with `stormglass keyspace index create`; an index \
-    for ranges also gives its order."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass document query address.city --equals London --keyspace people\n  \
+    stormglass document query age --from 18 --until 65 --keyspace people\n  \
+    stormglass document query postcode --equals '\"10115\"' --keyspace people   # text, not a number\n\n\
+    A value that is valid JSON (36, true, null, \"text\") is parsed as JSON; anything else is a string. Create the index \
+    with `stormglass keyspace index create`. A range index returns results in order.")]
 pub(crate) struct QueryDocuments {
     /// The path of a field, or the name of an index.
     on: String,

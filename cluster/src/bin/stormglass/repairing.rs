@@ -29,11 +29,14 @@ const LOOK: Duration = Duration::from_millis(100);
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,
-    after_help = "Nodes compare and heal their replicas all the time, so slowly that clients do not notice, and nobody needs to ask. \
-    This command has them do it now, as fast as the disks allow: after a node was away for long, or before a backup. Only \
-    what differs is sent. It can be interrupted: the nodes go on.\n\nExamples:\n  stormglass repair\n  stormglass repair status\n  \
-    stormglass repair status --partitions\n\nExit code 0: all replicas hold the same; 1: that could not be proven for some, and why \
-    stands there."
+    after_help = "Nodes run anti-entropy repair continuously in the background, slowly enough not to affect clients. This command runs \
+    it now at full speed, for example after a long outage or before a backup. Only differences are sent. If the command \
+    is interrupted, the repair continues.\n\n\
+    Examples:\n  \
+    stormglass repair\n  \
+    stormglass repair status\n  \
+    stormglass repair status --partitions\n\n\
+    Exit code 0: all replicas are equal; 1: some could not be verified, and the reasons are printed."
 )]
 pub(crate) struct Repair {
     #[command(subcommand)]
@@ -49,6 +52,7 @@ enum RepairCommand {
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "Example:\n  stormglass repair status --partitions")]
 struct Status {
     /// List every partition.
     #[arg(long)]

@@ -21,17 +21,18 @@ pub(crate) enum Schemas {
     /// Validate future writes against a JSON Schema.
     Set(SetSchema),
     /// Show a keyspace's schema.
+    #[command(after_help = "Example:\n  stormglass keyspace schema show people")]
     Show(Named),
     /// Remove a keyspace's schema, so that any document is accepted.
+    #[command(after_help = "Example:\n  stormglass keyspace schema remove people")]
     Remove(Named),
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  stormglass keyspace schema set people person.json            # writers are warned\n  stormglass keyspace schema set people \
-    person.json --refuse   # what does not match is not written\n\nDocuments that are there already stay as they are. The drafts from 4 to 2020-12 are \
-    known; a schema refers to nothing outside of itself."
-)]
+#[command(after_help = "Examples:\n  \
+    stormglass keyspace schema set people person.json            # warn about invalid documents\n  \
+    stormglass keyspace schema set people person.json --refuse   # reject them\n\n\
+    Existing documents are not affected. JSON Schema drafts 4 to 2020-12 are supported, without external references.")]
 pub(crate) struct SetSchema {
     /// A keyspace created with `--kind document`.
     keyspace: String,

@@ -27,13 +27,19 @@ const OFF_MEDIAN_MOST: f64 = 0.05;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A config says what is written and how tables are merged; only `workload.keys` has no default:\n\n  \
-    name: the orders of a shop\n  workload: { keys: 100M, value_bytes: 1000, overwrites: 300M,\n              distribution: { zipf: \
-    0.99 }, deletes: 10%, expires: 7d, rate: 50k }\n  engine: { memtable: 64MiB, compactions: 2, strategy: { kind: leveled, \
-    fanout: 10 } }\n  disk: { rate: 200MB, burst: { every: 1h, for: 5m, times: 4 }, day: { times: 3 } }\n\nkind: leveled, tiered, lazy-leveled or \
-    fifo, with the fields that the engine's own strategies have. Tables are merged as the engine would, but hold no data: \
-    terabytes take seconds, and the same config gives the same answer.\n\nExit codes: 0 answered, or the model agrees; 1 it does \
-    not; 2 a bad config."
+    after_help = "A config describes the workload and the compaction settings. Only `workload.keys` is required:\n\n  \
+    name: the orders of a shop\n  \
+    workload: { keys: 100M, value_bytes: 1000, overwrites: 300M,\n              \
+    distribution: { zipf: 0.99 }, deletes: 10%, expires: 7d, rate: 50k }\n  \
+    engine: { memtable: 64MiB, compactions: 2, strategy: { kind: leveled, fanout: 10 } }\n  \
+    disk: { rate: 200MB, burst: { every: 1h, for: 5m, times: 4 }, day: { times: 3 } }\n\n\
+    `kind` is leveled, tiered, lazy-leveled or fifo, with the same fields as the engine's strategies. The model compacts \
+    tables as the engine would, but they hold no data, so terabytes take seconds. The same config gives the same \
+    result.\n\n\
+    Exit codes: 0 success, or the model agrees; 1 the model disagrees; 2 invalid config.\n\n\
+    Examples:\n  \
+    storm amplify sim/amplify/orders-of-a-shop.yaml --sweep\n  \
+    storm amplify --against engine"
 )]
 pub(crate) struct Amplify {
     /// The workload and compaction settings.

@@ -12,9 +12,11 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
     name = "storm",
     version,
     max_term_width = 100,
-    after_help = "Exit codes: 0 everything held; 1 an expectation \
-    failed, or too little happened to prove anything; 2 bad input or usage; 3 the environment failed; 4 undecided within the \
-    given bound.\n\nStart with:\n  storm list\n  storm run standard --seed 42"
+    after_help = "Exit codes: 0 all checks passed; 1 an expectation failed, or too little happened to prove anything; 2 invalid input \
+    or usage; 3 environment failure; 4 undecided within the given bound.\n\n\
+    Examples:\n  \
+    storm list\n  \
+    storm run standard --seed 42"
 )]
 pub(crate) struct Arguments {
     /// Print JSON.
@@ -57,6 +59,7 @@ pub(crate) enum Command {
     /// List the scenario library, one line each.
     List(List),
     /// Write a standalone HTML report on a run, a campaign, quorum trade-offs or amplification.
+    #[command(after_help = "Example:\n  storm report run standard --seed 42 --out out/run")]
     Report(crate::report::Report),
     /// Mutation testing: build known bugs into a copy of the source tree, and measure which of them are found.
     Museum(crate::museum::Museum),
@@ -66,12 +69,15 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The same scenario and seed give the same trace hash, on every machine, in debug and release. The \
-    verdict is `holds`, `fails`, `vacuous` (too little happened to prove anything) or `undecided`.\n\nWith --real each node is \
-    a `stormglass serve` behind a proxy that cuts and slows its links. Crashes kill processes; clocks, disks that lie and \
-    single lost frames are left out, and a scenario that is about nothing else is refused (exit code 2). The seed decides \
-    what is sent and what goes wrong, but not what the machine makes of it: two runs differ.\n\nExamples:\n  storm run \
-    a-cut-off-minority-refuses --seed 42\n  storm run a-cut-off-minority-refuses --real"
+    after_help = "The same scenario and seed give the same trace hash on every machine, in debug and release builds. The verdict is \
+    `holds`, `fails`, `vacuous` (too little happened to prove anything) or `undecided`.\n\n\
+    With --real, each node is a `stormglass serve` process behind a proxy that cuts and delays its links, and crashes \
+    kill processes. Clock faults, disk faults and the loss of single frames are omitted; a scenario with no other faults \
+    is rejected (exit code 2). The seed determines the requests and faults, but not their timing on the machine, so runs \
+    differ.\n\n\
+    Examples:\n  \
+    storm run a-cut-off-minority-refuses --seed 42\n  \
+    storm run a-cut-off-minority-refuses --real"
 )]
 pub(crate) struct Run {
     /// A file, a library scenario (see `storm list`), or `swarm` to generate a scenario from the seed.
@@ -101,11 +107,12 @@ pub(crate) struct Run {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm crashes --time 5m\n  storm crashes --seed 3 --state 1207\n\nA state is a distinct disk, \
-    counted once however many crashes lead to it. Unsynced names and bytes are each kept, lost, cut or torn: every \
-    combination while they are few, a sample drawn from the seed beyond."
-)]
+#[command(after_help = "Examples:\n  \
+    storm crashes --time 5m\n  \
+    storm crashes --seed 3 --state 1207\n\n\
+    A crash state is a distinct disk image, counted once however many crashes produce it. Each unsynced directory entry \
+    and write is kept, lost, truncated or torn. All combinations are tried if there are few; otherwise the seed selects a \
+    sample.")]
 pub(crate) struct Crashes {
     /// Time limit.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
@@ -146,6 +153,7 @@ pub(crate) enum Only {
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  storm list\n  storm list scenarios --json")]
 pub(crate) struct List {
     /// A directory of scenario files [default: scenarios/ if it exists, otherwise the built-in library].
     #[arg(value_name = "DIR")]

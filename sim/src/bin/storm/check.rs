@@ -25,42 +25,40 @@ use crate::{Failed, print, results};
 const PRINTED_MAX: usize = 24;
 
 #[derive(Debug, Args)]
-#[command(after_help = "\
-A history is one event a line, or a list of them: EDN as Jepsen writes it,
-  {:process 9, :type :invoke, :f :append, :key \"0\", :value \"x\"}
-or JSON,
-  {\"process\":3,\"type\":\"ok\",\"f\":\"write\",\"key\":\"k1\",\"value\":17,\"time_micros\":340}
-or Jepsen's history.txt, or the operations of Porcupine and of etcd's tests,
-  {\"ClientId\":0,\"Input\":{\"Op\":\"put\",\"Key\":\"a\",\"Value\":\"1\"},\"Call\":0,\"Output\":{},\"Return\":10}
-`:type` is invoke, then ok, fail (it did not happen) or info (unknown; an invocation without a completion is the same). \
-Each process has one call in flight; it is a number, or the name of a client. The nemesis and all other fields are ignored. \
-The key is in :key, or in the value, [k v], as Jepsen's independent keys are; without one there is one object. Every key is \
-judged alone. Files that were put together client by client are ordered by their times.
-
-Models, and what can be called:
-  register        read, write, delete
-  cas-register    and cas, with the value [old new]
-  multi-register  txn, with reads and writes of several keys: [[:read :x nil] [:write :y 1]]
-  kv              read (get), write (put), append, delete; values are texts, a read returns the whole of it
-  set             read (returns all elements), add, remove
-  counter         read, add (increment, decrement)
-  queue           enqueue, dequeue (returns nil when it was empty), drain
-  lock            acquire, release by the process that holds it
-  mutex           acquire, release by any process
-
-Exit codes: 0 linearizable; 1 not, or no call returned anything that could show it; 2 the history cannot be read; 4 undecided \
-within the memory and the time given.
-
-Examples:
-  storm check history.edn --model cas-register --initial 0
-  storm check history.jsonl --model register --out verdict
-  storm generate --model kv --operations 100000 --keys 100 | storm check - --model kv")]
+#[command(
+    after_help = "A history has one event per line, or is a list of events. It can be EDN as Jepsen writes it,\n  \
+    {:process 9, :type :invoke, :f :append, :key \"0\", :value \"x\"}\n\
+    or JSON,\n  \
+    {\"process\":3,\"type\":\"ok\",\"f\":\"write\",\"key\":\"k1\",\"value\":17,\"time_micros\":340}\n\
+    or Jepsen's history.txt, or the operations of Porcupine and of etcd's tests,\n  \
+    {\"ClientId\":0,\"Input\":{\"Op\":\"put\",\"Key\":\"a\",\"Value\":\"1\"},\"Call\":0,\"Output\":{},\"Return\":10}\n\
+    `:type` is invoke, followed by ok, fail (not applied) or info (outcome unknown, as for an invocation that never \
+    completes). A process is a number or a client name, and has one call in flight. The nemesis and all other fields are \
+    ignored. The key is in :key, or in the value as [k v], like Jepsen's independent keys; without keys there is one \
+    object. Each key is checked independently. Files concatenated client by client are sorted by time.\n\n\
+    Models and their operations:\n  \
+    register        read, write, delete\n  \
+    cas-register    also cas, with the value [old new]\n  \
+    multi-register  txn, with reads and writes of several keys: [[:read :x nil] [:write :y 1]]\n  \
+    kv              read (get), write (put), append, delete; values are strings, read in full\n  \
+    set             read (returns all elements), add, remove\n  \
+    counter         read, add (increment, decrement)\n  \
+    queue           enqueue, dequeue (returns nil if the queue is empty), drain\n  \
+    lock            acquire, release by the process that holds it\n  \
+    mutex           acquire, release by any process\n\n\
+    Exit codes: 0 linearizable; 1 not linearizable, or no call returned anything that could reveal a violation; 2 the \
+    history cannot be read; 4 undecided within the memory and time limits.\n\n\
+    Examples:\n  \
+    storm check history.edn --model cas-register --initial 0\n  \
+    storm check history.jsonl --model register --out verdict\n  \
+    storm generate --model kv --operations 100000 --keys 100 | storm check - --model kv"
+)]
 pub(crate) struct Check {
     /// The history file; `-` is standard input.
     #[arg(value_name = "HISTORY")]
     history: PathBuf,
     /// The data type to check against: register, cas-register, multi-register, kv, set, counter, queue, lock or mutex.
-    #[arg(long, value_enum, value_name = "MODEL")]
+    #[arg(long, value_enum, value_name = "MODEL", hide_possible_values = true)]
     model: ModelArgument,
     /// Where to find the key of each call.
     #[arg(long, value_enum, value_name = "WHERE", default_value = "auto")]

@@ -18,14 +18,15 @@ use crate::{Failed, print, progress};
 const TOLD_MAX: usize = 5;
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm consensus --seeds 1..20000\n  storm consensus --time 5m\n  storm consensus --explore\n\n\
-    A life is fifteen hundred events of five nodes: messages that come late, twice or never, networks in two parts, crashes, \
-    slow disks, proposals, reads, changes of members and of the leader. After each event the five properties of the Raft paper \
-    must hold; in the end there must be one leader, and equal logs. --explore goes to every state that three nodes can reach \
-    by a few such events, in any order.\n\n\
-    Exit codes: 0 all of it holds, 1 something does not."
-)]
+#[command(after_help = "Examples:\n  \
+    storm consensus --seeds 1..20000\n  \
+    storm consensus --time 5m\n  \
+    storm consensus --explore\n\n\
+    Each execution has 1,500 events on five nodes: delayed, duplicated and lost messages, network partitions, crashes, \
+    slow disks, proposals, reads, membership changes and leader changes. The five safety properties of the Raft paper \
+    must hold after every event, and the execution must end with one leader and equal logs. --explore visits every state \
+    that three nodes can reach with a few such events, in any order.\n\n\
+    Exit codes: 0 all properties hold; 1 one is violated.")]
 pub(crate) struct Consensus {
     /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1..2000")]

@@ -21,11 +21,11 @@ use crate::{Failed, print};
 const TOLD_MAX: usize = 5;
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm determinism swarm --seeds 1..1000\n  storm determinism scenarios/standard.yaml --seeds 1..50\n\n\
-    Prints one hash of all traces: it is the same on every machine, in debug and release. Exit code 1: some run was not \
-    the same run again; `storm diff` shows where two part."
-)]
+#[command(after_help = "Examples:\n  \
+    storm determinism swarm --seeds 1..1000\n  \
+    storm determinism scenarios/standard.yaml --seeds 1..50\n\n\
+    Prints one hash of all traces, which is the same on every machine, in debug and release builds. Exit code 1: a run \
+    was not reproducible; `storm diff` shows where two runs diverge.")]
 pub(crate) struct Determinism {
     /// Files or library scenarios, or `swarm` to generate a scenario from each seed [default: the whole library].
     #[arg(value_name = "SCENARIO.yaml")]

@@ -23,12 +23,12 @@ const AHEAD_MAX: usize = 4_096;
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm diff scenarios/standard.yaml --seed-b 2        one scenario, its own seed and seed 2\n  \
-    storm diff before.yaml after.yaml --seed 7           two scenarios, one seed\n  storm run x.yaml --trace > a.txt; \
-    storm diff a.txt b.txt\n\nA file that ends in .yaml is a scenario, any other a trace that `storm run --trace` printed; \
-    what is no event is passed over. Exit code 0: the same; 1: they part."
-)]
+#[command(after_help = "Examples:\n  \
+    storm diff scenarios/standard.yaml --seed-b 2        one scenario, its own seed and seed 2\n  \
+    storm diff before.yaml after.yaml --seed 7           two scenarios, one seed\n  \
+    storm run x.yaml --trace > a.txt; storm diff a.txt b.txt\n\n\
+    A file that ends in .yaml is a scenario. Any other file is a trace printed by `storm run --trace`; lines that are not \
+    events are ignored. Exit code 0: the runs are identical; 1: they diverge.")]
 pub(crate) struct Diff {
     /// A scenario or a trace.
     #[arg(value_name = "A")]

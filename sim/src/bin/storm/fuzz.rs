@@ -28,14 +28,16 @@ use crate::{Failed, named, print};
 const SEEDS_DEFAULT: (u64, u64) = (1, 20);
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm fuzz scenarios/*.yaml --seeds 1..50\n  storm fuzz --time 10m --out out/night\n  storm fuzz swarm --seeds 1..10000\n  storm \
-    fuzz --seeds 1..100000 --shard 3/16 --out out/3\n\nWith --out the directory gets results.jsonl (a line a run), junit.xml, and \
-    failures/: a scenario file for each cause, shrunk. A campaign that was interrupted goes on with the same command. Failures \
-    with the same signature are one cause. One run in twenty is made twice, and must give the same trace. The shards 1/N to N/N \
-    are the whole; see scenarios/campaigns for how a CI, Kubernetes or Slurm spreads them.\n\nEach failure is replayed with: \
-    storm run SCENARIO.yaml --seed N"
-)]
+#[command(after_help = "Examples:\n  \
+    storm fuzz scenarios/*.yaml --seeds 1..50\n  \
+    storm fuzz --time 10m --out out/night\n  \
+    storm fuzz swarm --seeds 1..10000\n  \
+    storm fuzz --seeds 1..100000 --shard 3/16 --out out/3\n\n\
+    With --out, the directory gets results.jsonl (one line per run), junit.xml, and failures/ with one shrunk scenario \
+    per cause. Repeat the command to resume an interrupted campaign. Failures with the same signature count as one cause. \
+    One run in twenty is repeated, and must give the same trace. Shards 1/N to N/N cover the whole campaign; see \
+    scenarios/campaigns for running them in CI, Kubernetes or Slurm.\n\n\
+    Replay a failure with: storm run SCENARIO.yaml --seed N")]
 pub(crate) struct Fuzz {
     /// Files or library scenarios, or `swarm` to generate a scenario from each seed [default: the whole library].
     #[arg(value_name = "SCENARIO.yaml")]

@@ -14,15 +14,15 @@ use crate::check::ModelArgument;
 use crate::{Failed, print};
 
 #[derive(Debug, Args)]
-#[command(after_help = "\
-The history is that of a real object with concurrent clients: each call takes effect at a random moment between its \
-invocation and its completion. Some calls fail, and some end as unknown (info); those take effect late, or never. The same \
-numbers give the same bytes, on every machine. With --illegal one answer is changed so that nothing explains it, in the \
-second half of the history.
-
-Examples:
-  storm generate --model register --operations 100000 --clients 8 --keys 100 --out history.edn
-  storm generate --model kv --operations 1000 --illegal | storm check - --model kv")]
+#[command(
+    after_help = "The history comes from a linearizable object with concurrent clients: each call takes effect at a random time between \
+    its invocation and its completion. Some calls fail. Some end with an unknown outcome (info), and take effect late or \
+    never. The same arguments give the same bytes on every machine. With --illegal, one result in the second half of the \
+    history is changed so that no order explains it.\n\n\
+    Examples:\n  \
+    storm generate --model register --operations 100000 --clients 8 --keys 100 --out history.edn\n  \
+    storm generate --model kv --operations 1000 --illegal | storm check - --model kv"
+)]
 pub(crate) struct Generate {
     /// The data type.
     #[arg(long, value_enum, value_name = "MODEL")]

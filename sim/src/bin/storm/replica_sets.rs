@@ -12,10 +12,12 @@ use crate::{print, progress};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A replica set is a few disks that hold the same rows. Here some of them are replaced, while clients write and read, disks \
-    are lost, and everything comes late: in every order that there is. No client may be told less than it has been promised. \
-    Then each rule is left out in turn, and a story must show why it is there.\n\n\
-    Exit codes: 0 all of it holds, and no rule is needless; 1 a promise is broken, or a rule is not needed."
+    after_help = "A replica set is a few disks that hold the same rows. The model replaces some of them while clients read and write, \
+    disks are lost and messages are delayed, in every possible order. No read may return less than its consistency level \
+    guarantees. Each rule is then removed in turn, and a counterexample must show why it is needed.\n\n\
+    Exit codes: 0 all guarantees hold and every rule is needed; 1 a guarantee is violated, or a rule is unnecessary.\n\n\
+    Example:\n  \
+    storm replica-sets --brief"
 )]
 pub(crate) struct ReplicaSets {
     /// Omit the counterexamples.

@@ -40,10 +40,10 @@ enum Kind {
 }
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm report run scenarios/standard.yaml --seed 42\n  storm report run x.yaml --messages \
-    5s..5200ms\n\nThe exit code is that of the run's verdict, as of `storm run`."
-)]
+#[command(after_help = "Examples:\n  \
+    storm report run scenarios/standard.yaml --seed 42\n  \
+    storm report run x.yaml --messages 5s..5200ms\n\n\
+    The exit code is the same as for `storm run`.")]
 struct RunReport {
     /// A file or a library scenario (see `storm list`).
     #[arg(value_name = "SCENARIO.yaml")]

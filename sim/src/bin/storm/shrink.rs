@@ -22,13 +22,14 @@ use crate::{Failed, named, print, results};
 pub(crate) const RUNS_MAX: u64 = 100_000;
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm shrink scenarios/mine.yaml --seed 17\n  storm shrink swarm --seed 17\n  storm shrink out/failures/lost-writes-1f.yaml \
-    --time 20m --out smallest.yaml\n\nFaults that the seed drew become faults with times and names; then faults, time, nodes, \
-    clients, keys, noise and knobs are left out one after the other, and in the end single operations, as long as the same \
-    expectation fails. The same --runs give the same result when --time does not end it first. Exit code 0: the new file \
-    fails in another process too; 1: it does not; 2: there is no failure to shrink."
-)]
+#[command(after_help = "Examples:\n  \
+    storm shrink scenarios/mine.yaml --seed 17\n  \
+    storm shrink swarm --seed 17\n  \
+    storm shrink out/failures/lost-writes-1f.yaml --time 20m --out smallest.yaml\n\n\
+    Random faults are first replaced by explicit ones. Faults, time, nodes, clients, keys, noise, knobs and finally \
+    single operations are then removed in turn, as long as the same expectation fails. The same --runs gives the same \
+    result unless --time ends the search first. Exit code 0: the new file also fails in another process; 1: it does not; \
+    2: there is no failure to shrink.")]
 pub(crate) struct Shrink {
     /// A scenario that fails.
     #[arg(value_name = "FAILURE.yaml")]

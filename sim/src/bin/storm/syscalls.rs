@@ -24,16 +24,16 @@ const TOLD_MAX: usize = 5;
 const IN_MEMORY: &str = "/dev/shm";
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm syscalls --time 5m\n  storm syscalls --seed 3 --states 1000\n\nNeeds strace, and the \
-    program `stormglass` beside storm (cargo build -p cluster). The program is asked to load, put, delete, flush, compact and \
-    copy, with memtables of two kilobytes; each write, length and name that it had not synced is then kept, lost, cut or torn: \
-    every combination while they are few, a sample beyond. Each crash state is written out and opened by the real engine on a \
-    real disk, and one in 64 by `stormglass verify` and `stormglass scan`. What was acknowledged must be there, what is there \
-    must be a prefix of what was asked for, and nothing is refused.\n\nA seed repeats what the program is asked, not how its \
-    threads take turns: a crash state that was wrong is therefore kept. Look at it with: stormglass verify DIR/data; \
-    stormglass inspect wal DIR/data"
-)]
+#[command(after_help = "Examples:\n  \
+    storm syscalls --time 5m\n  \
+    storm syscalls --seed 3 --states 1000\n\n\
+    Requires strace, and `stormglass` next to storm (cargo build -p cluster). The program loads, puts, deletes, flushes, \
+    compacts and copies, with 2 KB memtables. Each unsynced write, file length and directory entry is then kept, lost, \
+    truncated or torn: in all combinations if there are few, otherwise in a sample. Each crash state is written to a real \
+    disk and opened by the real engine, and one in 64 also by `stormglass verify` and `stormglass scan`. It must open, \
+    contain every acknowledged write, and be a prefix of the submitted writes.\n\n\
+    A seed reproduces the requests but not the thread schedule, so failing crash states are saved. Examine one with: \
+    stormglass verify DIR/data; stormglass inspect wal DIR/data")]
 pub(crate) struct Syscalls {
     /// Time limit.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]

@@ -12,13 +12,13 @@ use sim::threads::{Seen, Settings, stress};
 use crate::{Failed, print, progress};
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm threads --time 1m\n  TMPDIR=/dev/shm storm threads --threads 8 --seed 7\n\nWhere the \
-    sealed world runs one task at a time, this runs as many as there are threads: writers, readers, scans and conditional writes on \
-    one database whose memtables hold a few writes. A reader may find nothing older than what was acknowledged, or read by \
-    anybody, before it began; a snapshot shows whole batches; a conditional write counts once; nobody waits for ever. Data is on a \
-    real disk, in a folder of TMPDIR."
-)]
+#[command(after_help = "Examples:\n  \
+    storm threads --time 1m\n  \
+    TMPDIR=/dev/shm storm threads --threads 8 --seed 7\n\n\
+    The simulator runs one task at a time; this test runs writers, readers, scans and conditional writes in parallel, on \
+    one database with tiny memtables. A read must not return anything older than what was acknowledged or read before it \
+    began. Snapshots must show whole batches, conditional writes must apply once, and no operation may hang. The data is \
+    on a real disk, under TMPDIR.")]
 pub(crate) struct Threads {
     /// Determines options and operations, but not thread scheduling.
     #[arg(long, default_value_t = 1)]

@@ -30,12 +30,15 @@ const SEEDS_THAT_MUST_SKEW: u64 = 50;
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,
-    after_help = "Examples:\n  storm transactions --seeds 1..500\n  storm transactions --time 5m --isolation serializable\n  storm \
-    transactions --seeds 17 --history seed-17.jsonl\n  storm transactions check history.edn --isolation serializable\n\n\
-    Clients run transactions of lists and registers in the real engine, interleaved at every I/O, while it flushes and \
-    compacts, is killed and loses power. Isolation, options, keys and clients are drawn from the seed. Snapshot isolation \
-    is held against strong snapshot isolation, serializable against strict serializability. A campaign under snapshot \
-    isolation must see write skew (G2-item), which is allowed there, or proves nothing."
+    after_help = "Examples:\n  \
+    storm transactions --seeds 1..500\n  \
+    storm transactions --time 5m --isolation serializable\n  \
+    storm transactions --seeds 17 --history seed-17.jsonl\n  \
+    storm transactions check history.edn --isolation serializable\n\n\
+    Clients run list and register transactions on the real engine, interleaved at every I/O, while it flushes, compacts, \
+    is killed and loses power. The seed chooses the isolation level, options, keys and clients. Snapshot isolation is \
+    checked as strong snapshot isolation, and serializable as strict serializability. A snapshot isolation campaign must \
+    observe write skew (G2-item), which that level allows, or it is vacuous."
 )]
 pub(crate) struct Transactions {
     #[command(subcommand)]

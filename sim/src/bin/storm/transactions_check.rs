@@ -24,14 +24,16 @@ use crate::{Failed, print};
 const MODELS: [&str; 2] = ["list-append", "rw-register"];
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example:\n  storm transactions check history.edn --model list-append --isolation strict-serializable\n\nA \
-    history has two events a transaction, one after the other in time, as Jepsen writes them:\n  {:type :invoke, :f :txn, \
-    :value [[:append 1 2] [:r 3 nil]], :process 0}\n  {:type :ok, :f :txn, :value [[:append 1 2] [:r 3 [4 5]]], :process 0}\nor \
-    the same as JSON, one event a line or in one array. Events without an :invoke before them are transactions by themselves. Functions are append and r for lists, w and r for registers. No value is written to a \
-    key twice.\n\nExit codes: 0 the level is proven to hold; 1 it is violated, or no read could have shown a violation; \
-    2 the history cannot be read; 4 undecided: no anomaly was found, but the search was incomplete."
-)]
+#[command(after_help = "Example:\n  \
+    storm transactions check history.edn --model list-append --isolation strict-serializable\n\n\
+    A history has two events per transaction, in time order, as Jepsen writes them:\n  \
+    {:type :invoke, :f :txn, :value [[:append 1 2] [:r 3 nil]], :process 0}\n  \
+    {:type :ok, :f :txn, :value [[:append 1 2] [:r 3 [4 5]]], :process 0}\n\
+    JSON is also accepted, with one event per line or in one array. An event without a preceding :invoke is a complete \
+    transaction. The operations are append and r for lists, and w and r for registers. No value may be written to a key \
+    twice.\n\n\
+    Exit codes: 0 the history satisfies the level; 1 it violates the level, or no read could have revealed a violation; 2 \
+    the history cannot be read; 4 undecided: no anomaly was found, but the search was incomplete.")]
 pub(crate) struct Check {
     /// The history file; `-` is standard input.
     #[arg(value_name = "HISTORY")]
@@ -48,6 +50,7 @@ pub(crate) struct Check {
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "Example:\n  storm transactions generate history.jsonl --transactions 100000")]
 pub(crate) struct Generate {
     /// The output file, written as JSON lines.
     #[arg(value_name = "HISTORY")]

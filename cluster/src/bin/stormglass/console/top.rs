@@ -21,8 +21,11 @@ use crate::output::{Failed, is_unread, print, size, wrapped};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Figures are those of the last five seconds; latencies are right to within a fifth. Pressure is how near a node's engine is to slowing \
-    writers down: from 100 % on it does. In a pipe, or with --once, it is printed once.\n\nExamples:\n  stormglass top\n  stormglass top --once --json | jq '.troubles'"
+    after_help = "Metrics cover the last five seconds; latencies are accurate to 20%. Pressure shows how close a node's engine is to \
+    throttling writes, which starts at 100%. In a pipe, or with --once, the dashboard is printed once.\n\n\
+    Examples:\n  \
+    stormglass top\n  \
+    stormglass top --once --json | jq '.troubles'"
 )]
 pub(crate) struct Top {
     /// Print once and exit.

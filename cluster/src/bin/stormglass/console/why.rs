@@ -33,8 +33,12 @@ const EARLIER_MAX: usize = 5;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The key is read once, now: a cause that has passed is among the earlier slow requests, which each node keeps (100 ms and longer).\n\nExamples:\n  \
-    stormglass why user1\n  stormglass why user1 --consistency all\n  stormglass why user1 --json | jq '.reasons[0]'"
+    after_help = "The key is read once, now. For a problem that has passed, see the earlier slow requests (100 ms or more) that each \
+    node keeps.\n\n\
+    Examples:\n  \
+    stormglass why user1\n  \
+    stormglass why user1 --consistency all\n  \
+    stormglass why user1 --json | jq '.reasons[0]'"
 )]
 pub(crate) struct Why {
     /// The key.

@@ -37,13 +37,16 @@ use crate::output::{Failed, print, say};
 /// Arguments of `stormglass demo`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "On the page you can cut links between nodes and slow them down, pause, kill and restart nodes, add one, and write and \
-    read through any node at any level. `Show me` goes through the classic sequence: a node that is cut off returns an old value at ONE, \
-    and refuses at QUORUM. What you did can be saved as a scenario, which `storm run FILE` replays in the simulator.\n\nExamples:\n  \
-    stormglass demo                      # then open the address that it prints\n  stormglass demo --nodes 5 --port 0   # five nodes, any \
-    free port\n  stormglass demo --data try           # keep data and logs in try/ when it ends\n  stormglass get show-me --node 127.0.0.1:PORT   # the page names \
-    the port of each node\n\nNodes and page listen on this machine only. Ctrl-C \
-    ends all of them."
+    after_help = "On the page, you can cut and delay links between nodes; pause, kill, restart and add nodes; and read and write \
+    through any node at any consistency level. `Show me` runs the classic sequence: an isolated node returns a stale \
+    value at ONE, and rejects the read at QUORUM. You can save the faults as a scenario, which `storm run FILE` replays \
+    in the simulator.\n\n\
+    Examples:\n  \
+    stormglass demo                      # then open the address that it prints\n  \
+    stormglass demo --nodes 5 --port 0   # five nodes, any free port\n  \
+    stormglass demo --data try           # keep data and logs in try/ when it ends\n  \
+    stormglass get show-me --node 127.0.0.1:PORT   # the page names the port of each node\n\n\
+    The nodes and the page listen on loopback only. Ctrl-C stops them all."
 )]
 pub(crate) struct Arguments {
     /// Initial number of nodes.

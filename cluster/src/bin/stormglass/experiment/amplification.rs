@@ -25,15 +25,17 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "An LSM tree writes a byte more than once, keeps more bytes than are alive, and looks in more than \
-    one place: no strategy wins at all three. Leveled keeps one run a level (cheap reads and space, dear writes), tiered \
-    several (the opposite), lazy leveled several but one in the last level.\n\nThe engine's own counters are held against \
-    the kernel's. `wchar` counts bytes handed to write calls: it must agree within 1%. `write_bytes` counts pages when \
-    they become dirty, whole pages, again after each sync, and those of directories as well; a file that is removed \
-    before it was stored has been counted by then. It must agree within 5%, where there is enough to measure: from 100 \
-    times the memtable on, unless the folder lies in memory, where nothing is counted. With smaller tables the pages that \
-    are counted whole weigh more: a memtable of 64 KiB has shown 11%. Writes are not synced one by one; there is one sync \
-    at the end of the load, tables are synced as always.\n\nClaim: both agree in every run."
+    after_help = "An LSM tree writes each byte more than once, stores more than the live data, and reads from several places. No \
+    strategy minimizes all three. Leveled keeps one run per level (cheap reads and space, expensive writes), tiered keeps \
+    several (the opposite), and lazy leveled keeps several except in the last level.\n\n\
+    The engine's counters are checked against the kernel's. `wchar` counts bytes passed to write calls, and must agree \
+    within 1%. `write_bytes` counts whole pages as they become dirty, again after each sync, including directory pages \
+    and files deleted before writeback. It must agree within 5% for data of at least 100 memtables, unless the directory \
+    is in memory, where nothing is counted. Whole pages weigh more with smaller tables: a 64 KiB memtable has shown 11%. \
+    Writes are synced once, at the end of the load; tables are synced as usual.\n\n\
+    Claim: both counters agree in every run.\n\n\
+    Example:\n  \
+    stormglass experiment amplification --reads 5000"
 )]
 pub(crate) struct Amplification {
     /// Memtable size; level sizes are derived from it.

@@ -25,13 +25,16 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "One backup, one report, one `count(*)`: a scan of everything runs through the block cache while \
-    others need what is in it. Under LRU the hot blocks are gone afterwards, and every reader pays for it until they are \
-    back. Two mitigations are measured: S3-FIFO, which keeps a block only when it is read a second time (Yang et al., \
-    SOSP 2023), and a scan that asks not to fill the cache (`Db::iterate_with`).\n\nThe reader is paced: at full speed it \
-    would touch its hot blocks so often that even LRU kept them. Before each phase the kernel is asked to forget the \
-    files' pages, so that a miss is a read of the disk.\n\nClaim: with either mitigation the hit rate stays within five \
-    points of what it was, during the scan and after; with LRU it falls by more than ten."
+    after_help = "A full scan, such as a backup, a report or a `count(*)`, passes through the block cache while other readers depend on \
+    it. Under LRU it evicts the hot blocks, and every reader is slower until they are reloaded. Two mitigations are \
+    measured: S3-FIFO, which keeps a block only if it is read a second time (Yang et al., SOSP 2023), and a scan that \
+    does not fill the cache (`Db::iterate_with`).\n\n\
+    The reader is rate-limited, because at full speed even LRU would keep its hot blocks. The page cache is dropped \
+    before each phase, so that a miss reads from the disk.\n\n\
+    Claim: with either mitigation, the hit rate stays within five percentage points during and after the scan; with LRU \
+    it falls by more than ten.\n\n\
+    Example:\n  \
+    stormglass experiment cache --data 128MiB"
 )]
 pub(crate) struct Cache {
     /// Data size, in 1 KiB values.

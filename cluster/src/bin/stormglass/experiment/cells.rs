@@ -31,10 +31,12 @@ use crate::output::{Failed, size};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "One node holds rows with 4 columns of 20 short cells in the family `readings`, and 20 long ones in `notes`. `blocks` are those of 4 KiB that \
-    a read looked into, its indexes included, on average over 200 reads.\n\nClaim: the latest cell of a column, and a family, cost what they \
-    hold and not what lies beside them; the disk gives back what retention drops; and rows that begin with a time all go to one partition, \
-    until two digits of a hash stand in front."
+    after_help = "One node holds rows with 4 columns of 20 short cells in the family `readings`, and 20 long cells in `notes`. `blocks` \
+    is the number of 4 KiB blocks that a read accessed, including index blocks, averaged over 200 reads.\n\n\
+    Claim: reading the latest cell of a column, or one family, does not pay for neighboring data; retention frees disk \
+    space; and row keys that start with a timestamp all go to one partition, unless they get a two-digit hash prefix.\n\n\
+    Example:\n  \
+    stormglass experiment cells --cells 100000"
 )]
 pub(crate) struct Cells {
     /// Number of cells to store.

@@ -25,11 +25,15 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Members, keyspaces and settings are small, but a cluster may live for years, and every client that ever changed one has \
-    to be remembered for a while: a change that is asked for twice must be made once. What is remembered has a limit, and the log is cut \
-    behind a snapshot.\n\nThe experiment makes changes through clients that each make one, while the third node is away. A tenth of them is \
-    a row.\n\nClaim: after the first tenth neither memory nor disk grows by more than half, and the node that was away has everything \
-    within a minute."
+    after_help = "Cluster metadata is small, but a cluster may run for years, and each client that changes it must be remembered for a \
+    while so that a retried change is applied once. This state is bounded, and the Raft log is truncated after each \
+    snapshot.\n\n\
+    The experiment makes each change from a new client while the third node is down, and prints a row after every tenth \
+    of the changes.\n\n\
+    Claim: after the first tenth, neither memory nor disk use grows by more than half, and the third node catches up \
+    within a minute.\n\n\
+    Example:\n  \
+    stormglass experiment changes --changes 10000"
 )]
 pub(crate) struct Changes {
     /// Number of changes, each from a new client.

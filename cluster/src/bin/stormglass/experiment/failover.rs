@@ -26,12 +26,14 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "What the whole cluster must agree on (members, who holds what, settings) is decided by a group of \
-    voters under one leader. When the leader dies the others notice its silence, elect another one, and go on; whatever was \
-    acknowledged is in the log of every possible next leader.\n\nThe processes are real ones, killed with SIGKILL, and every \
-    change is synced before it is acknowledged. `gap` is from the kill to the next change that is made: the silence that \
-    others wait for is 1 to 2 seconds.\n\nClaim: the cluster goes on after every kill, no acknowledged change is lost, and \
-    nodes that name the same epoch name the same placement."
+    after_help = "Membership, placement and settings are decided by a Raft group. When its leader dies, the other voters time out and \
+    elect a new one. Every acknowledged change is in the log of any node that can win.\n\n\
+    The nodes are real processes, killed with SIGKILL, and every change is synced before it is acknowledged. `gap` is the \
+    time from the kill to the next committed change; the election timeout is 1 to 2 seconds.\n\n\
+    Claim: the cluster recovers from every kill, no acknowledged change is lost, and nodes at the same epoch report the \
+    same placement.\n\n\
+    Example:\n  \
+    stormglass experiment failover --nodes 3 --kills 5"
 )]
 pub(crate) struct Failover {
     /// Number of nodes.

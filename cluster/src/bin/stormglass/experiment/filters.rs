@@ -23,13 +23,16 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A point read must ask every sorted run that may hold the key. A filter answers `not here` from \
-    memory for all but about 1 in 100 keys at 10 bits a key, and saves the block. The last run is the largest, and most \
-    of the memory serves it; Monkey's rule (Dayan, Athanassoulis, Idreos, SIGMOD 2017) takes some bits from there and \
-    gives them to the small runs, where a bit a key costs little: the same memory, fewer wasted blocks.\n\nThe engine's \
-    disk reads are counted. After the first one of a block, the operating system may answer from its page cache: \
-    latencies are those of this machine.\n\nClaim: the same answers, half of the disk reads at the most, and Monkey's \
-    false positives are no more than those of even bits."
+    after_help = "A point read must check every sorted run that may hold the key. At 10 bits per key, a filter rules out about 99% of \
+    absent keys from memory, which saves the block read. The last run is the largest and uses most of the filter memory. \
+    Monkey (Dayan, Athanassoulis, Idreos, SIGMOD 2017) moves some of its bits to the small runs, where a bit per key is \
+    cheap, and so wastes fewer block reads with the same memory.\n\n\
+    The experiment counts the engine's disk reads. The page cache may serve repeated reads of a block, so latencies are \
+    specific to this machine.\n\n\
+    Claim: filters give the same results with at most half the disk reads, and Monkey has no more false positives than \
+    uniform allocation.\n\n\
+    Example:\n  \
+    stormglass experiment filters --keys 300000 --queries 60000"
 )]
 pub(crate) struct Filters {
     /// Number of 16-byte keys to write.

@@ -23,11 +23,14 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A database that is quick when it is new may not be so after years: deleted keys lie in the way of scans, old versions in \
-    that of reads, every table and every keyspace has to be known when it opens. The experiment makes much of each, and a tenth of that, \
-    and holds them against each other.\n\n`get` is the mean of a thousand, `scan` reads everything once, `open` is the first opening \
-    after the kernel has forgotten the files.\n\nClaim: with ten times as much nothing takes more than twenty times as long or as much \
-    memory, and a get, for which not everything is in memory any more, at most five times as long."
+    after_help = "A database can slow down with age: tombstones slow scans, old versions slow reads, and every table and keyspace must \
+    be loaded on open. The experiment creates many of each, and compares the results with those for a tenth as many.\n\n\
+    `get` is the mean of a thousand reads, `scan` is one full scan, and `open` is the first open with a cold page \
+    cache.\n\n\
+    Claim: with ten times as many, nothing takes more than twenty times the time or memory, and a get takes at most five \
+    times as long, although the data no longer all fits in memory.\n\n\
+    Example:\n  \
+    stormglass experiment growth --only tombstones"
 )]
 pub(crate) struct Growth {
     /// Scale factor: 1 means a million tombstones, 100,000 versions, 1,000 tables and 100 keyspaces.

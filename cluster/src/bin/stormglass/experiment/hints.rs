@@ -24,10 +24,12 @@ use crate::repairing::repair_now;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Three nodes hold the same rows. One is killed, keys are written, and it comes back. `by hints` are writes that the \
-    other two had remembered for it, `compared` rows that it got because replicas were compared; `seconds` is from its start until \
-    nothing is left to give. Each node has room for 12 MB of hints: they say only which key was missed where the row is at hand.\n\n\
-    Claim: while hints fit they are enough, and when they do not fit the node still gets everything by itself."
+    after_help = "Three nodes hold the same rows. One is killed, keys are written, and it returns. `by hints` counts rows delivered by \
+    hinted handoff, and `compared` rows delivered by anti-entropy repair. `seconds` is the time from its restart until it \
+    has caught up. Each node can store 12 MB of hints; a hint holds only the key if the node has the row itself.\n\n\
+    Claim: hints are sufficient while they fit, and when they overflow the node still catches up automatically.\n\n\
+    Example:\n  \
+    stormglass experiment hints --missed 100000"
 )]
 pub(crate) struct Hints {
     /// Keys written during the first outage; the second has six times as many.

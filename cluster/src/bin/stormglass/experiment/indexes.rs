@@ -38,9 +38,12 @@ const LONG: Duration = Duration::from_secs(900);
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Three nodes are filled with documents that have an owner and a group; by owner there is an index. While clients move documents to other \
-    groups, at half of what they managed before, an index by group is built and then asked. `wrong` counts documents that a query missed, or found \
-    although they had never matched.\n\nClaim: no answer is wrong, neither while an index is built nor after."
+    after_help = "Three nodes are loaded with documents that have an owner and a group, with an index on the owner. While clients move \
+    documents between groups at half their peak rate, an index on the group is built and then queried. `wrong` counts \
+    documents that a query missed, or returned although they never matched.\n\n\
+    Claim: no result is wrong, during the index build or after it.\n\n\
+    Example:\n  \
+    stormglass experiment indexes --documents 10000"
 )]
 pub(crate) struct Indexes {
     /// Number of documents.

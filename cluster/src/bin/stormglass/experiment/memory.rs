@@ -23,12 +23,13 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "An engine that keeps something for every key fails when there are too many of them. This one has \
-    a budget for memtables, indexes and cached blocks, however much data there is. The experiment loads far more than \
-    that in random order, reopens, and reads at random over all of it. Every 64th read is looked at closely: how many \
-    tables it asked, how many blocks it looked into, how often it went to the disk.\n\nThe process is more than the \
-    budget: code, stacks, buffers of merges, and what the allocator keeps for later.\n\nClaim: resident memory never \
-    exceeds --limit, neither while loading nor while reading."
+    after_help = "An engine that keeps state for every key eventually runs out of memory. This one has a fixed budget for memtables, \
+    indexes and cached blocks. The experiment loads far more data than the budget in random order, reopens the database, \
+    and reads at random. For every 64th read, it records the tables, blocks and disk reads involved.\n\n\
+    The process needs more than the budget, for code, stacks, compaction buffers and allocator overhead.\n\n\
+    Claim: resident memory never exceeds --limit, while loading or reading.\n\n\
+    Example:\n  \
+    stormglass experiment memory --gib 1 --seconds 10"
 )]
 pub(crate) struct Memory {
     /// Data size in GiB, in 1 KiB values.

@@ -30,10 +30,12 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Five nodes are filled. Then two join, one is drained, and one is killed and replaced, while clients write and read \
-    at half of what they managed before. `copied` counts replicas of partitions, `least` how many any plan would have had to copy.\n\n\
-    Claim: no acknowledged write is missing, at most a tenth more is copied than must be, and every node ends within a tenth of its \
-    share."
+    after_help = "Five nodes are loaded. Then two join, one is drained, and one is killed and replaced, while clients read and write at \
+    half their peak rate. `copied` counts partition replicas, and `least` is the minimum that any plan must copy.\n\n\
+    Claim: no acknowledged write is lost, at most 10% more than the minimum is copied, and every node ends within 10% of \
+    its share.\n\n\
+    Example:\n  \
+    stormglass experiment movement --keys 50000"
 )]
 pub(crate) struct Movement {
     /// Number of keys loaded before data moves.

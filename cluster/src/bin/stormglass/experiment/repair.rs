@@ -25,10 +25,14 @@ use crate::repairing::{Totals, repair_now};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Three nodes hold the same rows. One is killed, some keys are written, and it comes back. The others keep no hints and were \
-    started again, so that nobody knows what it missed: that is found by comparing trees of digests. `full copy` is what it would take to send the others every row.\n\n`core` is what the busiest node takes \
-    of a processor core while no client asks for anything: comparing goes on all the time.\n\nClaim: all that was missed is healed and \
-    nothing else, less than 1/50 of a full copy is sent, and a node with nothing to heal takes less than 1% of a core."
+    after_help = "Three nodes hold the same rows. One is killed, some keys are written, and it returns. The others keep no hints and \
+    have restarted, so the missed writes can be found only by comparing Merkle trees. `full copy` is the cost of sending \
+    every row to the other replicas.\n\n\
+    `core` is the CPU share that the busiest node uses for background repair when there are no client requests.\n\n\
+    Claim: exactly the missed rows are repaired, less than 1/50 of a full copy is sent, and a node with nothing to repair \
+    uses less than 1% of a core.\n\n\
+    Example:\n  \
+    stormglass experiment repair --quiet 10"
 )]
 pub(crate) struct Repair {
     /// Number of keys.

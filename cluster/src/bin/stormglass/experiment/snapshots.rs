@@ -24,13 +24,16 @@ use crate::output::Failed;
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A snapshot shows everything as it was at one moment, without copying and without stopping anybody: \
-    an overwritten version simply stays until nobody can see it any more. So a long reader costs space. While the \
-    snapshot is held, compactions drop the versions between it and now, and keep one for it; when it is released, the \
-    next merges drop that as well.\n\nThe reader hashes every key, value and sequence that it sees, again and again. \
-    `merged` is after a merge of everything under the snapshot: what is there twice then is there for it alone. \
-    `released` is after the same without it.\n\nClaim: the hash never changes, the versions grow, to two a key at the \
-    most once merged, and when the snapshot is released one version a key is left."
+    after_help = "A snapshot is a point-in-time view that neither copies data nor blocks writers. An overwritten version is kept while \
+    any snapshot can see it, so a long-lived snapshot costs space. Compactions drop the intermediate versions and keep \
+    the one that the snapshot sees; after it is released, they drop that one too.\n\n\
+    The reader repeatedly hashes every key, value and sequence number that it sees. `merged` is the state after a full \
+    compaction with the snapshot held, so any second version exists only for the snapshot. `released` is the same after \
+    its release.\n\n\
+    Claim: the hash never changes; versions accumulate, but compaction leaves at most two per key, and one after the \
+    snapshot is released.\n\n\
+    Example:\n  \
+    stormglass experiment snapshots --seconds 10"
 )]
 pub(crate) struct Snapshots {
     /// How long to write, in seconds.

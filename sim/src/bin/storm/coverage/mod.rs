@@ -34,17 +34,19 @@ const FOLDERS: [&str; 2] = ["engine/src/", "cluster/src/"];
 const REASONS: &str = "sim/coverage.yaml";
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm coverage                one seed of everything: builds for some minutes, runs for some \
-    more\n  storm coverage --seeds 1..10  fewer functions are missed by chance\n  storm coverage --time 5m      begin no \
-    run after five minutes\n  storm coverage --again        run nothing: with other reasons in sim/coverage.yaml\n  storm \
-    coverage --check        for a CI\n\nNeeds llvm-profdata and llvm-cov: rustup component add llvm-tools.\n\nRuns replay \
-    the library, drawn scenarios, crash states, transactions and lives of a group. Each function that none of them reached \
-    wants a workload, a fault or an option; or, if it is for production only or cannot happen, a reason in \
-    sim/coverage.yaml.\n\nExit codes: 0 the page is written; 1 with --check, a function of --lines or more is neither \
-    reached nor explained, or a reason is out of date; 2 bad input, or the source tree does not build; 3 the environment \
-    failed."
-)]
+#[command(after_help = "Examples:\n  \
+    storm coverage                one seed of every test; takes several minutes\n  \
+    storm coverage --seeds 1..10  miss fewer functions by chance\n  \
+    storm coverage --time 5m      start no runs after five minutes\n  \
+    storm coverage --again        re-evaluate after editing sim/coverage.yaml\n  \
+    storm coverage --check        for CI\n\n\
+    Requires llvm-profdata and llvm-cov: rustup component add llvm-tools.\n\n\
+    The campaign runs the scenario library, generated scenarios, crash states, transactions and Raft executions. Each \
+    uncovered function needs a workload, fault or option that reaches it, or, if it is production-only or unreachable, an \
+    explanation in sim/coverage.yaml.\n\n\
+    Exit codes: 0 the report was written; 1 with --check, a function of at least --lines lines is neither covered nor \
+    explained, or an explanation is out of date; 2 invalid input, or the source tree does not build; 3 environment \
+    failure.")]
 pub(crate) struct Coverage {
     /// The seed range, inclusive.
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "1")]

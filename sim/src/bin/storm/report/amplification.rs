@@ -25,12 +25,12 @@ const FILTERS: [&str; 6] = ["experiment", "filters", "--keys", "300000", "--quer
 const CACHE: [&str; 4] = ["experiment", "cache", "--data", "128MiB"];
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Example:\n  storm report amplification --out out/amplification\n\nNeeds the program `stormglass` beside storm \
-    (cargo build --release -p cluster), which measures filters and cache on this machine. All else comes from the sealed world and \
-    is the same everywhere.\n\nExit codes: 0 no figure of the simulator is more than 10% off the engine, and the median is within \
-    5%; 1 otherwise; 2 bad usage; 3 the environment failed."
-)]
+#[command(after_help = "Example:\n  \
+    storm report amplification --out out/amplification\n\n\
+    Requires `stormglass` next to storm (cargo build --release -p cluster), which measures filters and cache on this \
+    machine. All other results come from the simulator and are the same everywhere.\n\n\
+    Exit codes: 0 every simulated result is within 10% of the engine's, and the median is within 5%; 1 otherwise; 2 \
+    invalid usage; 3 environment failure.")]
 pub(super) struct AmplificationReport {
     /// Where to write amplification-report.html, .md, .csv and .json, and the chart.
     #[arg(long, value_name = "DIR", default_value = "out/amplification")]

@@ -28,13 +28,14 @@ use crate::{Failed, print, progress};
 const LINE_BYTES_MAX: u64 = 1 << 16;
 
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  storm report cap\n  storm report cap --runs 10 --cells n3-quorum-quorum --cells flapping\n\n\
-    A cell is named N, R, W, fault: n3-quorum-one-flapping. There are 216: N of 3 and 5; R and W of one, quorum and all, \
-    or siblings, registers or group in their place, as in n3-siblings-flapping; faults none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks and moving-data. The same \
-    settings and seed give the same figures on every machine, whatever the number of jobs.\n\nExit codes: 0 no cell \
-    contradicts theory; 1 one does; 2 bad usage; 3 the environment failed."
-)]
+#[command(after_help = "Examples:\n  \
+    storm report cap\n  \
+    storm report cap --runs 10 --cells n3-quorum-quorum --cells flapping\n\n\
+    A cell is named after N, R, W and its fault, as in n3-quorum-one-flapping. There are 216 cells. N is 3 or 5. R and W \
+    are each one, quorum or all, or the pair is replaced by siblings, registers or group, as in n3-siblings-flapping. The \
+    faults are none, minority-cut-off, majority-split, one-way, flapping, slow-node, crash-loop, skewed-clocks and \
+    moving-data. The same settings and seed give the same results on every machine, with any number of jobs.\n\n\
+    Exit codes: 0 no cell contradicts theory; 1 a cell does; 2 invalid usage; 3 environment failure.")]
 pub(super) struct CapReport {
     /// Where to write the report, the scenario of each cell, and the runs.
     #[arg(long, value_name = "DIR", default_value = "out/cap")]
