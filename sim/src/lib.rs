@@ -1,39 +1,41 @@
-//! The laboratory: the real engine and cluster code in a sealed world, where a seed decides everything that happens.
+//! The deterministic simulator and test harness. It runs the real engine and cluster code, and a seed determines every event.
 //!
-//! The rooms, in the order in which a run passes through them:
+//! The modules, in the order in which a run uses them:
 //!
 //! ```text
-//!   scenario   YAML ─▶ plan ─▶ schedule of faults           world     clocks, disk, network, tasks: simulated
-//!   fault      each kind of fault, declared once: its YAML, its words, what it does to the data; a new one begins here
-//!   yaml       values with their units and places, and what is wrong with them: scenario and fault stand on it
-//!   swarm      seed ─▶ plan: a whole scenario that nobody wrote
-//!   run        nodes, clients, faults, rest, verdict         workload  which key, which operation, when
-//!   real       the same scenario with real node processes behind a proxy, judged by the same checks
-//!   history    what clients saw                              check     what must hold of it, one invariant a file
-//!   events     the one reader of histories, ours and those of other tools
-//!   campaign   many seeds over all cores, failures by cause, each cause shrunk to a scenario that a person can read
-//!   journal    what clients of any other database saw: read from Jepsen's files and others, or generated; judged by check
-//!   cap        every choice of N, R and W under every kind of fault, measured for the CAP report
-//!   crash      power lost at every I/O boundary of the engine, in every way a disk allows; damage, and failing calls
-//!   syscalls   the same for the system calls that the real program makes, taken down by strace
-//!   transactions   the engine's own transactions, many at once, judged by cycles
-//!   threads        the engine among real threads, on a real disk
-//!   consensus  the consensus machine in long random lives, and in every state that a small group can reach
-//!   replica_sets   the rules of a replica set, in every state that they allow
-//!   amplify    where the bytes go: the engine's own compaction choices over tables without data
-//!   quantity   numbers as people write them
-//!   bin/storm  the command line                              (reports, a crate of its own, shows the facts)
+//!   scenario       YAML ─▶ plan ─▶ fault schedule
+//!   fault          each fault type, declared once: its YAML, its description and its effect on data; add new types here
+//!   yaml           YAML values with units, source positions and errors; used by scenario and fault
+//!   swarm          seed ─▶ plan: randomly generated scenarios
+//!   world          simulated clocks, disks, network and tasks
+//!   workload       chooses the keys that clients access
+//!   run            runs nodes, clients and faults, waits for convergence, and produces the verdict
+//!   real           runs a scenario against real node processes behind a proxy, with the same checks
+//!   history        the operations that clients observed
+//!   check          history checkers, one invariant per file
+//!   events         the shared parser for history files, from Stormglass and from other tools
+//!   campaign       runs many seeds on all cores, groups failures by cause and shrinks each to a readable scenario
+//!   journal        operation histories of other databases, imported (from Jepsen, for example) or generated, for check
+//!   cap            measures every choice of N, R and W under every fault type, for the CAP report
+//!   crash          every possible power-loss outcome at every I/O boundary of the engine; corruption and I/O errors
+//!   syscalls       the same for the system calls of the real binary, recorded with strace
+//!   transactions   concurrent engine transactions, checked for dependency cycles
+//!   threads        engine stress tests with real threads and a real disk
+//!   consensus      randomized executions of the Raft state machine, and exhaustive model checking of small groups
+//!   replica_sets   exhaustive model checking of the replica set rules
+//!   amplify        amplification model: the engine's compaction picker over tables without data
+//!   quantity       parses numbers with unit suffixes
+//!   bin/storm      the command line (the separate reports crate renders the results)
 //! ```
 //!
-//! The path of one write: `run::sessions` invokes it in the `history` at true time and hands it to the real
-//! `cluster::client`, whose frames cross `world::network` to a real node on `world::node`, whose engine appends and syncs
-//! on `world::disk`; the reply completes it in the history. A read takes the same way. Every message, disk operation and
-//! timer on it is folded into the trace, whose hash is the same for the same scenario and seed, on every machine.
+//! The path of one write: `run::sessions` records the invocation in the `history` at true time and passes the write to the real
+//! `cluster::client`. Its frames cross `world::network` to a real node on `world::node`, whose engine appends and syncs
+//! on `world::disk`. The reply completes the operation in the history. A read takes the same path. Every message, disk operation and
+//! timer is hashed into the trace. The same scenario and seed give the same trace hash on every machine.
 //!
-//! The feature `tools`, on unless said otherwise, is everything but running a scenario: without it `cargo replay` gives its first
-//! verdict in a fraction of the compiler's time.
+//! The default feature `tools` enables everything that is not needed to run a scenario. Without it, `cargo replay` compiles much faster.
 //!
-//! What is absent: no check reads the database's own stamps; nothing but `world` and its nodes knows madsim.
+//! No checker reads the database's own timestamps. Only `world` and its nodes depend on madsim.
 
 #![warn(missing_docs, unreachable_pub)]
 #![cfg_attr(not(feature = "tools"), allow(dead_code, reason = "some of what the rooms share is for those left out"))]

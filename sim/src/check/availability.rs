@@ -1,12 +1,12 @@
-//! How often the database answered: acknowledged operations of all that were asked.
+//! Measures availability: the fraction of invoked operations that were acknowledged.
 //!
 //! ```text
-//!   phase    before      partition        after            an operation counts where it was invoked
+//!   phase    before      partition        after            an operation belongs to the phase of its invocation
 //!   ok      200/200  ·    93/180     ·   200/200
 //! ```
 //!
-//! Refusals and unknown outcomes both count as not answered. Ratios are integers, in hundredths of a percent, rounded
-//! down: 99.99 % is not 100 %.
+//! Failed operations and unknown outcomes both count as unavailable. Ratios are integer basis points, rounded down so that
+//! 99.99 % is never reported as 100 %.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,17 +15,17 @@ use serde::Serialize;
 use super::Phase;
 use crate::history::{History, Operation, OperationKind};
 
-/// Operations that were acknowledged, of those that were asked.
+/// Counts of acknowledged and invoked operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct Answered {
-    /// Acknowledged.
+    /// Acknowledged operations.
     pub ok: u64,
-    /// Asked.
+    /// Invoked operations.
     pub total: u64,
 }
 
 impl Answered {
-    /// Hundredths of a percent, rounded down; `None` when nothing was asked.
+    /// The ratio in hundredths of a percent, rounded down; `None` if there were no operations.
     pub fn basis_points(self) -> Option<u64> {
         (self.ok * 10_000).checked_div(self.total)
     }
@@ -36,14 +36,14 @@ impl Answered {
     }
 }
 
-/// Availability of a whole run, and of its parts.
+/// Availability of a run, overall and broken down.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Availability {
     /// All operations.
     pub overall: Answered,
     /// By kind of operation.
     pub by_kind: BTreeMap<OperationKind, Answered>,
-    /// By the node that was asked.
+    /// By coordinator.
     pub by_node: BTreeMap<String, Answered>,
     /// By phase, in the order given.
     pub by_phase: Vec<PhaseAvailability>,
@@ -56,7 +56,7 @@ pub struct PhaseAvailability {
     pub phase: Phase,
     /// Operations invoked in it.
     pub overall: Answered,
-    /// Those, by the node that was asked.
+    /// The same operations, by coordinator.
     pub by_node: BTreeMap<String, Answered>,
 }
 

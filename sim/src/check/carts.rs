@@ -1,13 +1,13 @@
-//! Keys that are sets, to which clients add, and from which they take: what was added is there until somebody takes it out, and never
-//! again (Jepsen's set test; the cart of Dynamo, SOSP 2007).
+//! Checks set-valued keys: an added item must be present until a client removes it, and absent afterwards (Jepsen's set test; the
+//! shopping cart of Dynamo, SOSP 2007).
 //!
 //! ```text
-//!   add v3 ├──┤ acknowledged        read ├──┤ "v9"            stale: v3 was there before the read began
-//!                                     in the end "v9"          lost:  v3 is nowhere
-//!   take out v9 ├──┤ acknowledged   read ├──┤ "v9"            risen: v9 was gone before the read began
+//!   add v3 ├──┤ acknowledged        read ├──┤ "v9"            stale: v3 was added before the read began
+//!                                   final value "v9"          lost:  v3 is missing
+//!   remove v9 ├──┤ acknowledged     read ├──┤ "v9"            risen: v9 was removed before the read began
 //! ```
 //!
-//! Of changes that overlap, one may have undone another: `removals` says when.
+//! Concurrent updates can undo each other. `removals` determines when that is allowed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,22 +17,22 @@ use super::words::{asked, mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{History, Operation, OperationKind, Outcome};
 
-/// What was found.
+/// The findings of the cart and cell checks.
 #[derive(Debug, Default)]
 pub struct Carts {
-    /// What was acknowledged, and is not there in the end.
+    /// Acknowledged items that are missing from the final value.
     pub lost: Findings,
-    /// Reads that lack what had been acknowledged before they began.
+    /// Reads that miss an item acknowledged before they began.
     pub stale: Findings,
-    /// What nobody has added.
+    /// Items that no client added.
     pub phantom: Findings,
-    /// What one read no longer found and a later one did. Only of cells.
+    /// Items that disappeared in one read and reappeared in a later one. Cells only.
     pub back: Findings,
-    /// What is there although its removal had been acknowledged. Only of carts.
+    /// Items that are present after an acknowledged removal. Carts only.
     pub risen: Findings,
 }
 
-/// Judges all reads, and what each key holds in the end; it was read at `read_micros`. Without `rewrites` anything may have been taken out.
+/// Checks all reads and the final values, read at `read_micros`. A delete with no entry in `rewrites` may have removed any item.
 pub fn check(history: &History, rewrites: &Rewrites, last: &FinalValues, read_micros: u64) -> Carts {
     let mut carts = Carts::default();
     let (removals, nothing) = (Removals::of(history, rewrites), Removals::default());
@@ -90,12 +90,12 @@ pub fn check(history: &History, rewrites: &Rewrites, last: &FinalValues, read_mi
     Carts { lost: lost.sorted(), stale: stale.sorted(), phantom: phantom.sorted(), back, risen: risen.sorted() }
 }
 
-/// Whether what was added before a read is not in it, and nobody can have taken it out.
+/// Whether an item added before a read is absent from it, and no removal explains that.
 fn is_missing(add: &Operation, items: &BTreeSet<&str>, removals: &Removals<'_>, read: (u64, u64)) -> bool {
     add.written.as_deref().is_some_and(|item| !items.contains(item) && !removals.may_lack(item, read))
 }
 
-/// Looks for things that were taken out before a read, or before the end, and are there.
+/// Reports removed items that are present in a later read or in the final value.
 fn judge_risen(
     (key, items, read): (&str, &BTreeSet<&str>, Option<&Operation>),
     removals: &Removals<'_>,
@@ -121,7 +121,7 @@ fn judge_risen(
     }
 }
 
-/// The first item that nobody has added, or whose adding was refused.
+/// Reports the first item that was never added, or whose add failed.
 fn unknown(
     items: &BTreeSet<&str>,
     added: &[&Operation],

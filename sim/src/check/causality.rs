@@ -1,4 +1,4 @@
-//! The promises to a session about the writes of others: what it sees, it sees with what came before (Terry et al. 1994).
+//! Checks the session guarantees on other sessions' writes: monotonic writes and writes follow reads (Terry et al. 1994).
 //!
 //! ```text
 //!   monotonic writes       session 1   write x1 ├──┤   write y1 ├──┤
@@ -8,12 +8,12 @@
 //!                          session 2                              ├ read = y1 ┤   ├ read x = x0 ┤    x0 is older than x1
 //! ```
 //!
-//! Whoever has seen a write must not read something older than what its writer had had acknowledged (monotonic writes), or had
-//! itself read (writes follow reads), before it wrote. Reads of a session's own writes are left to `sessions`. A write is
-//! known by its value, so that values with several writers, and absence, tell of none; phantoms are left to `stale_reads`.
+//! A session that has observed a write must not read anything older than the writer's earlier acknowledged writes (monotonic writes) or
+//! earlier reads (writes follow reads). `sessions` checks reads of a session's own writes, and `stale_reads` checks phantoms. Writes are
+//! identified by value, so an absent key or a value with several writers identifies no write.
 //!
-//! Each writer's acknowledged writes and reads of each key are kept in its order, with the newest so far: what it knew before
-//! a write is found by bisection.
+//! For each writer and key, acknowledged writes and reads are stored in session order with a running maximum. A binary search finds
+//! what the writer had observed before a given write.
 
 use std::collections::BTreeMap;
 
@@ -21,28 +21,28 @@ use super::index::{ABSENT, Entry, Index, KeyIndex, Role};
 use super::words::{asked, mutation, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 
-/// What was found about the order of others' writes.
+/// The findings of the causal session checks.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct CausalFindings {
-    /// Monotonic writes; examined are the reads of a key that the writer of something seen before had written to.
+    /// Monotonic writes. Examines reads of keys that the writer of an observed value had written earlier.
     pub monotonic_writes: Findings,
-    /// Writes follow reads; examined are the reads of a key that the writer of something seen before had read.
+    /// Writes follow reads. Examines reads of keys that the writer of an observed value had read earlier.
     pub writes_follow_reads: Findings,
 }
 
-/// The newest thing that a session knew of a key, after its operation `by`.
+/// The newest write to a key that a session had observed after its operation `by`.
 #[derive(Debug, Clone, Copy)]
 struct Known {
     by: u32,
-    /// When the newest write was invoked, and through which operation it was known.
+    /// The invocation time of that write; `through` is the operation that observed it.
     invoked: u64,
     through: u32,
 }
 
-/// What each session knew of each key, by session and key, ordered by operation.
+/// Observations by session and key, in operation order.
 type Knowledge = BTreeMap<(u32, usize), Vec<Known>>;
 
-/// Judges every ok read that follows a read of another session's write.
+/// Checks every successful read that follows a read of another session's write.
 pub fn check(index: &Index<'_>) -> CausalFindings {
     let (mut written, mut read) = (Knowledge::new(), Knowledge::new());
     let mut entries: Vec<(usize, &Entry)> = Vec::new();
@@ -62,7 +62,7 @@ pub fn check(index: &Index<'_>) -> CausalFindings {
         }
     }
     let mut findings = CausalFindings::default();
-    // By observer: of each other session, the latest write that it has seen.
+    // Observer -> writer session -> latest write observed.
     let mut seen: BTreeMap<u32, BTreeMap<u32, u32>> = BTreeMap::new();
     for (number, entry) in entries.into_iter().filter(|(_, entry)| entry.role == Role::Read) {
         let key = &index.keys[number];
@@ -88,7 +88,7 @@ pub fn check(index: &Index<'_>) -> CausalFindings {
     }
 }
 
-/// The one write that a read can have seen, and its invocation.
+/// The id and invocation time of the write that a read observed, if there is exactly one candidate.
 fn only_source(key: &KeyIndex<'_>, read: &Entry) -> Option<(u32, u64)> {
     match key.sources_until(read.value, read.completed) {
         [source] if read.value != ABSENT => Some((source.id, source.invoked)),
@@ -105,7 +105,7 @@ fn learn(knowledge: &mut Knowledge, key: usize, entry: &Entry, invoked: u64) {
     known.push(newest);
 }
 
-/// Judges a read against what the writers of everything seen before knew of its key.
+/// Checks a read against what the writers of all previously read values had observed of its key.
 fn judge(
     index: &Index<'_>,
     (number, read): (usize, &Entry),

@@ -1,16 +1,17 @@
-//! Cells with versions by time: a read returns the latest few that are kept, all of them, and nothing else.
+//! Checks timestamp-versioned cells: a read must return exactly the latest retained versions.
 //!
 //! ```text
 //!   v1 ├─┤   v2 ├─┤   v3 ├─┤   v4 ├─┤   delete ├─┤   v5 ├─┤          keeps 3
-//!                                   read "v4 v3 v2"            right
-//!                                   read "v4 v2"               v3 is missing: stale, or lost when it is the last read
-//!                                   read "v4 v3 v2 v1"         v1 was pushed out
+//!                                   read "v4 v3 v2"            correct
+//!                                   read "v4 v2"               v3 is missing: stale, or lost if this is the final read
+//!                                   read "v4 v3 v2 v1"         v1 exceeds the version limit
 //!                                                     read "v5 v4"     v4 was deleted
 //!
-//!   v1 ├─┤  delete ├──── nobody knows      read ""    read "v1"          v1 has come back
+//!   v1 ├─┤  delete ├──── outcome unknown   read ""    read "v1"          v1 reappeared
 //! ```
 //!
-//! By true time, as everywhere: what overlaps a read, or a deletion, may be there or not. Timestamps are those of the invocations.
+//! Operations are ordered by true time. A write concurrent with a read or a delete may be present or absent. A cell's timestamp is
+//! the invocation time of its write.
 
 use std::collections::BTreeMap;
 
@@ -20,16 +21,16 @@ use super::words::{mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{History, Operation, OperationKind, Outcome};
 
-/// So many cells of a column are kept, and read.
+/// The number of versions of a column that are retained and read.
 pub const LATEST: u32 = 3;
 
-/// Where cells are kept by age, they are for so long.
+/// The retention period for keys whose cells expire by age.
 pub const AGE_MICROS: u64 = 3_000_000;
 
-/// A request may take so long, and its node's clock be so wrong, that it finds a cell too old or not yet.
+/// Tolerance at the expiry boundary, for request latency and clock error.
 const SLACK_MICROS: u64 = 1_500_000;
 
-/// Whether the cells of a key are kept by age.
+/// Whether the cells of a key expire by age.
 pub fn is_aged(key: &str) -> bool {
     key.ends_with(['1', '3', '5', '7', '9'])
 }
@@ -41,7 +42,7 @@ struct Changes<'h> {
     deletions: Vec<&'h Operation>,
 }
 
-/// When something was read, and what was found.
+/// The interval and result of a read.
 struct Read<'r> {
     key: &'r str,
     from_micros: u64,
@@ -64,7 +65,7 @@ impl<'h> Read<'h> {
     }
 }
 
-/// Judges all reads, and what each key holds in the end; it was read at `read_micros`.
+/// Checks all reads and the final values, read at `read_micros`.
 pub fn check(history: &History, last: &FinalValues, read_micros: u64) -> Carts {
     let mut changes: BTreeMap<&str, Changes<'_>> = BTreeMap::new();
     for operation in history.operations.iter().filter(|operation| !matches!(operation.outcome, Outcome::Fail { .. })) {
@@ -100,7 +101,7 @@ fn items(value: Option<&str>) -> Vec<&str> {
     value.unwrap_or_default().split(' ').filter(|item| !item.is_empty()).collect()
 }
 
-/// What is unknown may still happen.
+/// The completion time. An operation with an unknown outcome never ends, because it may still take effect.
 fn ended(operation: &Operation) -> u64 {
     operation.completed_micros.filter(|_| operation.outcome.is_ok()).unwrap_or(u64::MAX)
 }
@@ -145,7 +146,7 @@ impl Changes<'_> {
         }
     }
 
-    /// Looks for cells that had been there, were found deleted, whoever had deleted them, and are there again.
+    /// Reports cells that were present, then observed as deleted, then present again.
     fn judge_returns(&self, reads: Vec<Read<'_>>, back: &mut Findings) {
         for write in &self.writes {
             let seen = reads.iter().filter(|read| read.has(write)).map(|read| read.until_micros).min();
@@ -175,7 +176,7 @@ impl Changes<'_> {
         }
     }
 
-    /// Whether a deletion came behind a write, and before the read.
+    /// Whether an acknowledged deletion lies strictly between the write and the read.
     fn is_deleted(&self, write: &Operation, read: &Read<'_>) -> bool {
         self.deletions
             .iter()
@@ -186,7 +187,7 @@ impl Changes<'_> {
         is_aged(read.key) && write.invoked_micros + AGE_MICROS + SLACK_MICROS < read.from_micros
     }
 
-    /// Whether enough newer cells had been there, and none of them can have been deleted.
+    /// Whether enough newer, certainly undeleted versions existed to put the write beyond the version limit.
     fn is_pushed_out(&self, write: &Operation, read: &Read<'_>) -> bool {
         let newer = self.writes.iter().filter(|newer| {
             newer.invoked_micros > write.invoked_micros
@@ -203,7 +204,7 @@ impl Changes<'_> {
         self.deletions.iter().any(may_follow)
     }
 
-    /// Whether there is any reason for which an acknowledged cell is not read.
+    /// Whether an acknowledged cell may legitimately be missing from the read.
     fn may_be_gone(&self, write: &Operation, read: &Read<'_>) -> bool {
         let is_newer = |newer: &&&Operation| {
             newer.id != write.id
@@ -214,7 +215,7 @@ impl Changes<'_> {
         may_be_old
             || self.may_be_deleted(write, read)
             || self.writes.iter().filter(is_newer).count() >= LATEST as usize
-            // Of two with one timestamp one is left.
+            // Of two writes with the same timestamp, only one survives.
             || self.writes.iter().any(|same| same.id != write.id && same.invoked_micros == write.invoked_micros)
     }
 }

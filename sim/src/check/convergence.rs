@@ -1,39 +1,39 @@
-//! After healing, every replica of a key holds the same row, and every reader is told the same.
+//! Checks convergence: after faults heal, all replicas of a key hold the same row and all reads return the same value.
 //!
 //! ```text
 //!   k1   n1: 8f3a…   n2: 8f3a…   n3: 8f3a…    read through n1: v7, through n4: v7      converged
 //!   k2   n1: 02bc…   n2: 02bc…   n3: absent   read through n1: v9                      diverged: n3 lacks what n1 has
 //! ```
 //!
-//! Rows are compared by fingerprint, which must cover all of a row: its stamp, and the mark of a delete. A deleted key has
-//! rows and no value. The promise is Dynamo's eventual consistency, at a moment when eventually is over.
+//! Rows are compared by fingerprint, which must cover the whole row, including its timestamp and tombstone. A deleted key has
+//! rows but no value. This is Dynamo's eventual consistency, checked once the cluster has quiesced.
 
 use std::collections::BTreeMap;
 
 use super::{Anomaly, AnomalyKind, Findings};
 
-/// What a final read at `all` returned.
+/// The result of a final read at consistency level `all`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FinalRead {
     /// A value.
     Value(String),
-    /// That the key is absent.
+    /// The key is absent.
     Absent,
-    /// Nothing: it failed, with this reason. After healing that is a violation.
+    /// The read failed with this reason, which is a violation after healing.
     Failed(String),
 }
 
 /// One key at the end of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct KeyAtRest {
-    /// For each node that should hold the key, the fingerprint of its row; `None` where it has none.
+    /// The row fingerprint on each replica of the key; `None` if the replica has no row.
     pub rows: BTreeMap<String, Option<String>>,
-    /// For each node that was asked for the key at `all`, what it returned.
+    /// The result of a read at `all`, by coordinator.
     pub reads: BTreeMap<String, FinalRead>,
 }
 
-/// Compares the replicas and the final reads of every key, as found at `read_micros`. Examined are the keys with at least
-/// two replicas to compare.
+/// Compares the replicas and the final reads of every key, taken at `read_micros`. A key counts as examined if it has at least
+/// two replicas.
 pub fn check(keys: &BTreeMap<String, KeyAtRest>, read_micros: u64) -> Findings {
     let mut findings = Findings::default();
     for (key, at_rest) in keys {
@@ -60,7 +60,7 @@ pub fn check(keys: &BTreeMap<String, KeyAtRest>, read_micros: u64) -> Findings {
     findings.sorted()
 }
 
-/// What is wrong with the final reads of a key.
+/// Describes the problem with the final reads of a key, if any.
 fn disagreement(key: &str, at_rest: &KeyAtRest) -> Option<String> {
     let KeyAtRest { rows, reads } = at_rest;
     let failed = reads.iter().find_map(|(node, read)| match read {

@@ -1,17 +1,17 @@
-//! A history, prepared for the checks once: grouped by key, keys and values as integers, what proves nothing left out.
+//! An index of a history, built once for all checks: operations are grouped by key, and keys and values are interned as integers.
 //!
 //! ```text
 //!   History                       Index
 //!   write k1 v17  ok              k1: entries  [install 1][read 1][install 0 = delete][read 0 = absent] ...
-//!   read  k1 = v17                    sources  1 <- {write 0}    0 <- {delete 2}    (value <- who may have installed it)
+//!   read  k1 = v17                    sources  1 <- {write 0}    0 <- {delete 2}    (value <- its possible writers)
 //!   write k2 v18  failed          k2: ...
 //! ```
 //!
-//! Left out: failed operations (they did not happen) and reads that returned nothing. An unknown write or delete stays,
-//! as one that completes `NEVER`. Value 0 of every key is *absent*, which deletes install, and which every key begins
-//! with. A value that was read and never written has no source.
+//! Failed operations and reads with an unknown outcome are omitted. A write or delete with an unknown outcome is kept, with completion
+//! time `NEVER`. Value 0 means *absent*: every key starts with it, and deletes install it. A value that was read but never written
+//! has no source.
 //!
-//! Nothing here assumes that a value was written once, though the sharpest verdicts need it.
+//! Written values need not be unique, but unique values give the most precise verdicts.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -20,26 +20,26 @@ use crate::history::{History, Operation, OperationKind, Outcome};
 /// The value of an absent key.
 pub(crate) const ABSENT: u32 = 0;
 
-/// The completion of what may still happen.
+/// The completion time of an operation that may still take effect.
 pub(crate) const NEVER: u64 = u64::MAX;
 
 /// What an entry does to the register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// It returned a value.
+    /// Returns a value.
     Read,
-    /// It gives the register a value.
+    /// Writes or deletes the value.
     Install,
 }
 
-/// One operation of a key, of those that count: an ok read, or a write or delete that did not fail.
+/// A successful read, or a write or delete that did not fail.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Entry {
     /// The operation's position in the history.
     pub(crate) id: u32,
     pub(crate) session: u32,
     pub(crate) role: Role,
-    /// What it returned or installs.
+    /// The value returned or installed.
     pub(crate) value: u32,
     pub(crate) invoked: u64,
     /// `NEVER` when the outcome is unknown.
@@ -68,10 +68,10 @@ pub(crate) struct KeyIndex<'h> {
     pub(crate) key: &'h str,
     /// Ordered by invocation.
     pub(crate) entries: Vec<Entry>,
-    /// How many values there are, `ABSENT` among them.
+    /// The number of distinct values, including `ABSENT`.
     pub(crate) values: u32,
     sources: Vec<Source>,
-    /// Where each value's sources begin in `sources`, and a last one where they all end.
+    /// The start of each value's range in `sources`, followed by the end of the last range.
     offsets: Vec<u32>,
 }
 
@@ -85,7 +85,7 @@ pub struct Index<'h> {
 }
 
 impl<'h> Index<'h> {
-    /// Prepares a history, in time proportional to its length (and a sort of each key's writes).
+    /// Builds the index in linear time, plus sorting each key's operations.
     pub fn of(history: &'h History) -> Self {
         let mut interner = Interner::with_room_for(2 * history.operations.len());
         let mut keys: Vec<KeyIndex<'h>> = Vec::new();
@@ -113,13 +113,13 @@ impl<'h> Index<'h> {
         &self.history.operations[id as usize]
     }
 
-    /// The number of a value of the `key`-th key; `None` when no operation of that key names it.
+    /// The interned id of a value of the `key`-th key; `None` if no operation on that key uses the value.
     pub(crate) fn value(&self, key: usize, value: &str) -> Option<u32> {
         self.interner.find(key as u32, value)
     }
 }
 
-/// What an operation did, as far as it counts: role, value (`None` is absent), completion.
+/// The role, value (`None` is absent) and completion time of an operation; `None` if the index omits it.
 fn effect(operation: &Operation) -> Option<(Role, Option<&str>, u64)> {
     match (operation.kind, &operation.outcome) {
         (_, Outcome::Fail { .. }) | (OperationKind::Read, Outcome::Unknown { .. }) => None,
@@ -156,20 +156,20 @@ impl<'h> KeyIndex<'h> {
         self.offsets.resize(self.values as usize + 1, self.sources.len() as u32);
     }
 
-    /// Who may have installed a value, ordered by invocation; the absence that a key begins with is not among them.
+    /// The possible writers of a value, ordered by invocation. The key's initial absence has no source.
     pub(crate) fn sources(&self, value: u32) -> &[Source] {
         let value = value as usize;
         &self.sources[self.offsets[value] as usize..self.offsets[value + 1] as usize]
     }
 
-    /// Who may have installed a value that was seen at `seen`: the sources invoked until then.
+    /// The possible writers of a value that were invoked no later than `seen`.
     pub(crate) fn sources_until(&self, value: u32, seen: u64) -> &[Source] {
         let sources = self.sources(value);
         &sources[..sources.partition_point(|source| source.invoked <= seen)]
     }
 
-    /// Whether `value`, seen at `seen`, is older than an operation invoked at `invoked`: everything that may have
-    /// installed it completed strictly before. True of a value without sources.
+    /// Whether `value`, observed at `seen`, is older than an operation invoked at `invoked`: all its possible writers
+    /// completed strictly earlier. True for a value without sources.
     pub(crate) fn is_older(&self, value: u32, seen: u64, invoked: u64) -> bool {
         self.sources_until(value, seen).last().is_none_or(|source| source.latest_completed < invoked)
     }
@@ -182,10 +182,10 @@ impl<'h> KeyIndex<'h> {
     }
 }
 
-/// The space of key names; values live in the space of their key's number.
+/// The interner namespace for key names. Values use their key's id as the namespace.
 const KEYS: u32 = u32::MAX;
 
-/// Strings to integers: an open-addressing hash table that compares exactly.
+/// An open-addressing hash table from strings to integer ids. It compares full strings, not only hashes.
 #[derive(Debug)]
 struct Interner<'h> {
     /// A power of two, at most half full.
@@ -204,7 +204,7 @@ impl<'h> Interner<'h> {
         Self { slots: vec![None; (2 * strings).next_power_of_two().max(2)] }
     }
 
-    /// Where the string is, or where it belongs.
+    /// The slot that holds the string, or the free slot for it.
     fn slot(&self, space: u32, text: &str) -> usize {
         let mask = self.slots.len() - 1;
         let mut at = xxh3_64_with_seed(text.as_bytes(), u64::from(space)) as usize & mask;
@@ -214,7 +214,7 @@ impl<'h> Interner<'h> {
         at
     }
 
-    /// The number of a string; `next` when it is new.
+    /// Returns the id of a string, assigning `next` if the string is new.
     fn intern(&mut self, space: u32, text: &'h str, next: u32) -> u32 {
         let at = self.slot(space, text);
         self.slots[at].get_or_insert(Slot { text, space, number: next }).number

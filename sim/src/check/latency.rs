@@ -1,8 +1,7 @@
-//! How fast the database answered: percentiles of acknowledged operations, in microseconds of true time.
+//! Measures latency percentiles of acknowledged operations, in microseconds of true time.
 //!
-//! Exact: all latencies of a run are there, and are sorted. An operation belongs to the phase of its invocation. What was not
-//! acknowledged has no latency and is left to `availability`: read the two together, since a database that refuses whatever
-//! is slow looks fast here.
+//! Percentiles are exact, computed by sorting all samples. An operation belongs to the phase of its invocation. Unacknowledged
+//! operations count only in `availability`. Read the two together: a database that rejects slow requests looks fast here.
 //!
 //! ```text
 //!   read     p50 1_204   p90 3_011   p99 9_870   p99.9 14_300   max 21_377     of 5_012
@@ -20,15 +19,15 @@ use crate::history::{History, OperationKind};
 pub struct Percentiles {
     /// Acknowledged operations.
     pub count: u64,
-    /// Half were at most this.
+    /// The median.
     pub micros_p50: u64,
-    /// Nine in ten were at most this.
+    /// The 90th percentile.
     pub micros_p90: u64,
-    /// 99 in a hundred were at most this.
+    /// The 99th percentile.
     pub micros_p99: u64,
-    /// 999 in a thousand were at most this.
+    /// The 99.9th percentile.
     pub micros_p999: u64,
-    /// The slowest.
+    /// The maximum.
     pub micros_max: u64,
 }
 
@@ -72,7 +71,7 @@ fn measure_phase(history: &History, phase: &Phase) -> ByKind {
     by_kind.into_iter().map(|(kind, micros)| (kind, percentiles(micros))).collect()
 }
 
-/// Of at least one latency.
+/// `micros` must not be empty.
 fn percentiles(mut micros: Vec<u64>) -> Percentiles {
     micros.sort_unstable();
     let at = |per_thousand: usize| micros[(micros.len() * per_thousand).div_ceil(1_000) - 1];

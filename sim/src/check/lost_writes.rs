@@ -1,4 +1,4 @@
-//! Acknowledged writes and deletes that left no trace, by what each key holds in the end.
+//! Detects lost writes and deletes by comparing acknowledged operations with each key's final value.
 //!
 //! ```text
 //!   write v1 ├──┤
@@ -6,12 +6,12 @@
 //!   write v3           ├────── unknown ···         final value v3: nothing is lost, v3 may have landed last
 //! ```
 //!
-//! Only maximal writes can be proven lost: those after whose completion no other acknowledged write or delete of the key
-//! was invoked. Such a one is lost when the final state is older than it: everything that may have installed the final
-//! value completed strictly before it was invoked. The final state is what a read at `all` returns after all faults have
-//! healed. A final value that nobody wrote to the key is a phantom, always.
+//! Only a maximal write can be proven lost: one after whose completion no other acknowledged write or delete of the key
+//! was invoked. It is lost if the final value is older, that is, if all possible writers of the final value completed strictly
+//! before it was invoked. The final value comes from a read at `all` after all faults have healed. A final value that was never
+//! written to the key is always a phantom.
 //!
-//! A write that was lost and overwritten later is not seen here; linearizability sees it, if anybody read in between.
+//! This check misses a lost write that was later overwritten. The linearizability check finds it if a read came in between.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,11 +19,11 @@ use super::index::{ABSENT, Entry, Index, KeyIndex};
 use super::words::{interval, mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 
-/// What each key holds in the end; `None` is absent. Keys that could not be read are left out, and are not judged.
+/// The final value of each key; `None` is absent. Keys that could not be read are omitted and not checked.
 pub type FinalValues = BTreeMap<String, Option<String>>;
 
-/// Judges every maximal acknowledged write and delete of the keys in `last`, which were read at `read_micros`. Examined
-/// are those writes and deletes.
+/// Checks every maximal acknowledged write and delete of the keys in `last`, which were read at `read_micros`. Each of
+/// these operations counts as examined.
 pub fn check(index: &Index<'_>, last: &FinalValues, read_micros: u64) -> Findings {
     let mut findings = Findings::default();
     let mut asked: BTreeSet<&str> = BTreeSet::new();

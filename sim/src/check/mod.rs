@@ -1,33 +1,35 @@
-//! What must hold of a history, one invariant a file.
+//! History checkers, one invariant per file.
 //!
-//! | invariant | file | follows | needs |
+//! | invariant | file | based on | input |
 //! |---|---|---|---|
-//! | each key behaves like one register | `linearizable/` | Herlihy & Wing 1990 | history |
-//! | each object of any database behaves like its model | `order/`, `models/` | Herlihy & Wing 1990; Wing & Gong 1993; Gibbons & Korach 1997; Henzinger et al. 2013; Lowe 2017; Porcupine | journal |
-//! | no acknowledged write is lost | `lost_writes.rs` | Jepsen's set and register tests | history, value of each key after healing |
+//! | each key is a linearizable register | `linearizable/` | Herlihy & Wing 1990 | history |
+//! | each object of any database conforms to its model | `order/`, `models/` | Herlihy & Wing 1990; Wing & Gong 1993; Gibbons & Korach 1997; Henzinger et al. 2013; Lowe 2017; Porcupine | journal |
+//! | no acknowledged write is lost | `lost_writes.rs` | Jepsen's set and register tests | history, final values |
 //! | only a fault or an operator destroys the last copy of a write | `ledger/` | | history, rows in disk images, clock errors |
-//! | nothing that was added to a set is missing | `carts.rs` | Jepsen's set test; Dynamo's cart | history, value of each key after healing |
-//! | what was taken out of a set stays out | `removals.rs` | Dynamo's cart (DeCandia et al. 2007) | the same, and what writers had read |
-//! | the latest few cells of a column, all of them and no others | `cells.rs` | Bigtable (Chang et al. 2006) | history, value of each key after healing |
-//! | reads are not older than what was acknowledged | `stale_reads.rs` | Golab et al. 2011 (delta-atomicity) | history |
-//! | reads return what was written | `stale_reads.rs` | Adya 1999 (G1a, thin air) | history |
-//! | what was deleted stays deleted | `resurrection.rs` | Cassandra's zombies; LevelDB 178 | history, value of each key after healing |
-//! | a session does not go back in time | `sessions.rs` | Terry et al. 1994 (monotonic reads) | history |
-//! | a session sees its own writes | `sessions.rs` | Terry et al. 1994 (read your writes) | history |
-//! | what a session has seen and replaced does not return, whatever clocks say | `replaced.rs` | Terry et al. 1994 | history, value of each key after healing |
-//! | a session sees the writes of others with what came before them | `causality.rs` | Terry et al. 1994 (monotonic writes, writes follow reads) | history |
-//! | transactions are isolated: snapshot, serializable, strict | `cycles/` | Adya 1999; Cerone & Gotsman 2016; Elle 2020 | transactional history |
-//! | replicas end up equal | `convergence.rs` | Dynamo (DeCandia et al. 2007) | rows of each replica after healing |
-//! | each node's files are sound | `soundness.rs` | RocksDB's and TigerBeetle's invariant checks | an image of each disk at rest |
-//! | nobody is refused while enough replicas can answer | `refusals.rs` | quorum systems (Gifford 1979) | history, reports of coordinators |
-//! | how often it answered | `availability.rs` | | history, phases |
-//! | how fast it answered | `latency.rs` | | history, phases |
+//! | no item added to a set is missing | `carts.rs` | Jepsen's set test; Dynamo's cart | history, final values |
+//! | items removed from a set stay removed | `removals.rs` | Dynamo's cart (DeCandia et al. 2007) | the same, and what writers had read |
+//! | reads return exactly the latest versions of a column | `cells.rs` | Bigtable (Chang et al. 2006) | history, final values |
+//! | no stale reads | `stale_reads.rs` | Golab et al. 2011 (delta-atomicity) | history |
+//! | reads return only written values | `stale_reads.rs` | Adya 1999 (G1a, thin air) | history |
+//! | deleted values stay deleted | `resurrection.rs` | Cassandra's zombies; LevelDB 178 | history, final values |
+//! | monotonic reads | `sessions.rs` | Terry et al. 1994 | history |
+//! | read your writes | `sessions.rs` | Terry et al. 1994 | history |
+//! | values that a session overwrote never return, despite clock skew | `replaced.rs` | Terry et al. 1994 | history, final values |
+//! | monotonic writes, writes follow reads | `causality.rs` | Terry et al. 1994 | history |
+//! | snapshot isolation, (strict) serializability | `cycles/` | Adya 1999; Cerone & Gotsman 2016; Elle 2020 | transactional history |
+//! | replicas converge | `convergence.rs` | Dynamo (DeCandia et al. 2007) | rows of each replica after healing |
+//! | each node's files pass verification | `soundness.rs` | RocksDB's and TigerBeetle's invariant checks | final disk images |
+//! | no early failure while a quorum can respond | `refusals.rs` | quorum systems (Gifford 1979) | history, coordinator reports |
+//! | availability (a measurement) | `availability.rs` | | history, phases |
+//! | latency (a measurement) | `latency.rs` | | history, phases |
 //!
-//! All of them order operations by true time, and by that alone: *a is older than b* means that a completed strictly
-//! before b was invoked. What overlaps, or meets in the same microsecond, has no order, and no check complains about it.
-//! Nothing here reads the database's own stamps: an oracle that believes the accused is none.
+//! Final values are read after all faults have healed.
 //!
-//! A check says how much it examined. Nothing examined is nothing proven, and the verdict is then `vacuous`.
+//! The checkers order operations by true time only: *a is older than b* means that a completed strictly before b was invoked.
+//! Operations that overlap, or touch in the same microsecond, are concurrent and may take effect in either order.
+//! No checker reads the database's own timestamps, because the oracle must be independent of the system under test.
+//!
+//! Each check counts what it examined. If it examined nothing, it proved nothing, and its verdict is `vacuous`.
 //!
 //! ```text
 //!   History ──▶ Index (per key, integers) ──▶ linearizable, stale_reads, sessions, lost_writes ──▶ Findings
@@ -65,35 +67,35 @@ use std::fmt;
 
 use serde::Serialize;
 
-/// What kind of wrong an anomaly is.
+/// The type of an anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AnomalyKind {
     /// No order of the key's operations explains what clients saw.
     NotLinearizable,
-    /// An acknowledged write or delete left no trace.
+    /// An acknowledged write or delete was lost.
     LostWrite,
-    /// The key ended with a value that nobody wrote to it.
+    /// The key's final value was never written to it.
     PhantomFinalValue,
-    /// A read returned what had been superseded before it began.
+    /// A read returned a value that was superseded before the read began.
     StaleRead,
-    /// A value that had been deleted came back.
+    /// A deleted value reappeared.
     Resurrection,
-    /// A read returned a value that nobody had written.
+    /// A read returned a value that was never written.
     PhantomRead,
     /// A session read something older than it had read before.
     NonMonotonicRead,
     /// A session read something older than its own acknowledged write.
     MissedOwnWrite,
-    /// A session saw a write, and then something older than its writer had written before.
+    /// A session observed a write, then a value older than an earlier write by the same writer.
     NonMonotonicWrite,
-    /// A session saw a write, and then something older than its writer had read before.
+    /// A session observed a write, then a value older than one that the writer had read before writing.
     WriteBeforeItsRead,
     /// Replicas hold different rows.
     DivergedReplicas,
-    /// A node's files are damaged, although nothing damaged them.
+    /// A node's files are corrupt, although no corruption was injected.
     UnsoundFiles,
-    /// An operation was refused while enough replicas could answer.
+    /// An operation failed early while enough replicas could still respond.
     RefusedEarly,
     /// A final read failed, or final reads disagree with each other or with the replicas.
     DisagreeingReads,
@@ -123,18 +125,17 @@ impl fmt::Display for AnomalyKind {
 /// One violation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Anomaly {
-    /// What kind of wrong it is.
+    /// The type of violation.
     pub kind: AnomalyKind,
-    /// The key it happened to.
+    /// The affected key.
     pub key: String,
-    /// The operations involved: first the one that is wrong, then those that prove it. Empty where no operation of the
-    /// history is to blame.
+    /// The offending operation, followed by those that prove the violation. Empty if no operation in the history is at fault.
     pub operations: Vec<u32>,
     /// True time at which it happened, in microseconds since the run began.
     pub at_micros: u64,
     /// For stale reads: how long before the read began the newer write had been acknowledged, in microseconds.
     pub behind_micros: Option<u64>,
-    /// One sentence for a person.
+    /// A one-sentence, human-readable description.
     pub explanation: String,
 }
 
@@ -160,7 +161,7 @@ impl Findings {
 /// in which it was invoked. Phases may overlap.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Phase {
-    /// What reports call it.
+    /// The name shown in reports.
     pub name: String,
     /// Its first microsecond.
     pub from_micros: u64,

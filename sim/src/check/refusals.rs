@@ -1,11 +1,11 @@
-//! Whether an operation that was refused had to be: while enough replicas can answer, it waits for them until its time is up.
+//! Detects premature failures: while enough replicas can still respond, the coordinator must wait until its timeout.
 //!
 //! ```text
-//!   one of n1, n2, n3 is needed:    n2 refuses, n1 and n3 have said nothing yet    ──▶ it goes on
-//!                                   n1, n2 and n3 refuse                           ──▶ it is refused
+//!   one of n1, n2, n3 is required:  n2 rejects, n1 and n3 have not responded yet   ──▶ keep waiting
+//!                                   n1, n2 and n3 reject                           ──▶ fail
 //! ```
 //!
-//! Who was asked and what they said is what the coordinator itself reports: no client can see it.
+//! Clients cannot observe replica responses, so this check uses the coordinator's own report.
 
 use std::collections::BTreeMap;
 
@@ -14,14 +14,14 @@ use cluster::coordinator::{ConsistencyReport, Level, Said};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::History;
 
-/// A clock that drifts is rounded to microseconds, and may wake whoever waits for a deadline so much before it.
+/// A drifting clock is rounded to microseconds, so a timer may fire this much before its deadline.
 const ROUNDING_MICROS: u64 = 2;
 
-/// Why an operation that failed with this report should have gone on, if it should: `timeout_micros` is the time that its
-/// coordinator has.
+/// Explains why the operation that failed with `report` should have kept waiting; `None` if the failure was justified.
+/// `timeout_micros` is the coordinator's timeout.
 pub fn too_early(report: &ConsistencyReport, timeout_micros: u64) -> Option<String> {
     if report.level == Level::LocalQuorum {
-        // Whose answers count depends on where the nodes are, which the report does not say.
+        // The quorum depends on node locations, which the report does not include.
         return None;
     }
     let (mut refused, mut answered) = (0, 0);
@@ -34,7 +34,7 @@ pub fn too_early(report: &ConsistencyReport, timeout_micros: u64) -> Option<Stri
     }
     let (asked, required) = (report.answers.len(), report.required);
     let has_time = report.took_micros + ROUNDING_MICROS < timeout_micros;
-    // Without a refusal it was something else that stopped it.
+    // If no replica rejected the request, the failure had another cause.
     let is_early = has_time && refused > 0 && answered < required && asked - refused >= required;
     is_early.then(|| {
         format!(
@@ -44,7 +44,7 @@ pub fn too_early(report: &ConsistencyReport, timeout_micros: u64) -> Option<Stri
     })
 }
 
-/// The operations that were refused too early, each with the reason from [`too_early`].
+/// Reports the operations that failed too early, each with the reason from [`too_early`].
 pub fn check(history: &History, early: &BTreeMap<u32, String>) -> Findings {
     let failed = history.operations.iter().filter(|operation| !operation.outcome.is_ok());
     let anomalies = failed.clone().filter_map(|operation| {

@@ -1,54 +1,54 @@
-//! Things that were taken out of carts: when one may be missing, and when one may still be there.
+//! Determines when an item removed from a cart may be absent, and when it may still be present.
 //!
 //! ```text
-//!   A takes out milk          finds "milk tea", leaves "tea"        ├─────────┤ acknowledged
-//!   B puts in rum             finds "milk tea", leaves "milk tea rum"     ├─────────┤       neither knew of the other: milk stays
-//!   C puts in jam             finds "tea", leaves "tea jam"                      ├──────┤   milk has not been there for C
+//!   A removes milk     reads "milk tea", writes "tea"          ├─────────┤ acknowledged
+//!   B adds rum         reads "milk tea", writes "milk tea rum"       ├─────────┤       concurrent with A: milk stays
+//!   C adds jam         reads "tea", writes "tea jam"                        ├──────┤   C never read milk
 //! ```
 //!
-//! A write replaces exactly the values that its client had read (Dynamo, SOSP 2007, 4.4). So a thing is there after its removal only if
-//! somebody wrote it back who did not know of the removal, and of whom the removal did not know. Whatever was made of such a value has the
-//! thing too, and is traced back to it. Reads see all that was acknowledged before them: a change that had ended before a removal began
-//! was known to it, and so was one whose own thing the removal had found.
+//! A write replaces exactly the values that its client read (Dynamo, SOSP 2007, 4.4). An item therefore survives its removal only if
+//! a causally concurrent write kept it. Values derived from that write also contain the item and are traced back to it. Reads observe all
+//! earlier acknowledged writes, so an update precedes a removal if it completed before the removal began, or if the removal read the
+//! item that the update added.
 //!
-//! A thing may be missing only if somebody took it out who can have known everybody who had written it back.
+//! An item may be absent only if some removal could have observed every write that kept it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::{History, Operation, OperationKind, Outcome};
 
-/// What a client that changed a cart had found there, and which of it was not in what it wrote. Things are parted by spaces.
+/// What a cart update read, and which of those items it did not write back. Items are separated by spaces.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Rewrite {
-    /// All things that were there.
+    /// All items read.
     pub found: String,
-    /// Those that were taken out.
+    /// The items removed.
     pub taken: String,
 }
 
-/// The changes of carts, by operation.
+/// Cart updates by operation id.
 pub type Rewrites = BTreeMap<u32, Rewrite>;
 
-/// The things of a text, each once.
+/// The distinct items of a space-separated list.
 pub(super) fn things(text: &str) -> BTreeSet<&str> {
     text.split(' ').filter(|thing| !thing.is_empty()).collect()
 }
 
-/// A thing that somebody has taken out, or tried to.
+/// An item that a client removed or tried to remove.
 #[derive(Default)]
 struct Thing<'h> {
     removals: Vec<&'h Operation>,
-    /// Changes after which the thing was there, the one that put it in among them.
+    /// Updates whose result contained the item, including the one that added it.
     kept_by: Vec<&'h Operation>,
-    /// The first acknowledged removal after which it cannot be there.
+    /// The first acknowledged removal after which the item must be absent.
     gone: Option<&'h Operation>,
 }
 
-/// What was taken out of one cart.
+/// The removals of one cart.
 #[derive(Default)]
 pub(super) struct Removals<'h> {
     things: BTreeMap<&'h str, Thing<'h>>,
-    /// Changes of which only the beginning is known.
+    /// Updates that were invoked but have no recorded `Rewrite`.
     open: Vec<&'h Operation>,
 }
 
@@ -86,7 +86,7 @@ impl<'h> Removals<'h> {
         carts
     }
 
-    /// Finds the removals that nobody can have missed.
+    /// Finds the removals that no concurrent update can have undone.
     fn decide(&mut self, rewrites: &Rewrites) {
         for thing in self.things.values_mut() {
             let is_final = |removal: &&&Operation| {
@@ -98,18 +98,18 @@ impl<'h> Removals<'h> {
         }
     }
 
-    /// The removal after which a thing cannot be there, if it had been acknowledged by then.
+    /// The removal after which an item must be absent, if it was acknowledged before `from_micros`.
     pub(super) fn gone(&self, thing: &str, from_micros: u64) -> Option<&'h Operation> {
         let gone = self.things.get(thing)?.gone?;
         gone.completed_micros.is_some_and(|at| at < from_micros).then_some(gone)
     }
 
-    /// How many things cannot be there any more.
+    /// The number of items that must be absent at `from_micros`.
     pub(super) fn gone_count(&self, from_micros: u64) -> u64 {
         self.things.keys().filter(|thing| self.gone(thing, from_micros).is_some()).count() as u64
     }
 
-    /// Whether a thing that was there before a read may be missing in it.
+    /// Whether an item added before a read may be absent from it.
     pub(super) fn may_lack(&self, thing: &str, (from_micros, until_micros): (u64, u64)) -> bool {
         let has_begun = |removal: &&Operation| removal.invoked_micros <= until_micros;
         let is_open = |open: &&&Operation| open.kind == OperationKind::Delete && has_begun(open);
@@ -121,13 +121,13 @@ impl<'h> Removals<'h> {
             keeper.outcome.is_ok() && keeper.completed_micros.is_some_and(|completed| completed < from_micros)
         };
         let last_micros = thing.kept_by.iter().filter(is_there).map(|keeper| keeper.invoked_micros).max();
-        // A client knows nothing that began after it had its answer, whatever that was.
+        // A removal cannot have observed an update invoked after it returned, whatever its outcome.
         let may_know = |removal: &&Operation| removal.completed_micros.is_none_or(|end| Some(end) >= last_micros);
         thing.removals.iter().any(|removal| has_begun(removal) && may_know(removal))
     }
 }
 
-/// Whether a change and a removal, which had `found` this, may have known nothing of each other.
+/// Whether an update may be causally concurrent with a removal that read `found`.
 fn may_be_beside(other: &Operation, removal: &Operation, found: &BTreeSet<&str>) -> bool {
     let is_before = |one: &Operation, other: &Operation| {
         one.outcome.is_ok() && one.completed_micros.is_some_and(|completed| completed < other.invoked_micros)

@@ -1,15 +1,15 @@
-//! What a client has seen and then overwritten does not come back, whatever the clocks say (Terry et al. 1994, within one session).
+//! Checks that a value that a session observed and then overwrote never returns, despite clock skew (Terry et al. 1994).
 //!
 //! ```text
 //!   others     write v1 ├──┤                                                     final value = v1: v2 is lost
 //!   session                   ├ read = v1 ┤   write v2 ├──┤   ├ read = v1 ┤      v1 was replaced
 //! ```
 //!
-//! Where the last write wins, clocks out of step decide between writes that know nothing of each other. A write whose client had seen the
-//! other one must win all the same: its version exceeds all that the client has seen. This is for sessions that remember versions.
+//! Under last-write-wins, clock skew decides between causally unrelated writes. A write must still win over any write that its client had
+//! observed, because its version exceeds all versions the client has seen. This check applies to sessions that track versions.
 //!
-//! A value counts as replaced when every write that may have installed it completed before the new one was invoked: one that is
-//! still on its way may be given another version. Absence has no version of its own, and tells nothing.
+//! A value counts as replaced if all its possible writers completed before the new write was invoked; a write still in flight may
+//! be assigned another version. Absence has no version and is ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,16 +18,16 @@ use super::lost_writes::FinalValues;
 use super::words::{asked, mutation, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 
-/// What one session knows of a key.
+/// One session's observations of a key.
 #[derive(Debug, Default)]
 struct Known {
     /// Values that it has read or written.
     present: BTreeSet<u32>,
-    /// Values that it has seen and then replaced, each with the write that did so.
+    /// Values that it observed and then replaced, each with the replacing write.
     replaced: BTreeMap<u32, u32>,
 }
 
-/// Judges every later read of a session that has replaced a value, and what the keys hold in the end, read at `last_micros`.
+/// Checks each session's reads after it replaced a value, and the final values, read at `last_micros`.
 pub fn check(index: &Index<'_>, last: &FinalValues, last_micros: u64) -> Findings {
     let mut findings = Findings::default();
     for (number, key) in index.keys.iter().enumerate() {

@@ -1,16 +1,15 @@
-//! Values that were deleted, and came back.
+//! Detects deleted values that reappear.
 //!
 //! ```text
 //!   write v12   ├────┤
 //!   delete             ├──────┤  acknowledged
-//!   read                            ├───────┤ absent       nothing but good manners
-//!   read                                        ├─────┤ = v12     risen: deleted before the read began, written before the delete
+//!   read                            ├───────┤ absent       correct
+//!   read                                        ├─────┤ = v12     resurrected: written before the delete, read after it
 //! ```
 //!
-//! A read, or what the key holds in the end, has risen when an acknowledged delete lies between everything that may have
-//! written its value and the read. Every risen read is stale as well; it has a name of its own because it has causes of its
-//! own: a tombstone dropped while an older value lies in a run that was not merged, or on a replica that never heard of the
-//! delete.
+//! A read result or final value is resurrected if an acknowledged delete lies between all its possible writers and the read.
+//! Such a read is also stale, but it is reported separately because its causes differ: a tombstone was dropped while an older value
+//! remained in an uncompacted sorted run, or on a replica that missed the delete.
 
 use super::index::{ABSENT, Entry, Index, KeyIndex, Role};
 use super::lost_writes::FinalValues;
@@ -18,8 +17,8 @@ use super::stale_reads::newest_by_completion;
 use super::words::{asked, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 
-/// Judges every ok read of a value, and what the keys in `last` hold in the end, read at `read_micros`. Examined are those
-/// before which a delete of their key was acknowledged.
+/// Checks every successful read of a value, and the final values in `last`, read at `read_micros`. A read counts as examined
+/// if a delete of its key was acknowledged before it.
 pub fn check(index: &Index<'_>, last: &FinalValues, read_micros: u64) -> Findings {
     let mut findings = Findings::default();
     for (number, key) in index.keys.iter().enumerate() {
@@ -51,8 +50,8 @@ pub fn check(index: &Index<'_>, last: &FinalValues, read_micros: u64) -> Finding
     findings.sorted()
 }
 
-/// Whether all that may have written the value completed before the delete was invoked. One that nobody wrote is a
-/// phantom, and no case for this check.
+/// Whether all possible writers of the value completed before the delete was invoked. A value with no writer is a
+/// phantom, which other checks report.
 fn is_risen(key: &KeyIndex<'_>, value: u32, seen: u64, delete: &Entry) -> bool {
     !key.sources_until(value, seen).is_empty() && key.is_older(value, seen, delete.invoked)
 }

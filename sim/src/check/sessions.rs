@@ -1,4 +1,4 @@
-//! The promises to one session: it does not go back in time, and it sees its own writes (Terry et al. 1994).
+//! Checks two session guarantees: monotonic reads and read your writes (Terry et al. 1994).
 //!
 //! ```text
 //!   others     write v1 ├──┤        write v2 ├──────────────────┤
@@ -7,12 +7,12 @@
 //!   session    write v3 ├──┤   ├ read = v1 ┤                                         v1 is older than v3: missed
 //! ```
 //!
-//! Per session and key the check keeps the latest invocation time among what the session has seen, and among what it has
-//! written and had acknowledged. A read breaks a promise when everything that may have installed what it returned
-//! completed strictly before that time. An absent key counts as seen: its source is then one of the deletes that are not
-//! older than what the session knew. A session's operations follow one another in the order of the history.
+//! For each session and key, the check tracks the latest invocation time among the writes that the session observed, and among its own
+//! acknowledged writes. A read violates a guarantee if all possible writers of its result completed strictly before that time.
+//! Reading an absent key is also an observation, attributed to a delete that is not older than the session's earlier observations.
+//! A session's operations are in history order.
 //!
-//! Phantoms are left to `stale_reads`.
+//! `stale_reads` reports phantoms.
 
 use std::collections::BTreeMap;
 
@@ -20,17 +20,16 @@ use super::index::{ABSENT, Entry, Index, KeyIndex, Role};
 use super::words::{asked, mutation, seconds, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 
-/// What was found about sessions.
+/// The findings of the session checks.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct SessionFindings {
-    /// Monotonic reads; examined are the reads of keys of which the session had seen a write or delete.
+    /// Monotonic reads. Examines reads of keys on which the session had observed a write or delete.
     pub monotonic_reads: Findings,
-    /// Read your writes; examined are the reads of keys to which the session had an acknowledged write or delete.
+    /// Read your writes. Examines reads of keys on which the session had an acknowledged write or delete.
     pub read_your_writes: Findings,
 }
 
-/// The newest thing that a session knows of a key: when it was invoked at the earliest, and through which of the
-/// session's operations it is known.
+/// A lower bound on the invocation time of the newest write that a session observed on a key, and the operation that observed it.
 #[derive(Debug, Clone, Copy)]
 struct Floor {
     invoked: u64,
@@ -43,12 +42,12 @@ struct Floors {
     written: Option<Floor>,
 }
 
-/// Judges every ok read of every session.
+/// Checks every successful read of every session.
 pub fn check(index: &Index<'_>) -> SessionFindings {
     let mut findings = SessionFindings::default();
     for key in &index.keys {
         let mut entries: Vec<&Entry> = key.entries.iter().collect();
-        // A session's operations may begin in the same microsecond; their ids tell their order.
+        // Sort by id, because a session's operations may begin in the same microsecond.
         entries.sort_by_key(|entry| entry.id);
         let mut sessions: BTreeMap<u32, Floors> = BTreeMap::new();
         for entry in entries {
@@ -72,7 +71,7 @@ fn raise(floor: &mut Option<Floor>, invoked: u64, known_by: u32) {
     }
 }
 
-/// Judges a read against what its session knew, and adds what the session knows from it.
+/// Checks a read against its session's floors, then raises the read floor.
 fn read(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floors: &mut Floors, findings: &mut SessionFindings) {
     if read.value != ABSENT && key.sources_until(read.value, read.completed).is_empty() {
         return;
@@ -95,12 +94,12 @@ fn read(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floors: &mut Floors
     }
 }
 
-/// When what a read returned was installed at the earliest, by its invocation; `None` for an absent key that may be as it
-/// was in the beginning.
+/// The earliest possible invocation time of the write that a read observed; `None` if the read may have observed the key's
+/// initial absence.
 fn source_invoked(key: &KeyIndex<'_>, read: &Entry, floors: &Floors) -> Option<u64> {
     let sources = key.sources_until(read.value, read.completed);
     let known = floors.read.into_iter().chain(floors.written).map(|floor| floor.invoked).max();
-    // What the session knew rules out the older sources, unless it rules out all of them: the read broke a promise then.
+    // The floors exclude older sources. If they exclude all sources, the read is a violation and they are ignored.
     match known {
         Some(known) if !key.is_older(read.value, read.completed, known) => {
             key.first_source_not_older(read.value, known).map(|source| source.invoked)

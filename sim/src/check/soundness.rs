@@ -1,11 +1,11 @@
-//! Whether each node's files are what its engine believes them to be: everything `stormglass verify` looks at.
+//! Checks the integrity of each node's files, with the same checks as `stormglass verify`.
 //!
 //! ```text
-//!   image of n1's disk ──▶ a machine of its own ──▶ engine::verify ──▶ every checksum, order, filter, sum, manifest and log
+//!   image of n1's disk ──▶ separate machine ──▶ engine::verify ──▶ checksums, key order, filters, totals, manifest and WAL
 //! ```
 //!
-//! Clients see damage only when they happen to read it, and a merge may have written it long before. The images are taken
-//! at rest and looked at after the run, so that looking is no event of it.
+//! Clients notice corruption only if they happen to read it, possibly long after a compaction wrote it. The images are taken
+//! once the cluster has quiesced and are verified after the run, so verification does not affect the trace.
 
 use std::path::Path;
 
@@ -16,17 +16,17 @@ use engine::world::World;
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::world::{DiskImage, DiskSettings, SoloMachine, SoloWorld};
 
-/// A node's data at rest.
+/// A node's data after the cluster has quiesced.
 #[derive(Debug, Clone)]
 pub struct NodeAtRest {
-    /// Whose.
+    /// The node.
     pub node: NodeId,
     /// Its disk.
     pub image: DiskImage,
 }
 
-/// Verifies the data directories at `directory` of these nodes, as they were at `at_micros`. Examined are the blocks of
-/// tables, edits of manifests and writes in logs that were read.
+/// Verifies `directory` in each node's disk image, taken at `at_micros`. The examined count is the number of table blocks,
+/// manifest edits and WAL writes read.
 pub fn check(nodes: &[NodeAtRest], directory: &Path, at_micros: u64) -> Findings {
     let mut findings = Findings::default();
     for NodeAtRest { node, image } in nodes {

@@ -1,4 +1,4 @@
-//! Reads that returned what had been superseded, and reads that returned what nobody had written.
+//! Detects stale reads, which return a superseded value, and phantom reads, which return a value that was never written.
 //!
 //! ```text
 //!   write v12  ├────┤
@@ -7,35 +7,35 @@
 //!                               └───┘ behind
 //! ```
 //!
-//! A read is stale when some write or delete was acknowledged before it was invoked, and what it returned is older than
-//! that one. An absent key is older when every delete that the read may have seen is, known or unknown; the absence in the
-//! beginning is older than everything. An unknown write may land at any time, and is never older. The newest such write is
-//! reported (Golab, Li and Shah 2011 call the distance delta).
+//! A read is stale if its result is older than a write or delete acknowledged before the read was invoked. The newest such write is
+//! reported (Golab, Li and Shah 2011 call the gap delta). An absent result is older if every delete that the read may have observed is
+//! older, whether acknowledged or not. The initial absence is older than everything. A write with an unknown outcome may take
+//! effect at any time, so it is never older.
 //!
-//! A read is a phantom when nobody had begun to write its value to that key by the time it returned, or when the only
-//! write of it failed: a value out of thin air, or proof that a refusal lied.
+//! A read is a phantom if no write of its value to that key had been invoked when it returned, or if the only such
+//! write failed. Either the value came out of thin air, or a write reported as not applied took effect.
 
 use super::index::{Entry, Index, KeyIndex, Role};
 use super::words::{asked, duration, mutation, seconds, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{Operation, OperationKind, Outcome};
 
-/// What was found about reads.
+/// The findings of the read checks.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ReadFindings {
-    /// Stale reads; examined are the reads before whose invocation anything was acknowledged on their key.
+    /// Stale reads. Examines reads invoked after an acknowledged write or delete of their key.
     pub stale: Findings,
-    /// Phantom reads; examined are the reads that returned a value.
+    /// Phantom reads. Examines reads that returned a value.
     pub phantom: Findings,
 }
 
-/// An acknowledged write or delete that was, when it completed, the latest-invoked of those that had completed.
+/// The latest-invoked acknowledged write or delete among those completed by `completed`.
 pub(super) struct Newest {
     pub(super) completed: u64,
     pub(super) install: Entry,
 }
 
-/// Judges every ok read.
+/// Checks every successful read.
 pub fn check(index: &Index<'_>) -> ReadFindings {
     let mut findings = ReadFindings::default();
     for key in &index.keys {
@@ -60,7 +60,7 @@ pub fn check(index: &Index<'_>) -> ReadFindings {
     ReadFindings { stale: findings.stale.sorted(), phantom: findings.phantom.sorted() }
 }
 
-/// For each completion of an acknowledged write or delete that counts, the latest-invoked one completed by then.
+/// For each completion of an acknowledged write or delete that matches `counts`, the latest-invoked one completed by then.
 pub(super) fn newest_by_completion(key: &KeyIndex<'_>, counts: impl Fn(&Entry) -> bool) -> Vec<Newest> {
     let acknowledged = |entry: &&Entry| entry.is_acknowledged_install() && counts(entry);
     let mut installs: Vec<Entry> = key.entries.iter().filter(acknowledged).copied().collect();
@@ -96,7 +96,7 @@ fn phantom(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry) -> Anomaly {
     }
 }
 
-/// The failed write of the value that a read returned. Looks through the whole history: phantoms are rare.
+/// The failed write of the value that a read returned. Scans the whole history, which is acceptable because phantoms are rare.
 fn failed_write<'h>(index: &Index<'h>, read: &Operation) -> Option<&'h Operation> {
     let Outcome::Ok { value } = &read.outcome else { return None };
     index.history.operations.iter().find(|operation| {

@@ -1,17 +1,17 @@
-//! Invocations and completions in the order of their times, as a list that operations can be lifted out of and put back.
+//! A doubly linked list of invocations and completions in time order, from which operations can be removed and restored.
 //!
 //! ```text
 //!   END ⇄ a( ⇄ b( ⇄ )a ⇄ c( ⇄ )b ⇄ )c ⇄ END        a( is invoked, )a must have taken effect
-//!         └─────┘ may be placed next: those before the first completion that is left
+//!         └─────┘ candidates to linearize next: those invoked before the first remaining completion
 //! ```
 //!
-//! Lifting both ends of an operation costs four writes and is undone by four, in the opposite order (Lowe 2017, after Wing
-//! and Gong; Knuth's dancing links). At equal times invocations come first: what meets in one microsecond overlaps.
+//! Unlinking both events of an operation takes four writes, and four writes in reverse order undo it (Lowe 2017, after Wing
+//! and Gong; Knuth's dancing links). At equal times invocations come first, so operations that touch in one microsecond overlap.
 
-/// The place before the first event and after the last.
+/// The sentinel position before the first event and after the last.
 pub(crate) const END: u32 = 0;
 
-/// What stands at a place of the list.
+/// An entry of the list.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Event {
     /// This step was invoked.
@@ -26,25 +26,25 @@ struct Link {
     next: u32,
 }
 
-/// The list, of the steps that are not lifted.
+/// The events of all steps that are not currently lifted (unlinked).
 #[derive(Debug)]
 pub(crate) struct Timeline {
     events: Vec<Event>,
     links: Vec<Link>,
-    /// For each step, the places of its two events.
+    /// For each step, the positions of its two events.
     places: Vec<(u32, u32)>,
 }
 
 impl Timeline {
-    /// The events of all steps, which are ordered by invocation. `span` tells when one was invoked, and when it has taken
-    /// effect at the latest.
+    /// Builds the list from steps ordered by invocation. `span` returns a step's invocation time and the latest time at which it
+    /// can take effect.
     pub(crate) fn of<S>(steps: &[S], span: impl Fn(&S) -> (u64, u64)) -> Self {
         let spans: Vec<(u64, u64)> = steps.iter().map(span).collect();
         let mut due: Vec<u32> = (0..steps.len() as u32).collect();
         due.sort_by_key(|&step| spans[step as usize].1);
         let last = 2 * steps.len() as u32;
         let mut timeline = Self {
-            // The first is never looked at: it stands for END.
+            // Index 0 is a placeholder for END and is never read.
             events: Vec::with_capacity(last as usize + 1),
             links: (0..=last)
                 .map(|place| Link {
@@ -74,7 +74,7 @@ impl Timeline {
         self.events.push(Event::Due(step));
     }
 
-    /// The first place; `END` when every step is lifted.
+    /// The first position; `END` if every step is lifted.
     pub(crate) fn first(&self) -> u32 {
         self.links[END as usize].next
     }
@@ -87,7 +87,7 @@ impl Timeline {
         self.links[place as usize].previous
     }
 
-    /// The event at a place other than `END`.
+    /// The event at a position other than `END`.
     pub(crate) fn event(&self, place: u32) -> Event {
         self.events[place as usize]
     }
@@ -99,7 +99,7 @@ impl Timeline {
         self.unlink(due);
     }
 
-    /// Puts the step that was lifted last back where it was.
+    /// Restores the most recently lifted step.
     pub(crate) fn unlift(&mut self, step: u32) {
         let (invoked, due) = self.places[step as usize];
         self.relink(due);

@@ -1,4 +1,4 @@
-//! How anomalies speak of time and operations: short, in seconds, with what a reader needs to find the place.
+//! Formats times and operations for anomaly descriptions, with enough detail to locate them in the history.
 //!
 //! ```text
 //!   read of k3 at 6.214 s through n1 returned v12, written at 4.9 s; v19 had been acknowledged at 5.6 s
@@ -6,7 +6,7 @@
 
 use crate::history::{Operation, OperationKind, Outcome};
 
-/// A point in time or a long duration: `6.214 s`, with as many decimals as it has.
+/// A time or a long duration, without trailing zeros: `6.214 s`.
 pub(crate) fn seconds(micros: u64) -> String {
     let decimals = format!("{:06}", micros % 1_000_000);
     let decimals = decimals.trim_end_matches('0');
@@ -14,7 +14,7 @@ pub(crate) fn seconds(micros: u64) -> String {
     format!("{}.{decimals} s", micros / 1_000_000)
 }
 
-/// A duration: in seconds from a tenth of one, in milliseconds from one, in microseconds below.
+/// A duration: in seconds from 100 ms, in milliseconds from 1 ms, otherwise in microseconds.
 pub(crate) fn duration(micros: u64) -> String {
     match micros {
         100_000.. => seconds(micros),

@@ -1,30 +1,30 @@
-//! Strongly connected components: sets of nodes each of which leads to each other, so that every cycle lies within one.
+//! Strongly connected components of the dependency graph. Every cycle lies within one component.
 //!
 //! ```text
 //!   T1 ⇄ T2 ──▶ T3 ──▶ T4 ⇄ T5          components {T1 T2} {T3} {T4 T5}; T3 is on no cycle
 //! ```
 //!
-//! Tarjan's algorithm (1972), with a stack of its own instead of the machine's, over a [`View`] of the graph: its edges of
-//! some kinds, or its walks on which no two anti-dependencies follow each other.
+//! Uses Tarjan's algorithm (1972) with an explicit stack. It runs on a [`View`] of the graph: either the edges of selected
+//! kinds, or the walks without two consecutive anti-dependencies.
 
 use super::graph::{Edge, EdgeKind, Graph, Kinds};
 
-/// Which ways may be gone.
+/// Restricts which walks through the graph are allowed.
 pub(super) trait View {
     fn graph(&self) -> &Graph;
-    /// How many states there are.
+    /// The number of states.
     fn states(&self) -> usize;
     /// The node that a state stands for.
     fn node(&self, state: u32) -> u32;
-    /// The state in which a node is that nothing is known of.
+    /// The initial state for a walk that starts at `node`.
     fn state(&self, node: u32) -> u32;
     /// The state after the first edge of a cycle.
     fn begun(&self, edge: &Edge) -> u32;
-    /// The state that an edge leads to; `None` when it may not be gone.
+    /// The state that an edge leads to; `None` if the edge is not allowed.
     fn follow(&self, state: u32, edge: &Edge) -> Option<u32>;
 }
 
-/// The edges of some kinds.
+/// The subgraph with the edges of selected kinds.
 #[derive(Clone, Copy)]
 pub(super) struct Plain<'g> {
     pub(super) graph: &'g Graph,
@@ -57,13 +57,13 @@ impl View for Plain<'_> {
     }
 }
 
-/// Walks on which no two anti-dependencies follow each other: a node is two states, by whether it was reached by one.
+/// Walks without two consecutive anti-dependencies. Each node has two states: reached by an anti-dependency, or not.
 #[derive(Clone, Copy)]
 pub(super) struct Spaced<'g> {
     pub(super) graph: &'g Graph,
-    /// The other edges that may be gone.
+    /// The other allowed edge kinds.
     pub(super) kinds: Kinds,
-    /// Whether anti-dependencies may be gone at all.
+    /// Whether anti-dependencies are allowed at all.
     pub(super) with_anti_dependencies: bool,
 }
 
@@ -99,7 +99,7 @@ impl View for Spaced<'_> {
 /// A state that is on no cycle.
 pub(super) const ALONE: u32 = u32::MAX;
 
-/// The component of each state, `ALONE` for those that are one by themselves, and how many components there are.
+/// Returns the component of each state (`ALONE` for singletons) and the number of components.
 pub(super) fn components<V: View>(view: &V) -> (Vec<u32>, u32) {
     const UNSEEN: u32 = u32::MAX;
     let states = view.states();
@@ -107,7 +107,7 @@ pub(super) fn components<V: View>(view: &V) -> (Vec<u32>, u32) {
     let (mut component, mut is_open) = (vec![ALONE; states], vec![false; states]);
     let (mut count, mut next_index) = (0, 0);
     let mut open: Vec<u32> = Vec::new();
-    // A state under way, and its next edge.
+    // The DFS stack: each state with its next edge.
     let mut path: Vec<(u32, u32)> = Vec::new();
     for root in 0..states as u32 {
         if index[root as usize] != UNSEEN {
@@ -127,7 +127,7 @@ pub(super) fn components<V: View>(view: &V) -> (Vec<u32>, u32) {
                 let Some(next) = view.follow(state, view.graph().edge(edge)) else { continue };
                 let to = next as usize;
                 if index[to] == UNSEEN {
-                    // This edge is looked at again when `next` is done.
+                    // Revisit this edge after `next` is done.
                     path.push((state, edge));
                     path.push((next, view.graph().leaving(view.node(next)).start));
                     descended = true;

@@ -1,4 +1,4 @@
-//! An anomaly: what it is, the sentence that tells it, and the transactions that show it.
+//! Anomaly reports: the kind, an explanation, and the transactions that are the evidence.
 //!
 //! ```text
 //!   kind           G-single
@@ -16,18 +16,18 @@ use super::level::{AnomalyKind, Phenomenon};
 use super::words;
 use crate::history::transactions::TransactionHistory;
 
-/// A violation, with what shows it.
+/// A violation with its evidence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Anomaly {
-    /// What it is.
+    /// The type of violation.
     pub kind: AnomalyKind,
-    /// A sentence for a person.
+    /// A human-readable description.
     pub explanation: String,
-    /// For a circle, its steps, each a sentence: who came before whom, and why.
+    /// For a cycle, one sentence per edge: which transaction precedes which, and why.
     pub steps: Vec<String>,
-    /// The transactions that show it, by their place in the history: the smallest part of it that is wrong.
+    /// The smallest set of transactions that shows the violation, as indexes into the history.
     pub transactions: Vec<u32>,
-    /// The same, in words: what they read and wrote, and how they ended.
+    /// The same transactions as text: their reads, writes and outcomes.
     pub sub_history: Vec<String>,
 }
 
@@ -45,10 +45,10 @@ impl Anomaly {
     }
 }
 
-/// Anomalies that are told of each kind; all are counted.
+/// The maximum number of anomalies reported per kind. All are counted.
 const TOLD_MAX: u64 = 10;
 
-/// What was found.
+/// Collects anomalies.
 #[derive(Debug, Default)]
 pub(super) struct Found {
     pub(super) counts: BTreeMap<AnomalyKind, u64>,
@@ -56,12 +56,12 @@ pub(super) struct Found {
 }
 
 impl Found {
-    /// Counts an anomaly, and keeps it while there are few of its kind.
+    /// Counts an anomaly, and keeps it if its kind is within `TOLD_MAX`.
     pub(super) fn add(&mut self, phenomenon: Phenomenon, tell: impl FnOnce() -> Anomaly) {
         self.add_kind(AnomalyKind::plain(phenomenon), tell);
     }
 
-    /// The same for one that needs an order.
+    /// Like `add`, for an anomaly that may depend on session or real-time order.
     pub(super) fn add_kind(&mut self, kind: AnomalyKind, tell: impl FnOnce() -> Anomaly) {
         let count = self.counts.entry(kind).or_insert(0);
         *count += 1;
@@ -87,21 +87,21 @@ impl Evidence<'_, '_> {
         Anomaly::new(self.ledger.history, AnomalyKind::plain(phenomenon), transactions, explanation)
     }
 
-    /// Nobody wrote it.
+    /// The value was never written.
     pub(super) fn thin_air(&self, reader: u32) -> Anomaly {
         let (key, value) = self.names();
         let explanation = format!("T{reader} read {value} in key {key}, and nobody wrote that");
         self.anomaly(Phenomenon::ThinAir, vec![reader], explanation)
     }
 
-    /// It stands in a list twice.
+    /// The value appears twice in a list.
     pub(super) fn twice(&self, reader: u32) -> Anomaly {
         let (key, value) = self.names();
         let explanation = format!("T{reader} read {value} twice in the list of key {key}; it was appended once");
         self.anomaly(Phenomenon::DuplicateElements, vec![reader], explanation)
     }
 
-    /// Who wrote it was aborted.
+    /// The value's writer aborted.
     pub(super) fn aborted_read(&self, reader: u32, writer: u32) -> Anomaly {
         let (key, value) = self.names();
         let explanation =
@@ -109,7 +109,7 @@ impl Evidence<'_, '_> {
         self.anomaly(Phenomenon::G1a, vec![reader, writer], explanation)
     }
 
-    /// Who wrote it wrote the key again.
+    /// The value's writer wrote the key again in the same transaction.
     pub(super) fn intermediate_read(&self, reader: u32, writer: u32) -> Anomaly {
         let (key, value) = self.names();
         let explanation = format!(

@@ -1,34 +1,34 @@
-//! Who must come before whom, and why: the direct serialization graph.
+//! The direct serialization graph: the dependencies between transactions.
 //!
 //! ```text
-//!   T1 ──ww──▶ T2   T2 wrote over what T1 wrote          T1 ──wr──▶ T2   T2 read what T1 wrote
-//!   T1 ──rw──▶ T2   T2 wrote over what T1 had read       T1 ──session──▶ T2
+//!   T1 ──ww──▶ T2   T2 overwrote T1's write              T1 ──wr──▶ T2   T2 read T1's write
+//!   T1 ──rw──▶ T2   T2 overwrote what T1 read            T1 ──session──▶ T2
 //!   T1 ──▶ moment ──▶ moment ──▶ T2                       T1 ended before T2 began
 //! ```
 //!
-//! Time needs an edge from each transaction to all that begin after it. Instead there is a node for each moment at which
-//! transactions ended: edges lead from who ends to the moment, from moment to moment, and from the last moment before it
-//! to who begins. A way through moments is one step of a cycle, however many it passes.
+//! Real-time order would need an edge from each transaction to every later one. Instead, the graph has a node for each moment at which
+//! transactions ended. Edges lead from a transaction to its end moment, from each moment to the next, and to a transaction from the last
+//! moment before it began. A path through any number of moments counts as one step of a cycle.
 
 use crate::history::transactions::{TransactionHistory, TransactionOutcome};
 
 use super::level::Order;
 
-/// Why one comes before the other.
+/// The type of a dependency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub(super) enum EdgeKind {
-    /// It wrote over the other's write.
+    /// `to` overwrote a write of `from`.
     WriteWrite = 1,
-    /// It read the other's write.
+    /// `to` read a write of `from`.
     WriteRead = 2,
-    /// It wrote over what the other had read.
+    /// `to` overwrote a version that `from` read.
     ReadWrite = 4,
-    /// It followed in the same process.
+    /// `to` followed `from` in the same process.
     Session = 8,
-    /// The other ended, and a moment later...
+    /// From a transaction to the moment at which it ended.
     Ended = 16,
-    /// ... or an even later one, it began.
+    /// From a moment to the next moment, or to a transaction that began after it.
     Began = 32,
 }
 
@@ -49,7 +49,7 @@ impl Kinds {
         self.0 & kind as u8 != 0
     }
 
-    /// The edges that an order brings.
+    /// The edge kinds that represent `order`.
     pub(super) const fn of_order(order: Order) -> Self {
         match order {
             Order::Any => Self(0),
@@ -59,16 +59,16 @@ impl Kinds {
     }
 }
 
-/// No value: what a register holds before it is written, and where an edge speaks of no value.
+/// No value: the initial state of a register, and the placeholder in edges without a key or value.
 pub(super) const NOTHING: u32 = u32::MAX;
 
-/// One dependency, with what it is about.
+/// One dependency, with its key and values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Edge {
     pub(super) from: u32,
     pub(super) to: u32,
     pub(super) kind: EdgeKind,
-    /// The key; `NOTHING` for an order.
+    /// The key; `NOTHING` for session and real-time edges.
     pub(super) key: u32,
     /// What `from` wrote, or had read.
     pub(super) before: u32,
@@ -77,22 +77,22 @@ pub(super) struct Edge {
 }
 
 impl Edge {
-    /// An edge that speaks of no key.
+    /// A session or real-time edge.
     fn order(from: u32, to: u32, kind: EdgeKind) -> Self {
         Self { from, to, kind, key: NOTHING, before: NOTHING, after: NOTHING }
     }
 }
 
-/// All dependencies, by the node that they leave. Transactions are the first nodes, moments the others.
+/// Adjacency lists, by source node. Transactions are numbered first, then moments.
 #[derive(Debug, Default)]
 pub(super) struct Graph {
     edges: Vec<Edge>,
-    /// Where each node's edges begin; one more at the end.
+    /// The start of each node's edges, followed by the total count.
     first: Vec<u32>,
 }
 
 impl Graph {
-    /// The graph of these dependencies, and of the order asked for among the `committed`.
+    /// Builds the graph from `edges`, and adds the edges of `order` between `committed` transactions.
     pub(super) fn new(history: &TransactionHistory, committed: &[bool], mut edges: Vec<Edge>, order: Order) -> Self {
         let mut nodes = committed.len();
         match order {
@@ -122,7 +122,7 @@ impl Graph {
         self.first.len().saturating_sub(1)
     }
 
-    /// The numbers of the edges that leave a node.
+    /// The indexes of a node's outgoing edges.
     pub(super) fn leaving(&self, node: u32) -> std::ops::Range<u32> {
         self.first[node as usize]..self.first[node as usize + 1]
     }
@@ -152,7 +152,7 @@ fn sessions(history: &TransactionHistory, committed: &[bool], edges: &mut Vec<Ed
     }
 }
 
-/// Adds the moments; returns how many nodes there are then.
+/// Adds the moment nodes and their edges; returns the total node count.
 fn moments(history: &TransactionHistory, committed: &[bool], edges: &mut Vec<Edge>) -> usize {
     let mut events: Vec<(u64, bool, u32)> = Vec::with_capacity(committed.len() * 2);
     for (number, transaction) in (0_u32..).zip(history.transactions()) {
@@ -171,7 +171,7 @@ fn moments(history: &TransactionHistory, committed: &[bool], edges: &mut Vec<Edg
             is_begun_since = true;
             continue;
         }
-        // Who ends before anybody else begins ends at the same moment.
+        // Completions with no invocation between them share one moment.
         if is_begun_since {
             let next = nodes as u32;
             nodes += 1;

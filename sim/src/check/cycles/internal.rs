@@ -1,8 +1,8 @@
-//! What each transaction must see by itself, and which updates of two were one too many.
+//! Checks the internal consistency of each transaction, and detects lost updates.
 //!
 //! ```text
-//!   append 1 4, r 1 [2 4]     r 1 [2 4] again            its own writes, and what it read before
-//!   T1: r 1 [2], append 1 4 │ T2: r 1 [2], append 1 5    both began from the same version: one update is lost
+//!   append 1 4, r 1 [2 4]     r 1 [2 4] again            reads reflect the transaction's own writes and earlier reads
+//!   T1: r 1 [2], append 1 4 │ T2: r 1 [2], append 1 5    both updated the same version: one update is lost
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,10 +14,10 @@ use super::level::{AnomalyKind, Phenomenon};
 use super::words;
 use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionModel};
 
-/// What a transaction knows of a key.
+/// A transaction's view of a key.
 #[derive(Debug, Default)]
 struct Known<'h> {
-    /// What it read last of a list; `None` when it read nothing yet.
+    /// The last list read; `None` before the first read.
     list: Option<&'h [u32]>,
     /// What it appended since.
     appended: Vec<u32>,
@@ -25,7 +25,7 @@ struct Known<'h> {
     value: Option<u32>,
 }
 
-/// Tells of reads that miss what their own transaction knew.
+/// Reports reads that contradict earlier reads or writes of the same transaction.
 pub(super) fn internal(ledger: &Ledger<'_>, found: &mut Found) {
     let history = ledger.history;
     let mut known: BTreeMap<u32, Known<'_>> = BTreeMap::new();
@@ -41,7 +41,7 @@ pub(super) fn internal(ledger: &Ledger<'_>, found: &mut Found) {
 }
 
 impl<'h> Known<'h> {
-    /// Takes in an operation. `Err` is what should have been read.
+    /// Applies an operation. `Err` describes the expected read result.
     fn see(&mut self, history: &'h TransactionHistory, operation: &MicroOperation) -> Result<(), String> {
         match *operation {
             MicroOperation::Append { value, .. } => {
@@ -91,7 +91,7 @@ impl<'h> Known<'h> {
     }
 }
 
-/// What should have been read before a value was written.
+/// Describes the expected result of a read that returned a value before it was written.
 fn without(history: &TransactionHistory, value: u32) -> String {
     format!("without {}, which it had not written yet", history.value_name(value))
 }
@@ -129,7 +129,7 @@ pub(super) fn future_reads(ledger: &Ledger<'_>, found: &mut Found) {
     }
 }
 
-/// Tells of transactions that read the same version of a key, and both wrote over it.
+/// Reports pairs of transactions that read the same version of a key and both overwrote it.
 pub(super) fn lost_updates(ledger: &Ledger<'_>, found: &mut Found) {
     let mut updates = updates(ledger);
     updates.sort_unstable();
@@ -149,7 +149,7 @@ pub(super) fn lost_updates(ledger: &Ledger<'_>, found: &mut Found) {
     }
 }
 
-/// Which transactions read a version of a key before they wrote it: key, length and last value of the version, reader.
+/// The read-modify-write operations, as (key, length of the version read, its last value, transaction).
 fn updates(ledger: &Ledger<'_>) -> Vec<(u32, u32, u32, u32)> {
     let mut updates = Vec::new();
     let mut read: BTreeMap<u32, Option<(u32, u32)>> = BTreeMap::new();
@@ -159,7 +159,7 @@ fn updates(ledger: &Ledger<'_>) -> Vec<(u32, u32, u32, u32)> {
             let key = operation.key();
             match *operation {
                 MicroOperation::Append { .. } | MicroOperation::Write { .. } => {
-                    // Counted once: what is read later is its own.
+                    // Count only the first write: later reads return the transaction's own writes.
                     if let Some(Some((length, last))) = read.insert(key, None) {
                         updates.push((key, length, last, number));
                     }

@@ -1,9 +1,9 @@
-//! Who wrote and read what, by key: what both models infer orders from.
+//! A per-key index of reads and writes, from which both models infer dependencies.
 //!
 //! ```text
-//!   committed   acknowledged, or unknown and seen: what a committed transaction read must have been committed
-//!   writes      (key, value) ─▶ who wrote it, and whether it wrote the key again     every transaction's
-//!   reads       key ─▶ who read what                                                committed transactions' only
+//!   committed   acknowledged, or outcome unknown but read by a committed transaction
+//!   writes      (key, value) ─▶ the writer, and whether it wrote the key again     all transactions
+//!   reads       key ─▶ readers and results                                         committed transactions only
 //! ```
 
 use crate::history::transactions::{MicroOperation, Transaction, TransactionHistory, TransactionOutcome};
@@ -14,16 +14,16 @@ pub(super) struct Written {
     pub(super) key: u32,
     pub(super) value: u32,
     pub(super) transaction: u32,
-    /// How many writes of its transaction to its key came before it.
+    /// The number of earlier writes to this key in the same transaction.
     pub(super) place: u32,
-    /// Whether it is the last of these.
+    /// Whether this is the transaction's last write to the key.
     pub(super) is_final: bool,
 }
 
 /// What a read returned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Seen {
-    /// These elements of the history.
+    /// A range of the history's list elements.
     List(u32, u32),
     /// A value.
     Value(u32),
@@ -38,7 +38,7 @@ pub(super) struct ReadOf {
     pub(super) seen: Seen,
 }
 
-/// See the module.
+/// The reads and writes of a history, indexed by key.
 pub(super) struct Ledger<'h> {
     pub(super) history: &'h TransactionHistory,
     pub(super) committed: Vec<bool>,
@@ -65,13 +65,13 @@ impl<'h> Ledger<'h> {
         self.history.transactions()[transaction as usize].outcome
     }
 
-    /// The writes to a key, by value, with the number of the first among all.
+    /// The index in `writes` of the key's first write, and the key's writes ordered by value.
     pub(super) fn writes_to(&self, key: u32) -> (usize, &[Written]) {
         let (from, to) = (self.first_write[key as usize] as usize, self.first_write[key as usize + 1] as usize);
         (from, &self.writes[from..to])
     }
 
-    /// The number of the write of a value to a key; `None` when nobody wrote it.
+    /// The index of the write of `value` to `key`; `None` if there is none.
     pub(super) fn find(&self, key: u32, value: u32) -> Option<usize> {
         let (from, writes) = self.writes_to(key);
         writes.binary_search_by_key(&value, |write| write.value).ok().map(|place| from + place)
@@ -93,7 +93,7 @@ impl<'h> Ledger<'h> {
         all.filter(|(number, _)| self.committed[*number as usize])
     }
 
-    /// Counts as committed what is unknown and was read by what is committed.
+    /// Marks a transaction with an unknown outcome as committed if a committed transaction read one of its writes.
     fn see_unknown(&mut self) {
         let is_unknown = |write: &&Written| self.outcome(write.transaction) == TransactionOutcome::Unknown;
         let mut is_asked = vec![false; self.history.keys() as usize];
@@ -101,7 +101,7 @@ impl<'h> Ledger<'h> {
         if !is_asked.contains(&true) {
             return;
         }
-        // The longest list of each key that was looked through: of those that begin like it, only the rest is new.
+        // The longest list scanned so far for each key. For a list that extends it, only the suffix needs scanning.
         let mut looked_through: Vec<&[u32]> = vec![&[]; is_asked.len()];
         let mut unread: Vec<u32> = self.committed().map(|(number, _)| number).collect();
         let history = self.history;
@@ -182,7 +182,7 @@ fn writes(history: &TransactionHistory) -> Vec<Written> {
     writes
 }
 
-/// Where the entries of each key begin, one more at the end. `keys_of` is ascending.
+/// The start of each key's entries, followed by the total count. `keys_of` must be ascending.
 fn starts(keys: u32, keys_of: impl Iterator<Item = u32>) -> Vec<u32> {
     let mut first = vec![0_u32; keys as usize + 1];
     keys_of.for_each(|key| first[key as usize + 1] += 1);

@@ -1,50 +1,50 @@
-//! Isolation levels, anomalies, and which rules out which.
+//! Isolation levels and the anomalies that each forbids.
 //!
 //! ```text
-//!   read committed ◀─ snapshot ◀─ serializable          what may be seen           each also with an order of its own:
-//!     G0 G1a G1b G1c    G-single      G2-item           what rules it out          strong session ◀─ strong (strict)
+//!   read committed ◀─ snapshot ◀─ serializable          isolation                  optionally with an ordering guarantee:
+//!     G0 G1a G1b G1c    G-single      G2-item           forbidden anomalies        strong session ◀─ strong (strict)
 //!     thin air          G-nonadjacent
 //!     ...               lost update, internal
 //! ```
 //!
-//! After Adya's thesis (MIT, 1999) for G0 to G2, Cerone and Gotsman (PODC 2016) for snapshot isolation: it forbids every
-//! cycle in which no two anti-dependencies follow each other. A cycle that also needs the order of a session or of time is
-//! named after it, and rules out only the levels that promise that order.
+//! G0 to G2 follow Adya's thesis (MIT, 1999). Snapshot isolation follows Cerone and Gotsman (PODC 2016): it forbids every
+//! cycle without two consecutive anti-dependencies. A cycle that includes session or real-time edges is named after that
+//! order, and rules out only the levels that guarantee it.
 
 use std::fmt;
 
 use serde::Serialize;
 
-/// What a level promises about what may be seen.
+/// The visibility guarantee of a level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Isolation {
-    /// Only what was committed, in its final form.
+    /// Transactions read only the final writes of committed transactions.
     ReadCommitted,
-    /// What was committed at one moment, and no write over another that was not seen.
+    /// Transactions read from a consistent snapshot, and concurrent transactions do not write the same key.
     Snapshot,
-    /// As if one transaction ran after the other.
+    /// Equivalent to a serial execution.
     Serializable,
 }
 
-/// Whose order a level keeps.
+/// The ordering guarantee of a level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
-    /// Nobody's.
+    /// No ordering guarantee.
     Any,
-    /// That of each session's transactions.
+    /// Each session's transactions take effect in session order.
     Session,
-    /// That of time: what ended before another began comes first.
+    /// A transaction that ended before another began precedes it.
     RealTime,
 }
 
-/// What a history is held against.
+/// An isolation level to check a history against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Level {
-    /// What may be seen.
+    /// The visibility guarantee.
     pub isolation: Isolation,
-    /// In whose order.
+    /// The ordering guarantee.
     pub order: Order,
 }
 
@@ -59,12 +59,12 @@ impl Level {
         Self::STRONG_SNAPSHOT,
         Self::STRICT_SERIALIZABLE,
     ];
-    /// Snapshots are of the present.
+    /// Snapshot isolation with real-time order.
     pub const STRONG_SNAPSHOT: Self = Self { isolation: Isolation::Snapshot, order: Order::RealTime };
-    /// One transaction after the other, in the order of time.
+    /// Serializability with real-time order.
     pub const STRICT_SERIALIZABLE: Self = Self { isolation: Isolation::Serializable, order: Order::RealTime };
 
-    /// As the command line spells it.
+    /// The name used on the command line.
     pub const fn name(self) -> &'static str {
         match (self.isolation, self.order) {
             (Isolation::ReadCommitted, _) => "read-committed",
@@ -77,12 +77,12 @@ impl Level {
         }
     }
 
-    /// The level of this name.
+    /// Looks up a level by name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|level| level.name() == name)
     }
 
-    /// Whether it promises that this does not happen.
+    /// Whether the level forbids this kind of anomaly.
     pub fn forbids(self, kind: AnomalyKind) -> bool {
         kind.phenomenon.isolation() <= self.isolation && kind.order <= self.order
     }
@@ -94,34 +94,34 @@ impl fmt::Display for Level {
     }
 }
 
-/// What went wrong, whoever's order it took to see it.
+/// An anomaly type, independent of the order needed to detect it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phenomenon {
-    /// A read returned what nobody had written.
+    /// A read returned a value that was never written.
     ThinAir,
     /// A read of a list returned a value twice.
     DuplicateElements,
-    /// Two reads of a list agree on no order of its values.
+    /// Reads of a list are inconsistent with any single append order.
     IncompatibleOrder,
-    /// No order of the keys' versions fits what was read and when.
+    /// No version order is consistent with the reads and their timing.
     CyclicVersions,
-    /// Writes of several transactions overwrite each other in a circle.
+    /// Write cycle: a cycle of write-write dependencies.
     G0,
     /// A committed transaction read what an aborted one wrote.
     G1a,
-    /// A transaction read what another wrote and then wrote over.
+    /// Intermediate read: a transaction read a value that its writer later overwrote.
     G1b,
-    /// Information flowed in a circle.
+    /// Circular information flow.
     G1c,
     /// A transaction did not see what it had itself read or written.
     Internal,
-    /// Two transactions read the same version of a key and both wrote over it.
+    /// Two transactions read the same version of a key and both overwrote it.
     LostUpdate,
-    /// A circle with one anti-dependency: a transaction saw the world both before and after another.
+    /// A cycle with exactly one anti-dependency, such as read skew.
     GSingle,
-    /// A circle with several, no two of which follow each other.
+    /// A cycle with several anti-dependencies, no two of them consecutive.
     GNonadjacent,
-    /// A circle with two that follow each other: write skew, for one.
+    /// A cycle with two consecutive anti-dependencies, such as write skew.
     G2Item,
 }
 
@@ -143,7 +143,7 @@ impl Phenomenon {
         }
     }
 
-    /// As the literature names it.
+    /// The name used in the literature.
     pub const fn name(self) -> &'static str {
         match self {
             Self::ThinAir => "thin air",
@@ -163,12 +163,12 @@ impl Phenomenon {
     }
 }
 
-/// A phenomenon, and the order it takes to see it.
+/// A phenomenon and the order needed to detect it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AnomalyKind {
     /// What went wrong.
     pub phenomenon: Phenomenon,
-    /// Whose order shows it.
+    /// The order needed to detect it.
     pub order: Order,
 }
 

@@ -1,17 +1,16 @@
-//! What reads of lists tell: the order in which values were appended, and who must have come before whom.
+//! Infers version orders and dependencies from reads of append-only lists.
 //!
 //! ```text
-//!   the longest read of a key   [ 7  4  9 ]          the order of its versions: nothing, 7, 4, 9
-//!   who appended them            T1 T5 T2            T1 ──ww──▶ T5 ──ww──▶ T2
+//!   the longest read of a key   [ 7  4  9 ]          version order: empty, 7, 4, 9
+//!   appended by                  T1 T5 T2            T1 ──ww──▶ T5 ──ww──▶ T2
 //!   T3 read                     [ 7 ]                T1 ──wr──▶ T3 ──rw──▶ T5
-//!   T8 appended 6, nobody saw it                     T2 ──ww──▶ T8, and who read [7 4 9] ──rw──▶ T8
+//!   T8 appended 6, never read                        T2 ──ww──▶ T8, and readers of [7 4 9] ──rw──▶ T8
 //! ```
 //!
-//! A list shows its whole past, so that the order is read off rather than guessed: that is why Elle prefers lists. A read
-//! that is no beginning of the longest, a value twice, or one that nobody appended, is wrong by itself.
+//! A list contains its whole version history, which is why Elle prefers lists. A read is an anomaly in itself if it is not a prefix
+//! of the longest read, contains a duplicate, or contains a value that was never appended.
 //!
-//! What was committed and never seen comes behind all that was. Of several such values of one key a read is held against
-//! the first 64 only.
+//! Committed appends that were never read follow all observed ones. A read gets anti-dependencies to only the first 64 of them per key.
 
 use super::evidence::{Anomaly, Evidence, Found};
 use super::graph::{Edge, EdgeKind, NOTHING};
@@ -19,10 +18,10 @@ use super::ledger::{Ledger, ReadOf, Seen};
 use super::level::{AnomalyKind, Phenomenon};
 use crate::history::transactions::TransactionOutcome;
 
-/// Values that nobody saw which a read is held against.
+/// The maximum number of anti-dependencies from one read to unobserved appends.
 const UNSEEN_MAX: usize = 64;
 
-/// Infers what each key tells.
+/// Infers the dependencies and anomalies of each key.
 pub(super) fn infer(ledger: &Ledger<'_>, edges: &mut Vec<Edge>, found: &mut Found) {
     let mut places = vec![0_u32; ledger.writes.len()];
     for key in 0..ledger.history.keys() {
@@ -66,13 +65,13 @@ struct List<'a, 'h> {
     longest: ReadOf,
 }
 
-/// Who appended the values of the longest read, by place.
+/// The writers of the values in the longest read, by position.
 struct Appenders {
-    /// The transaction that appended the value at a place, unless it was aborted or is unknown to us.
+    /// The transaction that appended each value; `None` if it aborted or cannot be identified.
     by_place: Vec<Option<u32>>,
-    /// The place of the first one at or behind each place; one more entry than there are places.
+    /// The first position with a writer at or after each position. One entry longer than `by_place`.
     next: Vec<Option<usize>>,
-    /// The place of the last one before each place; one more entry than there are places.
+    /// The last position with a writer before each position. One entry longer than `by_place`.
     previous: Vec<Option<usize>>,
 }
 
@@ -133,7 +132,7 @@ impl List<'_, '_> {
         self.unseen(places, last.map(|place| (appenders.at(place), order[place])), &whole, edges);
     }
 
-    /// Tells of values of one transaction that are out of order, or that lack an earlier append of it.
+    /// Reports a transaction whose appends appear out of order or with gaps.
     fn check_own_order(&self, order: &[u32], found: &mut Found) {
         let written = order.iter().filter_map(|value| self.ledger.find(self.key, *value));
         let mut several: Vec<(u32, usize, u32)> = written
@@ -159,7 +158,7 @@ impl List<'_, '_> {
         }
     }
 
-    /// Finds who appended each value, and tells of values that should not have been read. `places` keeps where each was.
+    /// Finds the writer of each value and reports invalid values. Records each write's 1-based position in `places`.
     fn appenders(&self, order: &[u32], places: &mut [u32], found: &mut Found) -> Vec<Option<u32>> {
         let ledger = self.ledger;
         let mut appenders = Vec::with_capacity(order.len());
@@ -187,13 +186,13 @@ impl List<'_, '_> {
         appenders
     }
 
-    /// The first transaction whose read has the value at a place.
+    /// The first transaction whose read contains the value at `place`.
     fn first_to_see(&self, order: &[u32], place: usize) -> u32 {
         let has_seen = |read: &&ReadOf| values(self.ledger, read).get(place) == Some(&order[place]);
         self.reads.iter().find(has_seen).map_or(self.longest.transaction, |read| read.transaction)
     }
 
-    /// Tells of a read that ends with a value which its transaction then appended more behind.
+    /// Reports an intermediate read (G1b): the list ends with a value whose writer appended to the key again.
     fn check_final(&self, is_last: bool, value: u32, read: &ReadOf, found: &mut Found) {
         let Some(write) = self.ledger.find(self.key, value).filter(|_| is_last) else { return };
         let write = self.ledger.writes[write];
@@ -203,7 +202,7 @@ impl List<'_, '_> {
         }
     }
 
-    /// What was committed and never seen comes behind everything that was.
+    /// Orders committed but unobserved appends after all observed ones.
     fn unseen(&self, places: &[u32], last: Option<(u32, u32)>, whole: &[u32], edges: &mut Vec<Edge>) {
         let (from, writes) = self.ledger.writes_to(self.key);
         let mut unseen: Vec<(u32, u32)> = Vec::new();
@@ -225,7 +224,7 @@ impl List<'_, '_> {
         }
     }
 
-    /// Two reads that agree on no order.
+    /// Describes a read that is incompatible with the longest read.
     fn disagreement(&self, read: &ReadOf) -> Anomaly {
         let ledger = self.ledger;
         let spell = |read: &ReadOf| super::words::list(ledger.history, values(ledger, read));

@@ -1,12 +1,12 @@
-//! Isolation of transactions, judged by cycles of who must have come before whom.
+//! Checks transaction isolation by searching for cycles in the dependency graph.
 //!
 //! ```text
-//!   history ─▶ ledger     who wrote and read what; what is unknown and was seen, was committed
-//!           ─▶ internal   each transaction by itself; lost updates
-//!           ─▶ list_append, rw_register      orders of versions ─▶ ww, wr, rw
-//!           ─▶ graph      and sessions, and time, where the level keeps their order
+//!   history ─▶ ledger     indexes reads and writes; an unknown transaction whose write was read counts as committed
+//!           ─▶ internal   internal consistency of each transaction; lost updates
+//!           ─▶ list_append, rw_register      version orders ─▶ ww, wr, rw
+//!           ─▶ graph      adds session or real-time edges if the level guarantees that order
 //!           ─▶ components ─▶ search          the shortest cycle of each kind in each strongly connected component
-//!           ─▶ words      a sentence, and the smallest part of the history that shows it
+//!           ─▶ words      an explanation, and the smallest sub-history that shows the anomaly
 //!           ─▶ versions   if no forbidden anomaly was found: inference and search over the open version orders
 //! ```
 //!
@@ -50,7 +50,7 @@ const SEARCH_STEPS_PER_OPERATION: u64 = 1_000;
 pub enum TransactionVerdict {
     /// The history satisfies the level.
     Holds,
-    /// It does not; the report has the anomalies.
+    /// The history violates the level; the report lists the anomalies.
     Fails,
     /// No forbidden anomaly was found, but the search for a version order was incomplete.
     Undecided,
@@ -68,18 +68,18 @@ pub struct Verification {
     pub search_steps_max: u64,
 }
 
-/// What the transactions of a history came to.
+/// The anomalies and statistics of a transactional history.
 #[derive(Debug, Clone, Serialize)]
 pub struct CycleReport {
-    /// What they were held against.
+    /// The level that was checked.
     pub level: Level,
-    /// How much was looked at.
+    /// Counts of what was examined.
     pub examined: Examined,
     /// How often each anomaly was found, whether the level forbids it or not. Of cycles, one of each kind is counted in
     /// each strongly connected component.
     #[serde(serialize_with = "by_name")]
     pub counts: BTreeMap<TransactionAnomalyKind, u64>,
-    /// The first of each kind, those that the level forbids first.
+    /// The first few anomalies of each kind. Those that the level forbids come first.
     pub anomalies: Vec<TransactionAnomaly>,
 }
 
@@ -90,37 +90,37 @@ fn by_name<S: serde::Serializer>(
     serializer.collect_map(counts.iter().map(|(kind, count)| (kind.to_string(), count)))
 }
 
-/// How much was looked at.
+/// Counts of the transactions, operations and dependencies examined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct Examined {
     /// Transactions whose commit was acknowledged.
     pub committed: u64,
-    /// Those that were aborted.
+    /// Aborted transactions.
     pub aborted: u64,
-    /// Those of which nobody knows.
+    /// Transactions with an unknown outcome.
     pub unknown: u64,
-    /// Those of them that must have been committed, because somebody saw it.
+    /// Unknown transactions that must have committed, because their writes were read.
     pub unknown_seen: u64,
-    /// Reads and writes in all.
+    /// Total reads and writes.
     pub operations: u64,
-    /// Reads whose results could show something.
+    /// Reads of committed transactions with a known result.
     pub reads: u64,
-    /// Writes over writes.
+    /// Write-write dependencies.
     pub write_write: u64,
-    /// Reads of writes.
+    /// Write-read dependencies.
     pub write_read: u64,
-    /// Writes over reads.
+    /// Read-write dependencies (anti-dependencies).
     pub read_write: u64,
 }
 
 impl CycleReport {
     /// Whether nothing was found that the level forbids. This is also true after an incomplete search, which
-    /// [`verify_transactions`] tells apart.
+    /// [`verify_transactions`] distinguishes.
     pub fn holds(&self) -> bool {
         self.counts.keys().all(|kind| !self.level.forbids(*kind))
     }
 
-    /// Whether there was nothing that could have shown anything.
+    /// Whether the history has no reads or no dependencies, so that the check proves nothing.
     pub fn is_vacuous(&self) -> bool {
         self.examined.reads == 0 || self.examined.write_read + self.examined.read_write + self.examined.write_write == 0
     }

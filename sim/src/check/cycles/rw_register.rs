@@ -1,20 +1,18 @@
-//! What reads and writes of registers tell: as much of the order of their values as is certain, and who must have come
-//! before whom.
+//! Infers a partial version order and the certain dependencies from reads and writes of registers.
 //!
 //! ```text
-//!   nothing ─▶ every value                          a register begins empty
-//!   T1 read 4, then wrote 7        4 ─▶ 7            a write follows the read before it
-//!   T1 ended with 4, then T2       4 ─▶ 9            only where the level keeps the order of time
-//!      began and met 9
+//!   nothing ─▶ every value                          a register starts empty
+//!   T1 read 4, then wrote 7        4 ─▶ 7            writes follow reads
+//!   T1 ended with 4, then T2       4 ─▶ 9            only if the level guarantees real-time order
+//!      began with 9
 //!
-//!   4 ─▶ 7    who wrote 4 ──ww──▶ who wrote 7    who read 4 ──rw──▶ who wrote 7    who wrote 4 ──wr──▶ who read 4
+//!   4 ─▶ 7    writer of 4 ──ww──▶ writer of 7    reader of 4 ──rw──▶ writer of 7    writer of 4 ──wr──▶ reader of 4
 //! ```
 //!
-//! A register shows only its present value, so that less is known than of a list, and less is found. An order of values
-//! that contradicts itself is wrong where time made it; otherwise information went in a circle, which the reads show.
+//! A register shows only its current value, so this pass finds fewer dependencies than the one for lists. A cyclic version order is
+//! reported here under real-time order. Otherwise it implies circular information flow, which the wr edges reveal.
 //!
-//! Of several values that follow the same one a read is held against the first 64 only. `versions` decides what
-//! this pass leaves open.
+//! A read gets anti-dependencies to only the first 64 successors of its value. `versions` decides what this pass leaves open.
 
 use std::collections::BTreeMap;
 
@@ -25,10 +23,10 @@ use super::ledger::{Ledger, Seen, Written};
 use super::level::{AnomalyKind, Order, Phenomenon};
 use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionModel, TransactionOutcome};
 
-/// Values behind another which a read of it is held against.
+/// The maximum number of successor versions to which one read gets anti-dependencies.
 const FOLLOWERS_MAX: usize = 64;
 
-/// Infers what each key tells.
+/// Infers the dependencies and anomalies of each key.
 pub(super) fn infer(ledger: &Ledger<'_>, order: Order, edges: &mut Vec<Edge>, found: &mut Found) {
     for touches in touches(ledger).chunk_by(|one, other| one.key == other.key) {
         Register { ledger, key: touches[0].key, touches }.infer(order, edges, found);
@@ -45,7 +43,7 @@ pub(super) fn is_inferred_from_time(history: &TransactionHistory, edge: &Edge) -
             != Some(&read)
 }
 
-/// What a committed transaction did to a key, as others see it.
+/// A committed transaction's external read and final write of a key.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Touch {
     pub(super) key: u32,
@@ -57,12 +55,12 @@ pub(super) struct Touch {
 }
 
 impl Touch {
-    /// The value that it met.
+    /// The first version that the transaction read or wrote.
     fn first(&self) -> Option<u32> {
         self.read.or(self.wrote)
     }
 
-    /// The value that it left.
+    /// The version that the transaction left behind.
     fn last(&self) -> Option<u32> {
         self.wrote.or(self.read)
     }
@@ -105,7 +103,7 @@ struct Register<'a, 'h> {
     touches: &'a [Touch],
 }
 
-/// That one value came before another, and which transactions show it.
+/// An ordered pair of versions, and the transactions that prove the order.
 #[derive(Debug, Clone, Copy)]
 struct Follows {
     before: u32,
@@ -147,13 +145,13 @@ impl Register<'_, '_> {
         self.ledger.find(self.key, value).map(|place| self.ledger.writes[place])
     }
 
-    /// Who wrote a value and may have committed.
+    /// The writer of a value, unless it aborted.
     fn writer(&self, value: u32) -> Option<u32> {
         let writer = self.write(value)?.transaction;
         (self.ledger.outcome(writer) != TransactionOutcome::Aborted).then_some(writer)
     }
 
-    /// Tells of values that should not have been read.
+    /// Reports thin-air, aborted and intermediate reads.
     fn check_reads(&self, found: &mut Found) {
         for read in self.ledger.reads_of(self.key) {
             let Seen::Value(value) = read.seen else { continue };
@@ -184,7 +182,7 @@ impl Register<'_, '_> {
         }
     }
 
-    /// What a transaction left came before what the ones met that began after its end.
+    /// Orders a transaction's last version before the first version of each transaction that began after it ended.
     fn in_time(&self, follows: &mut Vec<Follows>) {
         let transactions = self.ledger.history.transactions();
         let mut events: Vec<(u64, bool, &Touch)> = Vec::with_capacity(self.touches.len() * 2);
@@ -194,7 +192,7 @@ impl Register<'_, '_> {
             events.extend(one.completed.map(|place| (place, true, touch)));
         }
         events.sort_by_key(|(place, ..)| *place);
-        // The latest to end: what these left came behind what all others had left.
+        // The frontier of completed transactions: their versions follow those of all other completed ones.
         let mut latest: Vec<(u64, u32, u32)> = Vec::new();
         for (place, is_end, touch) in events {
             let Some((first, last)) = touch.first().zip(touch.last()) else { continue };
@@ -210,7 +208,7 @@ impl Register<'_, '_> {
         }
     }
 
-    /// Whatever follows no other value follows nothing.
+    /// Orders each value without a predecessor after the initial empty state.
     fn behind_nothing(&self, follows: &mut Vec<Follows>) {
         let mut known: Vec<u32> = follows.iter().map(|follows| follows.after).collect();
         known.sort_unstable();
@@ -221,7 +219,7 @@ impl Register<'_, '_> {
         }
     }
 
-    /// Turns the order of values into one of transactions.
+    /// Derives ww and rw edges from the version order.
     fn dependencies(&self, mut follows: Vec<Follows>, edges: &mut Vec<Edge>) {
         follows.sort_by_key(|follows| (follows.before, follows.shown_by.1, follows.after));
         follows.dedup_by_key(|follows| (follows.before, follows.after));
@@ -266,7 +264,7 @@ impl Register<'_, '_> {
     }
 }
 
-/// Values and their order as a graph.
+/// The version order of a key as a graph.
 struct Versions<'f> {
     follows: &'f [Follows],
     graph: Graph,
@@ -278,7 +276,7 @@ impl<'f> Versions<'f> {
         values.sort_unstable();
         values.dedup();
         let node = |value: u32| values.binary_search(&value).map_or(0, |place| place as u32);
-        // The place in `follows` is kept where an edge keeps its key.
+        // The edge's `key` field holds the index into `follows`.
         let edge = |(place, follows): (u32, &Follows)| {
             let (from, to) = (node(follows.before), node(follows.after));
             Edge { from, to, kind: EdgeKind::WriteWrite, key: place, before: follows.before, after: follows.after }
@@ -288,7 +286,7 @@ impl<'f> Versions<'f> {
         Self { follows, graph }
     }
 
-    /// A shortest circle of values; `None` when there is an order.
+    /// A shortest cycle of versions; `None` if the order is acyclic.
     fn circle(&self) -> Option<Vec<Follows>> {
         let graph = &self.graph;
         let (component, count) = components(&Plain { graph, kinds: Kinds::of(EdgeKind::WriteWrite) });

@@ -1,17 +1,17 @@
-//! The shortest cycle of each kind in each component.
+//! Finds the shortest cycle of each kind in each strongly connected component.
 //!
 //! ```text
-//!   kind             components of                  begins with     and returns through
+//!   kind             components of                  first edge      return path
 //!   G0               ww                             ww              ww
 //!   G1c              ww wr                          wr              ww wr
-//!   G-single         walks with rw apart            rw              ww wr
-//!   G-nonadjacent    walks with rw apart            rw              walks with rw apart
+//!   G-single         no consecutive rw              rw              ww wr
+//!   G-nonadjacent    no consecutive rw              rw              no consecutive rw
 //!   G2-item          everything                     rw              everything
 //! ```
 //!
-//! Each is looked for once without and once with the edges of the order that the level keeps. Whether there is a cycle
-//! that the level forbids is certain: every component holds one of its kind. Whether the one that is told is the shortest
-//! is certain up to a bound on the work.
+//! Each kind is searched once without and once with the session or real-time edges of the level. Detection of forbidden cycles is
+//! exact, because every component contains a cycle of its kind. The reported cycle is the shortest unless the search reaches its
+//! work limit.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -19,10 +19,10 @@ use super::components::{ALONE, Plain, Spaced, View, components};
 use super::graph::{EdgeKind, Graph, Kinds};
 use super::level::{AnomalyKind, Order, Phenomenon};
 
-/// Edges that are looked at for cycles of one kind, after which the first of a component must do.
+/// The edge-visit limit per cycle kind. Beyond it, the search settles for the first cycle in each component.
 const VISITS_MAX: u64 = 10_000_000;
 
-/// A cycle: the numbers of its edges, one leading to the next.
+/// A cycle, as edge indexes in path order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Cycle {
     pub(super) kind: AnomalyKind,
@@ -49,7 +49,7 @@ struct Hunt<'g> {
 }
 
 impl<'g> Hunt<'g> {
-    /// Looks for cycles of every kind that need the edges of `order`.
+    /// Searches for cycles of every kind that need the edges of `order`.
     fn with(&mut self, order: Order) {
         let graph = self.graph;
         let (ww, wr, rw) = (EdgeKind::WriteWrite, EdgeKind::WriteRead, EdgeKind::ReadWrite);
@@ -65,8 +65,8 @@ impl<'g> Hunt<'g> {
         self.hunt(order, &plain(everything), &plain(everything), rw, Phenomenon::G2Item);
     }
 
-    /// In each component of `whole` looks for the shortest cycle that begins with an edge of kind `start`, and returns
-    /// through `walk`, which has the same states.
+    /// In each component of `whole`, finds the shortest cycle that starts with an edge of kind `start` and returns
+    /// through `walk`. Both views must have the same states.
     fn hunt<V: View>(&mut self, order: Order, whole: &V, walk: &V, start: EdgeKind, phenomenon: Phenomenon) {
         let (component, count) = components(whole);
         if count == 0 {
@@ -128,7 +128,6 @@ impl<'g> Hunt<'g> {
         best.map(|(_, edges)| edges)
     }
 
-    /// What a cycle is.
     fn classify(&self, edges: &[u32]) -> AnomalyKind {
         let kinds = edges.iter().map(|number| self.graph.edge(*number).kind);
         let needs_order = kinds.clone().any(|kind| Kinds::of_order(self.order).has(kind));
@@ -146,10 +145,10 @@ impl<'g> Hunt<'g> {
     }
 }
 
-/// Walks the shortest ways, breadth first. A way through moments is one step.
+/// Breadth-first shortest-path search. A path through moment nodes counts as one step.
 #[derive(Default)]
 struct Walker {
-    /// The walk in which each state was reached last, at which distance, and from where.
+    /// Per state: the last search that reached it, its distance and its predecessor.
     walk: Vec<u32>,
     distance: Vec<u32>,
     came_by: Vec<(u32, u32)>,
@@ -158,7 +157,7 @@ struct Walker {
 }
 
 impl Walker {
-    /// The length and the edges of the shortest way of at most `most` steps.
+    /// The length and edges of the shortest path of at most `most` steps.
     fn walk<V: View>(
         &mut self,
         view: &V,

@@ -1,4 +1,4 @@
-//! Sentences about transactions and circles of them, for people.
+//! Human-readable descriptions of transactions and dependency cycles.
 //!
 //! ```text
 //!   T3 read key 1 as [] before T7 appended 4 to it        rw          T7's append of 4 to key 1 was seen by T3      wr
@@ -13,10 +13,10 @@ use crate::history::transactions::{
     ANONYMOUS, MicroOperation, TransactionHistory, TransactionModel, TransactionOutcome,
 };
 
-/// Values of a list that are spelled out at each end.
+/// The number of values shown at each end of a long list.
 const VALUES_AT_ENDS: usize = 6;
 
-/// A list as it is read; of a long one only the ends.
+/// Formats a list, eliding the middle of a long one.
 pub(super) fn list(history: &TransactionHistory, values: &[u32]) -> String {
     let spell = |values: &[u32]| values.iter().map(|value| history.value_name(*value)).collect::<Vec<_>>().join(" ");
     if values.len() <= VALUES_AT_ENDS * 2 + 1 {
@@ -26,7 +26,7 @@ pub(super) fn list(history: &TransactionHistory, values: &[u32]) -> String {
     format!("[{from} .. {to}] ({} values)", values.len())
 }
 
-/// What a transaction did, and how it ended.
+/// Formats a transaction's operations and outcome.
 pub(super) fn transaction(history: &TransactionHistory, number: u32) -> String {
     let one = &history.transactions()[number as usize];
     let done: Vec<String> =
@@ -59,7 +59,7 @@ fn operation(history: &TransactionHistory, operation: &MicroOperation) -> String
     }
 }
 
-/// A cycle as an anomaly.
+/// Builds the anomaly report for a cycle.
 pub(super) fn circle(history: &TransactionHistory, graph: &Graph, cycle: &Cycle) -> Anomaly {
     let mut transactions = Vec::new();
     let mut steps = Vec::new();
@@ -114,7 +114,7 @@ fn step(history: &TransactionHistory, edge: &Edge) -> String {
     }
 }
 
-/// What a circle means.
+/// The summary clause that opens a cycle's explanation.
 fn lead(kind: AnomalyKind, circle: &[u32]) -> String {
     let names: Vec<String> = circle.iter().map(|number| format!("T{number}")).collect();
     let (names, all) = match &names[..] {

@@ -6,11 +6,11 @@
 //! ```
 //!
 //! From its acknowledgement until it is replaced, deleted or expired, a write must be on a disk in every snapshot, and the final read
-//! must return it. A loss is excused if a fault destroyed the last copy, an operator gave up the disk that held it, or last-write-wins
+//! must return it. A loss is excused if a fault destroyed the last copy, an operator discarded the disk with it, or last-write-wins
 //! preferred an earlier write that was closer than the clock error. An excuse lapses when the write is seen on a replica again.
 //!
-//! Concurrent writes have no known order, so doubt never counts against the database: a write is missing only if no stored row *may*
-//! stand for it, and it survives a fault only if a remaining row *certainly* does.
+//! Concurrent writes have no known order, so the check is conservative: a write is missing only if no stored row *may*
+//! account for it, and it survives a fault only if a remaining row *certainly* does.
 
 mod clocks;
 #[cfg(test)]
@@ -35,14 +35,14 @@ use crate::history::{History, Operation};
 pub(crate) struct Stored {
     /// Names of the values, cart items or cells; empty for a tombstone.
     pub(crate) values: Vec<String>,
-    /// Hash of the stored bytes. It tells tombstones apart without interpreting their timestamps.
+    /// Hash of the stored bytes. It distinguishes tombstones without interpreting their timestamps.
     pub(crate) fingerprint: Option<u64>,
 }
 
-/// How a copy was taken from the database.
+/// How a copy was destroyed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cause {
-    /// An operator gave the disk up.
+    /// An operator discarded the disk.
     Operator,
     /// A fault that the database can detect, such as a wiped disk or a corrupt table.
     Detectable,
@@ -60,7 +60,7 @@ pub(crate) struct KeyState {
     /// Replicas with an intact disk that are neither joining nor leaving. Only their copies count as having survived a fault: a
     /// leaving node may already have been told to delete its rows.
     pub(crate) keepers: Vec<NodeId>,
-    /// The row that was taken away at this moment.
+    /// The row that was destroyed at this moment.
     pub(crate) destroyed: Option<(Cause, Stored)>,
     /// Set if a replica's disk is corrupt, and so may have lost a copy at any time.
     pub(crate) corruption: Option<Cause>,
@@ -69,18 +69,18 @@ pub(crate) struct KeyState {
 /// The verdict of the ledger.
 #[derive(Debug, Default)]
 pub(crate) struct Balance {
-    /// Losses without an excuse. Examined are the acknowledged writes.
+    /// Unexcused losses. Every acknowledged write counts as examined.
     pub(crate) lost: Findings,
     /// Writes whose last copy a fault destroyed.
     pub(crate) excused_by_fault: u64,
-    /// Writes whose last copy was on a disk that an operator gave up.
+    /// Writes whose last copy was on a disk that an operator discarded.
     pub(crate) excused_by_operator: u64,
     /// Writes that lost to an earlier one within the clock error.
     pub(crate) excused_by_clock: u64,
 }
 
 impl Balance {
-    /// That of two keyspaces together. Anomalies name operations of the workload only, so those of `other` lose theirs.
+    /// Combines the results of two keyspaces. Operation ids refer to the main workload, so those of `other` are dropped.
     pub(crate) fn and(mut self, other: Self) -> Self {
         self.lost.examined += other.lost.examined;
         self.lost
@@ -108,7 +108,7 @@ impl<'h> Ledger<'h> {
         Self { keys: keys.collect() }
     }
 
-    /// Takes in the next snapshot.
+    /// Processes the next snapshot.
     pub(crate) fn observe(&mut self, at_micros: u64, state_of: impl Fn(&str) -> KeyState) {
         for (key, (writes, entries)) in &mut self.keys {
             let mut state = None;
@@ -145,7 +145,7 @@ impl<'h> Ledger<'h> {
 /// One acknowledged write.
 struct Entry<'h> {
     write: &'h Operation,
-    /// From then on it may be gone: replaced, deleted or expired.
+    /// From this time the write may be gone: replaced, deleted or expired.
     until_micros: u64,
     /// When it was last seen, and on which disks.
     seen: Option<(u64, Vec<NodeId>)>,
@@ -160,7 +160,7 @@ enum Loss {
     Unexcused(Anomaly),
 }
 
-/// Whether one forgotten copy can cost the others too. An acceptor that forgets a vote lets a majority choose the older value again,
+/// Whether losing one copy can destroy the others too. An acceptor that forgets a vote lets a majority choose the older value again,
 /// and a replica that forgets a dot covers it with its next one.
 fn spreads(cause: Cause, model: Model) -> bool {
     matches!((model, cause), (Model::Linearizable, Cause::Unsynced | Cause::Silent) | (Model::Siblings, Cause::Silent))

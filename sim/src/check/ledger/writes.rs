@@ -1,8 +1,8 @@
-//! The writes of one key: how long each must be kept, and which stored values stand for it.
+//! The writes of one key: how long each must be retained, and which stored values account for it.
 //!
 //! ```text
-//!   single values   until a later write or delete is acknowledged; a later or concurrent value stands for it
-//!   cart items      until a client tries to take the item out
+//!   single values   until a later write or delete is acknowledged; a later or concurrent value accounts for it
+//!   cart items      until a client tries to remove the item
 //!   cells           until a delete, enough newer cells, or the retention period may have removed it
 //! ```
 
@@ -118,7 +118,7 @@ impl<'h> Writes<'h> {
             (Model::Cells, _) | (_, None) => {
                 let begun = self.deletes.iter().take_while(|delete| delete.invoked_micros <= at_micros);
                 let last = begun.max_by_key(|delete| acknowledged_micros(delete));
-                // A tombstone does not say which delete wrote it.
+                // A tombstone does not identify the delete that wrote it.
                 last.map_or(Presence::Missing, |delete| self.replaces(delete, write).min(Presence::Possible))
             }
             (_, Some(value)) => {

@@ -1,21 +1,21 @@
-//! Registers with compare-and-set whose values are unique: judged exactly, in the time that it takes to compare all pairs of chains.
+//! An exact linearizability check for compare-and-set registers with unique values, in time quadratic in the number of chains.
 //!
 //! ```text
-//!   write 3 ─ read 3 ─ cas 3 to 7 ─ read 7 ─ cas 7 to 8         one chain: nothing can stand in between
-//!   write 5 ─ read 5                                            another
+//!   write 3 ─ read 3 ─ cas 3 to 7 ─ read 7 ─ cas 7 to 8         one chain: no other call can come in between
+//!   write 5 ─ read 5                                            another chain
 //! ```
 //!
-//! A value is there once. What compares with it and succeeds comes right after it, so that two of these cannot both have succeeded, and
-//! all that hangs together stands in one piece. Of two such pieces one comes first, which fails only when each has a call that ended before
-//! one of the other's began; cycles of more than two are cycles of two (Gibbons and Korach 1997, whose clusters have one value each).
+//! Each value is installed once. A successful CAS directly replaces its expected value, so at most one can succeed per value, and
+//! each chain is contiguous in any linearization. Two chains cannot be ordered only if each has a call that completed before a call of
+//! the other was invoked. Any longer cycle implies a cycle of two (Gibbons and Korach 1997, whose clusters have one value each).
 //!
-//! Where absence comes back, because something was deleted, values are not unique: that is for the search.
+//! Deletes make absence recur, so histories with deletes are left to the general search.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::journal::{Call, Ending, Function, Value};
 
-/// Why no order explains the calls of a key.
+/// Why the calls of a key are not linearizable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Broken {
     /// The calls that contradict each other, by their lines.
@@ -23,15 +23,15 @@ pub(super) struct Broken {
     pub(super) reason: &'static str,
 }
 
-/// Calls that stand together in every order.
+/// Calls that are contiguous in every linearization.
 #[derive(Debug, Clone, Copy)]
 struct Chain<'c> {
-    /// The one that ends first, and the one that begins last.
+    /// The call that completes first; `begins` is the call invoked last.
     ends: &'c Call,
     begins: &'c Call,
 }
 
-/// The value that a call brings, and the one that it finds.
+/// The value that a call installs, and the value that it observes.
 fn effect(call: &Call) -> (Option<Value>, Option<Value>) {
     match call.function {
         Function::Read => (None, Some(call.second)),
@@ -40,17 +40,17 @@ fn effect(call: &Call) -> (Option<Value>, Option<Value>) {
     }
 }
 
-/// Whether the calls are such as this can judge: of numbers that are written once, and no deletions.
+/// Whether this check applies: every value is written once, and there are no deletes.
 pub(super) fn are_chains(calls: &[Call]) -> bool {
     let mut installed = BTreeSet::from([Value::NIL]);
     calls.iter().filter_map(|call| effect(call).0).all(|value| installed.insert(value))
 }
 
-/// Judges the calls of one key, which begins with nothing.
+/// Checks the calls of one key, which is initially absent.
 pub(super) fn judge(calls: &[Call]) -> Result<(), Broken> {
     let broken = |calls: &[&Call], reason| Err(Broken { calls: calls.iter().map(|call| call.line).collect(), reason });
     let installer: BTreeMap<Value, &Call> = calls.iter().filter_map(|call| Some((effect(call).0?, call))).collect();
-    // What was found was there, also when its own writer does not know; what nobody has found of such writes proves nothing.
+    // A write with an unknown outcome took effect if its value was observed. Otherwise it is ignored.
     let mut happened: BTreeMap<u32, &Call> = BTreeMap::new();
     let mut open: Vec<&Call> = calls.iter().filter(|call| call.ending == Ending::Ok).collect();
     let (mut next, mut readers) = (BTreeMap::new(), BTreeMap::<Value, Vec<&Call>>::new());
@@ -77,7 +77,7 @@ pub(super) fn judge(calls: &[Call]) -> Result<(), Broken> {
         let (mut install, mut chain) = (start, None::<Chain<'_>>);
         let mut value = start.map_or(Value::NIL, |call| call.argument);
         loop {
-            // The install comes before all reads of its value, which have no order of their own.
+            // The install precedes all reads of its value, which may come in any order.
             let reads = readers.get(&value).into_iter().flatten().copied().collect::<Vec<_>>();
             for group in [install.into_iter().collect(), reads] {
                 let before = chain.map(|chain| chain.begins);

@@ -1,20 +1,20 @@
-//! Each key behaves like one register: every operation seems to happen at one moment between its invocation and its
+//! Checks that each key is a linearizable register: every operation appears to take effect atomically between its invocation and its
 //! completion (Herlihy and Wing 1990).
 //!
 //! ```text
-//!   write v1 ├────────┤                    one order that explains it:   write v1 · read v1 · write v2 · read v2
+//!   write v1 ├────────┤                    a valid linearization:   write v1 · read v1 · write v2 · read v2
 //!   write v2      ├───────────┤
 //!   read v1        ├────┤
-//!   read v2                      ├────┤    a later read of v1 would fit nowhere
+//!   read v2                      ├────┤    a later read of v1 would be a violation
 //! ```
 //!
-//! The search is that of `order`, which judges the histories of any database: this room gives it the laboratory's own, and tells
-//! what it found in their words. Keys are independent (linearizability is local), so each is judged alone. The verdict is exact,
-//! or `Undecided` when the search took more steps than allowed; where values are unique it never branches, and that does not
-//! happen. Unknown writes and deletes may take effect at any time after their invocation, or never.
+//! This module adapts simulator histories to the general checker in `order`, and reports its results as anomalies. Linearizability
+//! is local, so each key is checked separately. The verdict is exact, or `Undecided` if the search exceeds its step limit. With unique
+//! values the search never branches, so it stays within the limit. A write or delete with an unknown outcome may take effect at any
+//! time after its invocation, or never.
 //!
-//! A violation is explained by the first moment at which it was one: a prefix of a linearizable history is linearizable, so
-//! the completion that breaks it is found by bisection. Only the first violation of a key is reported.
+//! Every prefix of a linearizable history is linearizable, so a binary search finds the first completion that causes a violation.
+//! Only the first violation of each key is reported.
 
 mod chains;
 mod swaps;
@@ -34,41 +34,41 @@ use crate::journal::{Call, Ending, Function, Journal, NEVER, Value, order::place
 
 pub use swaps::{Swap, with_what_swaps_saw};
 
-/// Enough for any history with unique values, and about a second for one without.
+/// The default step limit: enough for any history with unique values, and about a second of search otherwise.
 pub const DEFAULT_STEPS_PER_KEY: u64 = 50_000_000;
 
-/// At most so many overlapping operations are named in an explanation.
+/// The maximum number of concurrent operations listed in an explanation.
 const MAX_OVERLAPPING: usize = 6;
 
-/// A key that could not be judged within the steps allowed.
+/// A key whose search reached the step limit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Undecided {
     /// The key.
     pub key: String,
-    /// The steps that were not enough.
+    /// The step limit.
     pub steps: u64,
 }
 
-/// What was found about linearizability.
+/// The result of the linearizability check.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Linearizability {
-    /// The first violation of each key. Its operations are: the one whose completion nothing explains, the last one of
-    /// the order up to then (if there is one), and those that overlap the first. Examined are ok reads of keys that
-    /// anybody wrote or deleted.
+    /// The first violation of each key. Its operations are the one that cannot be linearized, the last operation in a linearization
+    /// of the preceding prefix (if any), and those concurrent with the first. Examines successful reads of keys that
+    /// were written or deleted.
     pub findings: Findings,
     /// Keys without a verdict, by order of their first operation.
     pub undecided: Vec<Undecided>,
 }
 
-/// Memory for the configurations of one key.
+/// The memory limit for the visited configurations of one key.
 const BYTES_PER_KEY: u64 = 1 << 30;
 
-/// Judges every key, with at most `steps_per_key` steps of search each.
+/// Checks every key, with at most `steps_per_key` search steps each.
 pub fn check(index: &Index<'_>, steps_per_key: u64) -> Linearizability {
     check_with_swaps(index, &BTreeMap::new(), steps_per_key)
 }
 
-/// The same where some operations were made on condition of what the key held.
+/// Like [`check`], for a history in which the operations in `swaps` are compare-and-sets.
 pub fn check_with_swaps(index: &Index<'_>, swaps: &BTreeMap<u32, Swap>, steps_per_key: u64) -> Linearizability {
     let mut result = Linearizability::default();
     let journal = Journal::of_registers();
@@ -80,7 +80,7 @@ pub fn check_with_swaps(index: &Index<'_>, swaps: &BTreeMap<u32, Swap>, steps_pe
         let mut calls = calls(key);
         swaps::compare(&mut calls, swaps, |value| index.value(number, value));
         if calls.iter().any(|call| call.function == Function::Cas) && chains::are_chains(&calls) {
-            // The search would try them in many orders where many overlap.
+            // The general search branches heavily when many of these calls overlap.
             result
                 .findings
                 .anomalies
@@ -99,7 +99,7 @@ pub fn check_with_swaps(index: &Index<'_>, swaps: &BTreeMap<u32, Swap>, steps_pe
     result
 }
 
-/// The operations of a key as calls of a register; the line of each is its number.
+/// Converts a key's operations to register calls. Each call's `line` is the operation id.
 fn calls(key: &KeyIndex<'_>) -> Vec<Call> {
     let call = |entry: &Entry| {
         let value = if entry.value == ABSENT { Value::NIL } else { Value(entry.value) };
@@ -118,7 +118,7 @@ fn calls(key: &KeyIndex<'_>) -> Vec<Call> {
     calls
 }
 
-/// Tells at which completion a violated key stopped being linearizable, and what was going on around it.
+/// Reports the first completion at which a key stopped being linearizable, and the operations around it.
 fn explain(index: &Index<'_>, key: &KeyIndex<'_>, journal: &Journal, calls: &[Call], budget: &Budget<'_>) -> Anomaly {
     let at = first_misfit(journal, calls, budget);
     let culprit = calls.iter().find(|call| call.completed == at).expect("nothing completed, so nothing was violated");
@@ -139,7 +139,7 @@ fn explain(index: &Index<'_>, key: &KeyIndex<'_>, journal: &Journal, calls: &[Ca
     }
 }
 
-/// What overlaps the culprit in time, other than itself and `last`: the latest-invoked ones, in the order of invocation.
+/// The latest-invoked operations concurrent with the culprit, excluding itself and `last`, in invocation order.
 fn overlapping<'h>(
     index: &Index<'h>,
     key: &KeyIndex<'_>,

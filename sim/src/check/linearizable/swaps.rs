@@ -1,8 +1,8 @@
-//! Compare-and-sets of the laboratory's clients: what each compared with, beside the history that has it as a write.
+//! Compare-and-set operations of simulated clients. The history records them as writes, and a side table holds the expected values.
 //!
 //! ```text
-//!   write v9 if v3 is there, ok        cas v3 to v9
-//!   write v9 if v3 is there, refused   v5 was there: a read of v5
+//!   write v9 if the value is v3, ok         cas v3 to v9
+//!   write v9 if the value is v3, rejected   the value was v5: a read of v5
 //! ```
 
 use std::collections::BTreeMap;
@@ -14,19 +14,19 @@ use crate::check::{Anomaly, AnomalyKind};
 use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::journal::{Call, Function, Value};
 
-/// A value that no operation names: it was never there.
+/// A value that no operation wrote or read.
 const NOWHERE: Value = Value((1 << 31) - 1);
 
-/// What a compare-and-set was about.
+/// The condition and result of a compare-and-set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Swap {
-    /// What the key had to hold; `None` for nothing.
+    /// The expected value; `None` for absent.
     pub expected: Option<String>,
-    /// What it held instead, where that was said.
+    /// The actual value, if the comparison failed and the response included it.
     pub found: Option<Option<String>>,
 }
 
-/// The history with reads in the place of those that found something else: each says what was there.
+/// Returns the history with each failed comparison replaced by a read of the value that it found.
 pub fn with_what_swaps_saw(history: &History, swaps: &BTreeMap<u32, Swap>) -> History {
     let mut history = history.clone();
     for (id, swap) in swaps {
@@ -39,7 +39,7 @@ pub fn with_what_swaps_saw(history: &History, swaps: &BTreeMap<u32, Swap>) -> Hi
     history
 }
 
-/// Tells which calls contradict each other.
+/// Reports the calls that contradict each other.
 pub(super) fn explain(index: &Index<'_>, key: &KeyIndex<'_>, broken: &Broken) -> Anomaly {
     let operations: Vec<&Operation> = broken.calls.iter().map(|line| index.operation(*line)).collect();
     let named: Vec<String> = operations.iter().map(|operation| interval(operation)).collect();
@@ -53,7 +53,7 @@ pub(super) fn explain(index: &Index<'_>, key: &KeyIndex<'_>, broken: &Broken) ->
     }
 }
 
-/// Makes compare-and-sets of the writes and deletions that were.
+/// Converts the writes and deletes listed in `swaps` to compare-and-set calls.
 pub(super) fn compare(calls: &mut [Call], swaps: &BTreeMap<u32, Swap>, number: impl Fn(&str) -> Option<u32>) {
     for call in calls.iter_mut().filter(|call| call.function != Function::Read) {
         if let Some(swap) = swaps.get(&call.line) {

@@ -1,4 +1,4 @@
-//! A sum: add to it, read it. It begins with 0, or as the journal says; what is added may be negative.
+//! A counter with add and read. It starts at 0 or at the journal's initial value. Amounts may be negative.
 //!
 //! ```text
 //!   0 ── add 3 ──▶ 3 ── add -1 ──▶ 2 ── read 2 ──▶ 2
@@ -14,9 +14,9 @@ pub struct Counter;
 /// What a call does to a counter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It stood there.
+    /// A read that returned this sum, relative to the initial value.
     Read(i64),
-    /// It grows by that.
+    /// Adds this amount.
     Add(i64),
 }
 
@@ -45,7 +45,7 @@ impl Model for Counter {
     fn step(&self, state: &i64, action: &Action) -> Option<i64> {
         match *action {
             Action::Read(sum) => (sum == *state).then_some(sum),
-            // The reader allows no amount that could overflow before there are 2^23 of them; nothing panics beyond.
+            // The parser limits amounts so that fewer than 2^23 of them cannot overflow. Beyond that, wrap instead of panicking.
             Action::Add(amount) => Some(state.wrapping_add(amount)),
         }
     }
@@ -75,7 +75,7 @@ impl Model for Counter {
     }
 }
 
-/// Where the sum begins: a state is what was added since.
+/// The initial value. States are relative to it.
 fn begins(journal: &Journal) -> i64 {
     journal.integer(journal.initial.value()).unwrap_or(0)
 }

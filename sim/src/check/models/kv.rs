@@ -1,39 +1,39 @@
-//! A text: read returns the whole of it, append adds to its end, write replaces it. This is Porcupine's model of a key-value
-//! store, after the laboratories of MIT's 6.824.
+//! A string with read, append and write. This is Porcupine's model of a key-value store, based on the
+//! labs of MIT's 6.824.
 //!
 //! ```text
 //!   "" ── append x ──▶ "x" ── append y ──▶ "xy" ── read "xy" ──▶ "xy" ── write z ──▶ "z"
 //! ```
 //!
-//! A state is the text's length and its value as a polynomial at two points modulo 2^61 - 1 (Karp and Rabin 1987), which the
-//! hash of an appended text extends without the text itself. Two different texts of n bytes are taken for one with a
-//! probability of about n^2 / 2^122. An absent key is the empty text.
+//! A state is the string's length and its polynomial hash at two points modulo 2^61 - 1 (Karp and Rabin 1987), so an append needs only
+//! the hash of the suffix. Two different strings of n bytes collide with a probability of about n^2 / 2^122. An absent key is the
+//! empty string.
 //!
-//! A text with which no read begins is dead: until the next write, no read can be explained from it, whatever is appended. All
-//! dead texts are one state, so that the search need not try every order of appends that nobody saw apart.
+//! A string that is not a prefix of any read is *dead*: no appends can make it match a read before the next write. All dead strings
+//! share one state, so the search does not try every order of appends that no read distinguishes.
 
 use super::{Fate, Model, mix};
 use crate::journal::{Call, Ending, Function, Journal, Value};
 
 const MODULUS: u64 = (1 << 61) - 1;
-/// Where the polynomials are evaluated: two numbers without a pattern.
+/// Two arbitrary evaluation points for the polynomial hashes.
 const POINTS: [u64; 2] = [0x1a2b_93c7_54de_f061, 0x0f3d_6a95_18c4_7b2d];
 
-/// The text of a key.
+/// The string stored under a key.
 #[derive(Debug)]
 pub struct Kv {
     /// What each read returned, ordered by value.
     reads: Vec<(Value, Text)>,
-    /// Everything with which some read begins: an open-addressing hash table, at most half full. Where two texts have the same
-    /// 64 bits, a dead one may be taken for alive, which costs time and changes no verdict.
+    /// The 64-bit hashes of all prefixes of all reads, in an open-addressing table that is at most half full. A collision may make a
+    /// dead string appear alive, which costs time but does not change the verdict.
     beginnings: Vec<u64>,
-    /// The reads with which no other begins: what none of them contains, no read contains.
+    /// The reads that are not a prefix of another read. Any substring of any read occurs in one of them.
     longest: Vec<Value>,
     initial: Text,
 }
 
 impl Kv {
-    /// What the texts hash to, and all their beginnings. They are given in order: each shares its beginning with the one before.
+    /// Hashes the strings and all their prefixes. `texts` must be sorted, so that each reuses the prefix shared with its predecessor.
     fn of_texts(texts: &[(&[u8], Value)]) -> Self {
         let shared = |one: &[u8], other: &[u8]| one.iter().zip(other).take_while(|(one, other)| one == other).count();
         let (mut before, mut found): (&[u8], Vec<u64>) = (&[], Vec::new());
@@ -60,7 +60,7 @@ impl Kv {
         Self { reads, beginnings, longest, initial: Text::EMPTY }
     }
 
-    /// The text, or the dead one.
+    /// Returns `text` if it is a prefix of some read, otherwise `Text::DEAD`.
     fn alive(&self, text: Text) -> Text {
         let bits = text.short();
         if text == Text::EMPTY || self.beginnings[place(&self.beginnings, bits)] == bits { text } else { Text::DEAD }
@@ -71,7 +71,7 @@ impl Kv {
     }
 }
 
-/// Where these bits are in a table, or belong.
+/// The slot that holds `bits`, or the free slot for it.
 fn place(table: &[u64], bits: u64) -> usize {
     let mask = table.len() - 1;
     let mut at = (bits >> 20) as usize & mask;
@@ -81,21 +81,21 @@ fn place(table: &[u64], bits: u64) -> usize {
     at
 }
 
-/// A text, as far as it can be told from others.
+/// The fingerprint of a string: its length and two hashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Text {
     bytes: u64,
     hash: [u64; 2],
 }
 
-/// What a call does to a text.
+/// What a call does to a string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It was this.
+    /// A read that returned this string.
     Read(Text),
-    /// It is this from now on.
+    /// Replaces the string.
     Write(Text),
-    /// This is added, of which the points to the power of its length are kept.
+    /// Appends a suffix. The array holds each evaluation point raised to the suffix's length.
     Append(Text, [u64; 2]),
 }
 
@@ -117,12 +117,12 @@ impl Text {
         Self { bytes: self.bytes + 1, hash: [side(0), side(1)] }
     }
 
-    /// 64 bits of it, never 0.
+    /// A nonzero 64-bit hash.
     fn short(self) -> u64 {
         ((self.hash[0] << 3) ^ self.hash[1].rotate_left(17) ^ self.bytes) | 1
     }
 
-    /// The text, and the points to the power of its length.
+    /// The fingerprint of `text`, and each evaluation point raised to its length.
     fn of(text: &[u8]) -> (Self, [u64; 2]) {
         let power = |side: usize| text.iter().fold(1, |power, _| times(power, POINTS[side]));
         (text.iter().fold(Self::EMPTY, |text, &byte| text.with(byte)), [power(0), power(1)])
@@ -183,7 +183,7 @@ impl Model for Kv {
         matches!(action, Action::Write(_))
     }
 
-    /// What keeps the text alive comes before what kills it.
+    /// Tries actions that keep the string alive before those that make it dead.
     fn likely_at(&self, _: &Action, next: &Text, middle: u64) -> u64 {
         if *next == Text::DEAD { middle.saturating_add(1 << 40) } else { middle }
     }
@@ -200,8 +200,8 @@ impl Model for Kv {
         }
     }
 
-    /// What is appended or written stays in the text until the next write, so that a read in between contains it: what no
-    /// read contains was seen by none.
+    /// Appended or written data stays in the string until the next write, so any read in between contains it. If no read
+    /// contains it, the call was not observed.
     fn fates(&self, journal: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {
         let unknown = calls.iter().enumerate().filter(|(_, call)| call.ending == Ending::Unknown);
         let fate = |(number, call): (usize, &Call)| {
@@ -209,7 +209,7 @@ impl Model for Kv {
                 return (number, Fate::Perhaps);
             }
             let written = integer_or_text(journal, call.argument);
-            // To write nothing is to delete: every read of the empty text may have seen it.
+            // Writing the empty string is a delete, which any read of the empty string may have observed.
             let finder = memchr::memmem::Finder::new(&written);
             let sees = |&read: &Value| finder.find(&integer_or_text(journal, read)).is_some();
             (number, if self.longest.iter().any(sees) { Fate::Perhaps } else { Fate::Unseen })
@@ -233,7 +233,7 @@ impl Model for Kv {
     }
 }
 
-/// A number is the text of its digits.
+/// The bytes of a string, or the decimal digits of an integer.
 fn integer_or_text(journal: &Journal, value: Value) -> std::borrow::Cow<'_, [u8]> {
     match journal.text(value) {
         [] => journal.integer(value).map_or_else(Vec::new, |number| number.to_string().into_bytes()).into(),

@@ -1,10 +1,11 @@
-//! Held by one process at a time: acquire, and release by the one that holds it.
+//! A lock that one process at a time can acquire, and that only its holder can release.
 //!
 //! ```text
 //!   free ── acquire by 3 ──▶ held by 3 ── release by 3 ──▶ free
 //! ```
 //!
-//! A mutex has no owner: any process may release it. An acquire of unknown outcome whose process never releases is left out: if it happened, it only stood in the way.
+//! A mutex has no owner: any process may release it. An acquire with an unknown outcome is omitted if its process never releases,
+//! because it could only have blocked other calls.
 
 use std::collections::BTreeSet;
 
@@ -18,9 +19,9 @@ pub struct Lock;
 /// What a call does to a lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It was free, and is held by this process.
+    /// This process acquires the free lock.
     Acquire(u32),
-    /// It was held by this process, and is free.
+    /// This process releases the lock that it holds.
     Release(u32),
 }
 
@@ -87,7 +88,7 @@ impl Model for Lock {
     }
 }
 
-/// What stands for the process that holds the lock: one number for all where it does not matter.
+/// The id of the holder: the process, or 0 for all processes if the lock has no owner.
 fn holder(journal: &Journal, call: &Call) -> u32 {
     if journal.has_no_owner { 0 } else { call.process }
 }

@@ -1,22 +1,21 @@
-//! What the objects do, each as a small pure value: a state, and what a call makes of it.
+//! Sequential specifications for the linearizability checker, each a small, pure state machine.
 //!
-//! | model | file | state | a call is refused when |
+//! | model | file | state | a call is invalid if |
 //! |---|---|---|---|
-//! | register, cas-register | `register.rs` | one value | a read returned another, a cas expected another |
-//! | kv | `kv.rs` | a text, as its length and two hashes | a read returned another text |
-//! | set | `set.rs` | the sum of the hashes of its elements | a read returned other elements |
-//! | counter | `counter.rs` | a sum | a read returned another |
-//! | queue | `queue.rs` | the values in order | a dequeue returned another than the first |
-//! | multi-register | `registers.rs` | a value for each key | a read returned another |
-//! | lock, mutex | `lock.rs` | its holder | it is held, or by another process |
+//! | register, cas-register | `register.rs` | one value | a read returned, or a cas expected, a different value |
+//! | kv | `kv.rs` | a string, as its length and two hashes | a read returned a different string |
+//! | set | `set.rs` | the sum of the hashes of its elements | a read returned different elements |
+//! | counter | `counter.rs` | a sum | a read returned a different sum |
+//! | queue | `queue.rs` | the values in order | a dequeue did not return the head |
+//! | multi-register | `registers.rs` | a value for each key | a read returned a different value |
+//! | lock, mutex | `lock.rs` | its holder | it acquires a held lock, or releases one that it does not hold |
 //!
 //! ```text
-//!   step(state, action) ─▶ next state, or refusal
+//!   step(state, action) ─▶ next state, or invalid
 //! ```
 //!
-//! Every key is an object of its own: linearizability is local (Herlihy and Wing 1990). A model also knows what need not be
-//! searched: an unknown call that nobody can have noticed is left out, and one whose effect somebody saw must have happened
-//! by then.
+//! Each key is a separate object, because linearizability is local (Herlihy and Wing 1990). Models also prune the search: a call with
+//! an unknown outcome is omitted if no other call can have observed it, and must precede any call that did observe it.
 
 mod counter;
 mod kv;
@@ -39,64 +38,64 @@ use std::fmt::Debug;
 
 use crate::journal::{Call, Ending, Journal, Value};
 
-/// An object of which histories can be judged.
+/// The sequential specification of an object.
 pub trait Model: Sized {
-    /// What it holds.
+    /// The object's state.
     type State: Clone + PartialEq + Debug;
-    /// What a call does to it, together with what it returned. Equal actions are interchangeable.
+    /// A call together with its result. Equal actions are interchangeable.
     type Action: Clone + Ord + Debug;
 
-    /// Prepares the object of one key. `calls` are all that were made to it.
+    /// Builds the model for one key from all calls on that key.
     fn of(journal: &Journal, calls: &[Call]) -> Self;
 
-    /// What a call does; `None` when it says nothing about the object (an unknown read, whatever failed).
+    /// The action of a call; `None` if the call does not constrain the object, such as a failed call or an unknown read.
     fn action(&self, journal: &Journal, call: &Call) -> Option<Self::Action>;
 
-    /// What it holds in the beginning.
+    /// The initial state.
     fn initial(&self) -> Self::State;
 
-    /// What it holds after an action; `None` when it would not have answered like that.
+    /// The state after an action; `None` if the action's result is impossible in `state`.
     fn step(&self, state: &Self::State, action: &Self::Action) -> Option<Self::State>;
 
-    /// Whether an action changes no state, whatever it is.
+    /// Whether an action is read-only in every state.
     fn only_shows(&self, action: &Self::Action) -> bool;
 
-    /// Whether an action succeeds in every state, and leaves the same.
+    /// Whether an action is valid in every state and always produces the same state.
     fn overwrites(&self, _: &Self::Action) -> bool {
         false
     }
 
-    /// When an action that leads to `next` probably took effect, for the choice which of several to try first. `middle` is
-    /// twice the middle of its call, and far away for one of unknown outcome.
+    /// Estimates when an action that leads to `next` took effect; the search tries the earliest first. `middle` is
+    /// twice the midpoint of the call, or very large for a call with an unknown outcome.
     fn likely_at(&self, _: &Self::Action, _next: &Self::State, middle: u64) -> u64 {
         middle
     }
 
-    /// 128 bits that differ for different states.
+    /// A 128-bit hash of the state.
     fn fingerprint(&self, state: &Self::State) -> u128;
 
-    /// What it holds after an action, where the action alone tells.
+    /// The state after an action, if the action alone determines it.
     fn leaves(&self, action: &Self::Action) -> Option<Self::State>;
 
-    /// What must be thought of the unknown calls among `calls`, which have actions.
+    /// Classifies the calls with an unknown outcome, by index in `calls`.
     fn fates(&self, journal: &Journal, calls: &[Call]) -> Vec<(usize, Fate)>;
 
-    /// The state for a person.
+    /// A human-readable description of the state.
     fn describe(&self, journal: &Journal, calls: &[Call], state: &Self::State) -> String;
 }
 
-/// What a search has to do with a call of unknown outcome.
+/// How the search treats a call with an unknown outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
-    /// Nobody can tell whether it happened: leave it out.
+    /// No call can have observed it, so it is omitted.
     Unseen,
-    /// Somebody saw its effect with a completion at this place: it happened before.
+    /// A call that completed at this event index observed it, so it took effect before then.
     Before(u32),
     /// It may have happened, at any time after its invocation.
     Perhaps,
 }
 
-/// 128 well-mixed bits of a number.
+/// Hashes a number to 128 well-mixed bits.
 pub(crate) fn mix(number: u64) -> u128 {
     (u128::from(mix_half(number ^ 0x9e37_79b9_7f4a_7c15)) << 64) | u128::from(mix_half(!number))
 }
@@ -114,7 +113,7 @@ pub(crate) fn counts(call: &Call) -> bool {
     call.ending != Ending::Fail
 }
 
-/// Calls a function of any model with the model of a journal's objects.
+/// Calls a function that is generic over `Model` with the journal's model type.
 macro_rules! with_model {
     ($journal:expr, $function:ident($($argument:expr),*)) => {
         match $journal.model {
@@ -134,10 +133,10 @@ macro_rules! with_model {
 }
 pub(crate) use with_model;
 
-/// The fates where each unknown call installs one token, and some calls observe tokens.
+/// Computes fates for models in which each unknown call installs one token and some calls observe tokens.
 ///
-/// `installs` gives the token that a call brings into the object, whether or not its outcome is known. `observed` gives the
-/// tokens that a call saw. The object begins with `initial`, which needs no call to be seen.
+/// `installs` returns the token that a call installs, whether or not its outcome is known. `observed` returns the
+/// tokens that a call observed. `initial` can be observed without any call installing it.
 fn token_fates<'c, I: IntoIterator<Item = Value>>(
     calls: &'c [Call],
     initial: Value,

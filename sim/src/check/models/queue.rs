@@ -1,13 +1,13 @@
-//! First in, first out: enqueue at the end, dequeue from the front. A dequeue of an empty queue returns nothing.
+//! A FIFO queue. Dequeuing from an empty queue returns nothing.
 //!
 //! ```text
 //!   [] ── enqueue a ──▶ [a] ── enqueue b ──▶ [a b] ── dequeue a ──▶ [b]          [] ── dequeue nothing ──▶ []
 //! ```
 //!
-//! A dequeue of unknown outcome may have taken whatever was first. Where values are unique, it cannot have taken what another
-//! dequeue returned, and of two values the one that certainly left later cannot stand before the other. To know that from the
-//! rest of the history spares the search the guess in which order concurrent enqueues took effect. Values that nobody is known
-//! to have dequeued cannot be told apart: in a state, they are all [`LOST`].
+//! A dequeue with an unknown outcome may have removed the head. With unique values, it cannot have removed a value that another
+//! dequeue returned, and a value that was certainly dequeued later than another cannot be ahead of it. This lookahead saves the search
+//! from guessing the order of concurrent enqueues. Values that no known dequeue returned are indistinguishable, so states store
+//! them all as [`LOST`].
 
 use std::rc::Rc;
 
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use super::{Fate, Model, counts, mix, token_fates};
 use crate::journal::{Call, Ending, Function, Journal, Value};
 
-/// Stands for every value of which nobody is known to have dequeued it, where values are unique.
+/// With unique values, the placeholder for any value that no known dequeue returned.
 const LOST: Value = Value::NIL;
 
 /// The queue of a key.
@@ -24,21 +24,21 @@ const LOST: Value = Value::NIL;
 pub struct Queue {
     /// When each value was dequeued, from invocation to completion; `None` unless values are unique.
     dequeued: Option<BTreeMap<Value, (u32, u32)>>,
-    /// How many dequeues may have taken any value.
+    /// The number of dequeues with an unknown outcome.
     any_taken: usize,
 }
 
 impl Queue {
-    /// Whether `value` may be enqueued behind what is there.
+    /// Whether `value` may be enqueued behind the values in `state`.
     fn may_follow(&self, state: &[Value], value: Value) -> bool {
         let Some(dequeued) = &self.dequeued else { return true };
         let (Some(last), Some((_, completed))) = (state.last(), dequeued.get(&value)) else { return true };
-        // Before it leaves, all that are lost must have been taken by somebody unknown.
+        // Unknown dequeues must remove all `LOST` values ahead of it before it can be dequeued.
         let lost = state.iter().filter(|&&value| value == LOST).count();
         lost <= self.any_taken && dequeued.get(last).is_none_or(|(invoked, _)| completed >= invoked)
     }
 
-    /// What stands for a value in a state.
+    /// The representation of a value in a state.
     fn token(&self, value: Value) -> Value {
         match &self.dequeued {
             Some(dequeued) if !dequeued.contains_key(&value) => LOST,
@@ -59,16 +59,16 @@ impl Queue {
 /// What a call does to a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It ends with this value from now on.
+    /// Appends this value.
     Enqueue(Value),
-    /// It began with this value; NIL: it was empty.
+    /// Removes this value from the head; NIL means that the queue was empty.
     Dequeue(Value),
-    /// It began with something.
+    /// Removes an unknown value from the head.
     DequeueAny,
 }
 
 impl Model for Queue {
-    /// The first first.
+    /// The values, head first.
     type State = Rc<[Value]>;
     type Action = Action;
 
@@ -113,7 +113,7 @@ impl Model for Queue {
         *action == Action::Dequeue(Value::NIL)
     }
 
-    /// A dequeue that is possible is made, and so is one that takes what nobody else took; enqueues follow the order in which their values leave.
+    /// Tries known dequeues first, then unknown ones, then enqueues in the order in which their values are dequeued.
     fn likely_at(&self, action: &Action, _: &Rc<[Value]>, middle: u64) -> u64 {
         match (action, &self.dequeued) {
             (Action::Enqueue(value), Some(dequeued)) => {
@@ -149,7 +149,7 @@ impl Model for Queue {
 
     fn describe(&self, journal: &Journal, calls: &[Call], state: &Rc<[Value]>) -> String {
         const NAMED_MAX: usize = 8;
-        // Where all that were not dequeued are there, they are known by name.
+        // If the state holds all values that were never dequeued, they can be shown by name.
         let stays = |call: &&Call| {
             call.function == Function::Enqueue && call.ending == Ending::Ok && self.token(call.argument) == LOST
         };

@@ -1,11 +1,11 @@
-//! One value: read, write, delete, and compare-and-set.
+//! A register with read, write, delete and compare-and-set.
 //!
 //! ```text
 //!   v ── read v ──▶ v      v ── write w ──▶ w      v ── cas v to w ──▶ w      v ── delete ──▶ nil
 //! ```
 //!
-//! A cas that failed did not happen, and says no more (Jepsen's meaning of `:fail`: it may have failed for want of a quorum).
-//! On demand it says that the register held something else, as Porcupine's model of etcd has it.
+//! By default a failed cas only means that it had no effect, as with Jepsen's `:fail`: the cause may have been a missing quorum.
+//! Optionally it also means that the register held a different value, as in Porcupine's model of etcd.
 
 use super::{Fate, Model, counts, mix, token_fates};
 use crate::journal::{Call, Ending, Function, Journal, Value};
@@ -13,7 +13,7 @@ use crate::journal::{Call, Ending, Function, Journal, Value};
 /// The register of a key.
 #[derive(Debug, Clone, Copy)]
 pub struct Register {
-    /// Whether some action is a cas that found another value.
+    /// Whether any action is a cas that found a different value.
     differs: bool,
     initial: Value,
 }
@@ -21,13 +21,13 @@ pub struct Register {
 /// What a call does to a register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It held this value.
+    /// A read that returned this value.
     Read(Value),
-    /// It holds this value from now on.
+    /// Writes this value.
     Write(Value),
-    /// It held the first, and holds the second from now on.
+    /// Replaces the first value with the second.
     Cas(Value, Value),
-    /// It held anything but this value.
+    /// A failed cas: the register did not hold this value.
     Differ(Value),
 }
 
@@ -86,7 +86,7 @@ impl Model for Register {
 
     fn fates(&self, journal: &Journal, calls: &[Call]) -> Vec<(usize, Fate)> {
         if self.differs {
-            // Any value that is not the expected one explains a cas that found another: none is unseen.
+            // Any other value can explain a failed cas, so every unknown write may have been observed.
             let unknown = calls.iter().enumerate().filter(|(_, call)| call.ending == Ending::Unknown);
             return unknown.map(|(number, _)| (number, Fate::Perhaps)).collect();
         }

@@ -1,4 +1,4 @@
-//! Several registers that change together: each call is a transaction of reads and writes over some of them.
+//! Multiple registers. Each call is an atomic transaction of reads and writes on some of them.
 //!
 //! ```text
 //!   x 0, y 0 ── write x 1, read y 0 ──▶ x 1, y 0 ── write y 2 ──▶ x 1, y 2
@@ -12,15 +12,15 @@ use crate::journal::{Call, Ending, Journal, Value};
 /// The registers of a history.
 #[derive(Debug)]
 pub struct Registers {
-    /// Ordered.
+    /// Sorted.
     keys: Vec<Value>,
     initial: Rc<[Value]>,
 }
 
-/// A read or write of one of them.
+/// A read or write of one register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Step {
-    /// Its place among the keys.
+    /// An index into `Registers::keys`.
     key: u32,
     value: Value,
     is_read: bool,

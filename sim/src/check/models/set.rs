@@ -1,12 +1,12 @@
-//! Elements: add, remove, and a read that returns all of them.
+//! A set with add, remove, and a read that returns all elements.
 //!
 //! ```text
 //!   {} ── add 1 ──▶ {1} ── add 1 ──▶ {1} ── read {1} ──▶ {1} ── remove 1 ──▶ {}
 //! ```
 //!
-//! A state is the sum of the hashes of its elements (Bellare and Micciancio 1997), their number, and one bit for each element
-//! that is contested: added by more than one call, or removed by any. Of the others it is known that they are absent when
-//! their only add comes, so that nothing need be kept of them; a state costs no more than the contest.
+//! A state is the sum of its elements' hashes (Bellare and Micciancio 1997), their count, and one bit per *contested* element: one
+//! that is added by several calls or removed by any. Any other element is known to be absent before its only add, so it needs no
+//! bit. The size of a state therefore depends only on the number of contested elements.
 
 use std::rc::Rc;
 
@@ -16,11 +16,11 @@ use crate::journal::{Call, Ending, Function, Journal, Value};
 /// The set of a key.
 #[derive(Debug)]
 pub struct Set {
-    /// Ordered.
+    /// Sorted.
     contested: Vec<Value>,
 }
 
-/// The elements that it holds.
+/// The state of a set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Elements {
     sum: u128,
@@ -28,30 +28,30 @@ pub struct Elements {
     contested: Rc<[u64]>,
 }
 
-/// What a call does to a set. `place` is that of a contested element.
+/// What a call does to a set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It held so many elements, with this sum of hashes; the list says which.
+    /// A read of the whole set.
     Read {
-        /// The sum.
+        /// The sum of the elements' hashes.
         sum: u128,
-        /// The number.
+        /// The number of elements.
         count: u32,
-        /// The list.
+        /// The list of elements.
         list: Value,
     },
-    /// It holds the element from now on.
+    /// Adds an element.
     Add {
         /// The element.
         element: Value,
-        /// Its place among the contested.
+        /// Its index among the contested elements, if it is contested.
         place: Option<u32>,
     },
-    /// It does not hold the element from now on.
+    /// Removes an element.
     Remove {
         /// The element.
         element: Value,
-        /// Its place among the contested.
+        /// Its index among the contested elements.
         place: u32,
     },
 }

@@ -1,30 +1,30 @@
-//! Objects that hold one value, which some calls install and others only see: rules that spare the search nearly every choice.
+//! Pruning rules for single-value objects on which every call either installs or reads the value. They remove almost all branching.
 //!
 //! ```text
-//!   whole block    where a value has one install, an order holds it as one block, install and all reads. If that block
-//!                  may come next as a whole, it does: taken from its place in any order, it leaves the order valid
-//!   no way back    a value with one install that is left while reads of it are missing, is never seen again
-//!   first due      of several installs of one value, the one that is due first: exchanging two leaves an order valid.
-//!                  An unknown install is never due, and only worth placing when a read of it comes right after
+//!   whole block    a value with one install is linearized as one block: the install and all its reads. If the whole block
+//!                  can come next, place it next: moving it to the front keeps any valid order valid
+//!   no way back    overwriting a value with one install while reads of it remain is a dead end
+//!   first due      of several installs of one value, place the one with the earliest deadline: swapping two keeps an order valid.
+//!                  An unknown install has no deadline, and is only worth placing directly before a read of its value
 //! ```
 //!
-//! *Whole block*, in full: let some valid order of what is left begin otherwise. It begins with an install, since every read
-//! that could be first has been placed. Move the block to the front. No real-time order breaks: everything in the block may
-//! come before all that is left. No read breaks: what followed the block begins with an install, and so does what now follows.
+//! Proof of *whole block*: take a valid order of the remaining calls that starts differently. It starts with an install, because every
+//! read that could come first is already placed. Move the block to the front. Real-time order holds, because the whole block may precede
+//! all remaining calls. Reads stay valid, because the calls that followed the block, and those that now follow it, start with an install.
 //!
-//! With unique values only deletes have several installs (all install absence), so that after *whole block* one candidate at
-//! most is left: no branch, no memory, time proportional to calls times calls in flight. Only values that were written more
-//! than once make the search branch.
+//! With unique values, only absence has several installs (the deletes), so at most one candidate remains after *whole block*. The
+//! search then needs no branching and no visited set, and takes time proportional to calls times concurrency. Only values written more
+//! than once make it branch.
 
 use super::problem::{Group, Step};
 use crate::check::models::Model;
 
-/// What the rules have to know of a value.
+/// Per-value statistics for the rules.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Facts {
-    /// Calls that see it.
+    /// The number of reads of the value.
     pub(super) reads: u32,
-    /// Calls that install it; the beginning is one.
+    /// The number of installs. The initial state counts as one.
     installs: u32,
     /// The latest invocation of a read of it.
     last_read_invoked: u32,
@@ -33,17 +33,17 @@ pub(super) struct Facts {
 /// The values of an object's calls.
 #[derive(Debug)]
 pub(super) struct Blocks {
-    /// By step: the number of its value, and whether it only sees it.
+    /// By step: the index of its value, and whether it is a read.
     pub(super) steps: Vec<(u32, bool)>,
-    /// By group of unknown installs: the number of their value.
+    /// By group of unknown installs: the index of their value.
     pub(super) groups: Vec<u32>,
     pub(super) values: Vec<Facts>,
-    /// The value in the beginning.
+    /// The initial value.
     pub(super) initial: u32,
 }
 
 impl Blocks {
-    /// `None` where some call does more than to install or to see a value.
+    /// `None` if any call is neither a plain install nor a read.
     pub(super) fn of<M: Model>(model: &M, steps: &[Step<M::Action>], groups: &[Group<M::Action>]) -> Option<Self> {
         let value = |action: &M::Action| {
             let is_simple = model.only_shows(action) || model.overwrites(action);
@@ -86,7 +86,7 @@ impl Blocks {
         self.values[value as usize].installs == 1
     }
 
-    /// Whether all reads of a value were invoked by then.
+    /// Whether all reads of a value were invoked by `due`.
     pub(super) fn is_read_until(&self, value: u32, due: u32) -> bool {
         self.values[value as usize].last_read_invoked <= due
     }

@@ -1,14 +1,14 @@
-//! What is wrong with a history that has no order, in words and as a picture's worth of calls.
+//! Explains a linearizability violation with a sentence and the calls for a timeline diagram.
 //!
 //! ```text
-//!   process 1  ├─● write 5 ─┤                              ●  the moments of an order of everything that completed before
-//!   process 2        ├─● write 7 ──┤                       ✗  the first completion that fits nowhere
+//!   process 1  ├─● write 5 ─┤                              ●  linearization points of the valid prefix
+//!   process 2        ├─● write 7 ──┤                       ✗  the first completion that cannot be linearized
 //!   process 3                          ├── read 5 ──┤ ✗    states: the object can only have held 7
 //! ```
 //!
-//! A prefix of a linearizable history is linearizable, so there is a first completion that breaks it. The search finds it by
-//! itself; where something faster decided, it is found by bisection. Everything that completed before has an order: that is the
-//! longest linearizable prefix.
+//! Every prefix of a linearizable history is linearizable, so there is a first completion that causes the violation. The general search
+//! finds it directly; after a fast-path verdict, a binary search finds it. The calls that completed earlier form the longest
+//! linearizable prefix.
 
 use std::collections::BTreeSet;
 
@@ -18,23 +18,23 @@ use super::{Decision, decide, shrink, until};
 use crate::check::models::{Model, with_model};
 use crate::journal::{Call, Ending, Function, Journal, ModelName, Times, Value};
 
-/// Memory for the searches that only serve the picture.
+/// The memory limit for searches that only produce the diagram.
 const PICTURE_BYTES: u64 = 64 << 20;
-/// Events that are looked at to tell what an object may have held.
+/// The step limit for computing the object's possible states.
 const STATES_STEPS: u64 = 50_000_000;
-/// Calls before the culprit that are drawn, beside those that matter.
+/// The number of calls drawn before the culprit as context.
 const BEFORE_MAX: usize = 24;
-/// Calls that are drawn, at most.
+/// The maximum number of calls drawn.
 const BARS_MAX: usize = 160;
 
-/// One call of the picture.
+/// One call in the diagram.
 #[derive(Debug, Clone)]
 pub struct Bar {
     /// The call.
     pub call: Call,
-    /// Where it takes its effect in an order of the longest prefix that has one, among all events.
+    /// Its linearization point in the longest linearizable prefix, as a fractional event index.
     pub point: Option<f64>,
-    /// Whether it is one of the fewest calls that show the violation.
+    /// Whether it belongs to the shrunk counterexample.
     pub is_needed: bool,
 }
 
@@ -43,43 +43,43 @@ pub struct Bar {
 pub struct Violation {
     /// The key.
     pub key: u32,
-    /// The first call that fits nowhere.
+    /// The first call that cannot be linearized.
     pub culprit: Call,
-    /// How many calls had completed before that, and have an order.
+    /// The number of completed calls in the linearizable prefix.
     pub prefix_calls: usize,
-    /// Calls of the key that completed, in all.
+    /// The total number of completed calls on the key.
     pub completed_calls: usize,
-    /// What the object may have held before it, for a person.
+    /// Descriptions of the object's possible states before the culprit.
     pub states: Vec<String>,
-    /// Whether there are more possibilities.
+    /// Whether `states` is incomplete.
     pub more_states: bool,
-    /// The fewest calls found that show it, ordered by invocation.
+    /// The smallest counterexample found, ordered by invocation.
     pub needed: Vec<Call>,
-    /// What a picture of it shows, ordered by invocation.
+    /// The calls to draw, ordered by invocation.
     pub bars: Vec<Bar>,
-    /// One sentence for a person.
+    /// A one-sentence, human-readable description.
     pub sentence: String,
 }
 
-/// The place of the first completion at which these calls have no order any more.
+/// The event index of the first completion at which the calls stop being linearizable.
 pub(crate) fn first_misfit(journal: &Journal, calls: &[Call], budget: &Budget<'_>) -> u32 {
     let completed = calls.iter().filter(|call| call.ending != Ending::Unknown);
     let mut completions: Vec<u32> = completed.map(|call| call.completed).collect();
     completions.sort_unstable();
-    // What cannot be decided counts as fine: the culprit is then later than it need be.
+    // An undecided prefix counts as linearizable, so the reported culprit may be later than the true one.
     let fails = |&place: &u32| matches!(decide(journal, &until(calls, place), budget), Decision::Fails(_));
     let first = completions.partition_point(|place| !fails(place));
     completions.get(first).or(completions.last()).copied().unwrap_or(0)
 }
 
-/// The last call of an order of what had completed before the one at this place; none where nothing had to be placed.
+/// The last call in a linearization of the prefix before event `at`; `None` if the linearization is empty.
 pub(crate) fn last_before(journal: &Journal, calls: &[Call], at: u32, budget: &Budget<'_>) -> Option<Call> {
     let before = until(calls, at.checked_sub(1)?);
     let order = with_model!(journal, order_of(journal, &before, budget));
     order.last().map(|&place| before[place as usize])
 }
 
-/// Explains why the calls of a key have no order, of which the completion at `at` is the first that fits nowhere.
+/// Explains a key's violation. `at` is the first completion that cannot be linearized.
 pub(super) fn explain(journal: &Journal, key: u32, calls: &[Call], at: u32, budget: &Budget<'_>) -> Violation {
     let culprit = *calls.iter().find(|call| call.completed == at).expect("something completed where it failed");
     let prefix = until(calls, at);
@@ -101,7 +101,7 @@ pub(super) fn explain(journal: &Journal, key: u32, calls: &[Call], at: u32, budg
     }
 }
 
-/// What the object may have held before the completion at `at`, which fits nowhere; nothing where that takes too long to tell.
+/// The object's possible states before the completion at `at`; empty if the search exceeds its budget.
 fn states_of<M: Model>(journal: &Journal, calls: &[Call], at: u32) -> (Vec<String>, bool) {
     let problem = Problem::<M>::of(journal, calls);
     match search(&problem, &Budget { steps: STATES_STEPS, ..Budget::of_bytes(PICTURE_BYTES) }) {
@@ -116,7 +116,7 @@ fn states_of<M: Model>(journal: &Journal, calls: &[Call], at: u32) -> (Vec<Strin
     }
 }
 
-/// An order of what completed before; empty where none was found within the memory for pictures.
+/// A linearization of `calls`; empty if none was found within the budget.
 fn order_of<M: Model>(journal: &Journal, calls: &[Call], budget: &Budget<'_>) -> Vec<u32> {
     match search(&Problem::<M>::of(journal, calls).in_blocks(), budget) {
         Found::Order(order) => order,
@@ -124,12 +124,12 @@ fn order_of<M: Model>(journal: &Journal, calls: &[Call], budget: &Budget<'_>) ->
     }
 }
 
-/// Chooses what to draw: what is needed, what overlaps the culprit, and what came just before.
+/// Selects the calls to draw: the counterexample, calls concurrent with the culprit, and those just before it.
 fn bars(before: &[Call], order: &[u32], culprit: &Call, needed: &[Call]) -> Vec<Bar> {
     let mut points: Vec<Option<f64>> = vec![None; before.len()];
     let mut now = 0.0_f64;
     for &place in order {
-        // The earliest moment that the order allows; calls at one moment are drawn one after the other.
+        // Use the earliest point that the order allows, and offset coinciding points slightly.
         now = (now + 0.01).max(f64::from(before[place as usize].invoked) + 0.1);
         points[place as usize] = Some(now);
     }
@@ -159,7 +159,7 @@ fn bars(before: &[Call], order: &[u32], culprit: &Call, needed: &[Call]) -> Vec<
     bars
 }
 
-/// Where a call stands in the file, and when it was.
+/// Describes a call's line numbers and times.
 pub fn place(journal: &Journal, call: &Call) -> String {
     let lines = match call.completed_line {
         0 => format!("line {}", call.line),
@@ -175,7 +175,7 @@ pub fn place(journal: &Journal, call: &Call) -> String {
 }
 
 fn times(journal: &Journal, call: &Call) -> Option<Times> {
-    // Calls stand in the order of the file; several may share a line.
+    // Calls are in file order, and several may share a line.
     let from = journal.calls.partition_point(|other| other.line < call.line);
     let found = journal.calls[from..].iter().position(|other| other.invoked == call.invoked)?;
     journal.times.get(from + found).copied()
@@ -216,10 +216,10 @@ fn sentence(journal: &Journal, calls: &[Call], culprit: &Call, states: &[String]
     }
 }
 
-/// The value that a call brings into the object.
+/// Returns the value that a call adds to the object.
 type Brings = fn(&Call) -> Option<Value>;
 
-/// Why the object cannot have held what a call saw, where no call had brought it there by then.
+/// Explains a call that observed a value that no call had written by then.
 fn from_nowhere(journal: &Journal, calls: &[Call], culprit: &Call) -> Option<String> {
     let (value, brings, done): (Value, Brings, &str) = match (journal.model, culprit.function) {
         _ if journal.spans_keys => return None,

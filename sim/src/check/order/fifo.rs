@@ -1,21 +1,21 @@
-//! Queues in which every value was enqueued once: decided by looking for four patterns, without a search (Henzinger, Sezgin
+//! A fast path for queues with unique values. It checks for four violation patterns instead of searching (Henzinger, Sezgin
 //! and Vafeiadis 2013; Bouajjani, Emmi, Enea and Hamza 2015).
 //!
 //! ```text
-//!   fresh    a value was dequeued before it was enqueued, or never was
+//!   fresh    a value was dequeued before it was enqueued, or was never enqueued
 //!   repeat   a value was dequeued twice
 //!   order    a was enqueued before b, and b dequeued before a (or a not at all)
-//!   witness  a dequeue found nothing although at every moment of it some value was certainly there
+//!   witness  a dequeue returned nothing although the queue was certainly non-empty throughout the call
 //! ```
 //!
-//! A search would have to guess the order of concurrent enqueues, and learn only when they are dequeued whether it was right.
-//! An unknown enqueue happened if its value was dequeued, and is left out otherwise. An unknown dequeue may have taken any value:
-//! what the known ones contradict stays wrong, and if giving each value that must be gone to an unknown dequeue leaves no
-//! pattern, the history is right. Otherwise the search has to decide.
+//! A search would have to guess the order of concurrent enqueues, and would discover a wrong guess only at their dequeues.
+//! An unknown enqueue took effect if its value was dequeued, and is omitted otherwise. An unknown dequeue may have removed any value.
+//! A violation among the known dequeues is final. If assigning each value that must be gone to an unknown dequeue leaves no
+//! pattern, the history is linearizable. Otherwise the general search decides.
 
 use crate::journal::{Call, Ending, Function, NEVER, Value};
 
-/// A value's way through the queue, as places among all events; `NEVER` for what did not happen.
+/// The enqueue and dequeue intervals of a value, as event indexes; `NEVER` for events that did not happen.
 #[derive(Debug, Clone, Copy)]
 struct Passage {
     value: Value,
@@ -23,7 +23,7 @@ struct Passage {
     dequeue: (u32, u32),
 }
 
-/// Whether the calls are those of a queue; `None` where the patterns do not tell.
+/// Whether the calls are linearizable as a queue; `None` if the patterns are inconclusive.
 pub(super) fn judge(calls: &[Call]) -> Option<bool> {
     let mut passages = passages(calls)?;
     let (mut empty, mut unknown) = (Vec::new(), Vec::new());
@@ -55,8 +55,8 @@ pub(super) fn judge(calls: &[Call]) -> Option<bool> {
     fit(&passages).then_some(true)
 }
 
-/// Gives the values that must have been taken by unknown dequeues, since something behind them was dequeued or the queue was
-/// found empty later, to these: the first to the first. False when there are too few.
+/// Assigns to unknown dequeues, earliest first, the values that must be gone because a later value was dequeued or the queue
+/// was later found empty. Returns false if there are too few unknown dequeues.
 fn take_lost(passages: &mut [Passage], mut unknown: Vec<u32>, empty: &[(u32, u32)]) -> bool {
     let dequeued = passages.iter().filter(|passage| passage.dequeue.0 != NEVER);
     let until = dequeued.map(|passage| passage.enqueue.0).chain(empty.iter().map(|empty| empty.0)).max().unwrap_or(0);
@@ -66,7 +66,7 @@ fn take_lost(passages: &mut [Passage], mut unknown: Vec<u32>, empty: &[(u32, u32
     unknown.sort_unstable();
     let are_enough = lost.len() <= unknown.len();
     for (passage, invoked) in lost.into_iter().zip(unknown) {
-        // It may have left at any time after that.
+        // The dequeue may take effect at any time after its invocation.
         passage.dequeue = (invoked, NEVER);
     }
     are_enough
@@ -86,7 +86,7 @@ fn passages(calls: &[Call]) -> Option<Vec<Passage>> {
     (!twice).then_some(passages)
 }
 
-/// *Order*: among the values that were enqueued before b, the one that leaves last must not be later than b.
+/// *Order*: no value enqueued before b may be dequeued after b.
 fn in_order(passages: &[Passage]) -> bool {
     let mut enqueued: Vec<(u32, u32)> =
         passages.iter().map(|passage| (passage.enqueue.1, passage.dequeue.0)).filter(|pair| pair.0 != NEVER).collect();
@@ -103,7 +103,7 @@ fn in_order(passages: &[Passage]) -> bool {
     })
 }
 
-/// *Witness*: within each dequeue that found nothing there is a moment at which no value was certainly there.
+/// *Witness*: each empty dequeue must include a moment at which the queue may have been empty.
 fn emptiness_is_possible(passages: &[Passage], empty: &[(u32, u32)]) -> bool {
     let mut changes: Vec<(u32, i32)> = Vec::with_capacity(2 * passages.len());
     for passage in passages.iter().filter(|passage| passage.enqueue.1 < passage.dequeue.0) {
@@ -111,7 +111,7 @@ fn emptiness_is_possible(passages: &[Passage], empty: &[(u32, u32)]) -> bool {
         changes.push((passage.dequeue.0, -1));
     }
     changes.sort_unstable();
-    // Stretches without any value that was certainly there.
+    // The intervals in which the queue may have been empty.
     let (mut there, mut since, mut stretches) = (0, Some(0), Vec::new());
     for (at, change) in changes {
         there += change;

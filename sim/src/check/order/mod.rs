@@ -1,26 +1,26 @@
-//! Any object's history, judged: whether there is an order of its calls, each at one moment between invocation and completion,
-//! that the object would have answered like that (linearizability; Herlihy and Wing 1990).
+//! A general linearizability checker (Herlihy and Wing 1990). It decides whether an object's calls have a sequential order that
+//! respects real time and conforms to the object's model.
 //!
 //! ```text
-//!   Journal ─▶ calls by key ─▶ on all cores, the largest key first:
-//!                                zones     registers with unique values        sorts, and is done
-//!                                fifo      queues with unique values           four patterns
+//!   Journal ─▶ calls by key ─▶ in parallel, largest key first:
+//!                                zones     registers with unique values        sorting only
+//!                                fifo      queues with unique values           four violation patterns
 //!                                search    everything else                     Wing, Gong and Lowe, within a budget;
-//!                                                                              in blocks where calls only see and install values
-//!              ─▶ Judgement: holds; fails, explained; or undecided, with the reason
+//!                                                                              with block rules for plain reads and writes
+//!              ─▶ Judgement: passes; fails, with an explanation; or undecided, with the reason
 //! ```
 //!
-//! | file | does |
+//! | file | purpose |
 //! |---|---|
-//! | `problem.rs` | what must be placed, what may be; cuts a history where its state is certain and nothing overlaps |
-//! | `search.rs`, `visited.rs` | the search, and what it remembers |
-//! | `blocks.rs` | the rules that spare it nearly every choice where the object holds one value |
-//! | `zones.rs`, `fifo.rs` | what can be decided without one |
-//! | `readings.rs` | whether the verdict hangs on how the history was read |
-//! | `explain.rs`, `shrink.rs` | the first completion that fits nowhere, and the fewest calls that show it |
+//! | `problem.rs` | required and optional calls; splits a history where its state is known and no calls overlap |
+//! | `search.rs`, `visited.rs` | the backtracking search and its visited set |
+//! | `blocks.rs` | pruning rules for single-value objects |
+//! | `zones.rs`, `fifo.rs` | fast paths that need no search |
+//! | `readings.rs` | whether the verdict depends on how the history is interpreted |
+//! | `explain.rs`, `shrink.rs` | the first completion that cannot be linearized, and a shrunk counterexample |
 //!
-//! The search is the referee of the others: tests compare them, and all of them with trying every order. The laboratory's own
-//! histories are judged by the same: `../linearizable.rs`.
+//! Tests compare the fast paths with the search, and all of them with brute force. `../linearizable/` applies this checker to
+//! simulator histories.
 
 mod blocks;
 mod explain;
@@ -49,15 +49,15 @@ use self::zones::Zoned;
 use super::models::{Model, with_model};
 use crate::journal::{Call, Ending, Function, Journal, ModelName, NEVER, Value};
 
-/// So many violations are explained; the other keys that fail are only named.
+/// The maximum number of violations explained. Other failing keys are only listed.
 const EXPLAINED_MAX: usize = 5;
 
-/// How much may be spent.
+/// Resource limits for the checker.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
-    /// Memory for the configurations that are remembered, in all.
+    /// Total memory for visited configurations.
     pub memory_bytes: u64,
-    /// Keys judged at a time.
+    /// The number of keys checked in parallel.
     pub jobs: usize,
 }
 
@@ -70,41 +70,41 @@ impl Bounds {
 /// A key without a verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UndecidedKey {
-    /// Its number.
+    /// The key's id.
     pub key: u32,
-    /// Its calls.
+    /// The number of calls on the key.
     pub calls: usize,
-    /// Why there is none.
+    /// Why the check did not finish.
     pub reason: String,
 }
 
-/// What was found.
+/// The result of checking a journal.
 #[derive(Debug, Default)]
 pub struct Judgement {
-    /// Keys, and calls that say something: those that did not fail.
+    /// The number of keys.
     pub keys: usize,
-    /// See there.
+    /// The number of calls that did not fail.
     pub calls: u64,
-    /// The keys that fail, by the place where they do. The first of them are explained.
+    /// The keys that are not linearizable, ordered by the position of their violation.
     pub failed_keys: Vec<u32>,
-    /// What is wrong with the first of them.
+    /// Explanations for the first few failed keys.
     pub violations: Vec<Violation>,
-    /// Keys that could not be judged within the bounds.
+    /// Keys that could not be decided within the limits.
     pub undecided: Vec<UndecidedKey>,
 }
 
-/// What was decided about one key.
+/// The verdict for one key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Decision {
     Holds,
-    /// With the place of the completion that fits nowhere, where it is known.
+    /// Holds the event index of the first completion that cannot be linearized, if known.
     Fails(Option<u32>),
     Undecided {
         configurations: u64,
     },
 }
 
-/// Whether any call returned something that could have contradicted the others. Without one, no order was ever in doubt.
+/// Whether any call returned a result that could contradict the others. If none did, the check is vacuous.
 pub fn is_observed(journal: &Journal) -> bool {
     let says = |call: &Call| match (call.function, call.ending) {
         (_, Ending::Unknown) => false,
@@ -119,12 +119,12 @@ pub fn is_observed(journal: &Journal) -> bool {
     journal.calls.iter().any(says)
 }
 
-/// Judges every key. Whether the verdicts are reached on one core or many changes none.
+/// Checks every key. The verdicts do not depend on the number of threads that reach them.
 pub fn judge(journal: &Journal, bounds: &Bounds) -> Judgement {
     judge_until(journal, bounds, &NO_STOP)
 }
 
-/// Judges every key until `stop` is set: what is not decided by then is undecided.
+/// Checks every key until `stop` is set. Searches that have not finished by then are undecided.
 pub fn judge_until(journal: &Journal, bounds: &Bounds, stop: &AtomicBool) -> Judgement {
     let by_key = ByKey::of(journal);
     let unheld = decide_all(journal, &by_key, bounds, stop);
@@ -135,7 +135,7 @@ pub fn judge_until(journal: &Journal, bounds: &Bounds, stop: &AtomicBool) -> Jud
     judgement
 }
 
-/// The keys that do not hold.
+/// Returns the keys that fail or are undecided.
 fn decide_all(journal: &Journal, by_key: &ByKey, bounds: &Bounds, stop: &AtomicBool) -> Vec<(u32, Decision)> {
     let mut keys: Vec<u32> = (0..journal.keys.len() as u32).collect();
     keys.sort_by_key(|&key| std::cmp::Reverse(by_key.places(key).len()));
@@ -161,7 +161,7 @@ fn decide_all(journal: &Journal, by_key: &ByKey, bounds: &Bounds, stop: &AtomicB
     unheld.into_inner().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Explains what fails, and gives the reasons of what is undecided.
+/// Adds explanations for failed keys and reasons for undecided keys.
 fn tell(
     journal: &Journal,
     by_key: &ByKey,
@@ -171,7 +171,7 @@ fn tell(
 ) {
     let mut failed: Vec<(u32, u32)> = Vec::new();
     let is_late = budget.stop.load(Ordering::Relaxed);
-    // What was decided in time is explained, however long that takes.
+    // The time limit does not apply to explaining violations that were already found.
     let budget = Budget::of_bytes(budget.bytes);
     for (key, decision) in unheld {
         let mut calls = Vec::new();
@@ -205,7 +205,7 @@ fn tell(
     judgement.failed_keys = failed.into_iter().map(|(_, key)| key).collect();
 }
 
-/// Judges the calls of one object, ordered by invocation.
+/// Checks the calls of one object, which must be ordered by invocation.
 pub(crate) fn decide(journal: &Journal, calls: &[Call], budget: &Budget<'_>) -> Decision {
     let is_empty = |value: Value| journal.integer(value).is_none() && journal.text(value).is_empty();
     let zoned = match journal.model {
@@ -226,7 +226,7 @@ pub(crate) fn decide(journal: &Journal, calls: &[Call], budget: &Budget<'_>) -> 
         None => {}
     }
     match with_model!(journal, decide_by_search(journal, calls, budget)) {
-        // The search knows what is dequeued later, and may stop before anybody could have known.
+        // The queue model looks ahead to later dequeues, so the search may fail before the true first violation.
         Decision::Fails(_) if is_queue => Decision::Fails(None),
         other => other,
     }
@@ -236,21 +236,21 @@ fn decide_by_search<M: Model>(journal: &Journal, calls: &[Call], budget: &Budget
     let problem = Problem::<M>::of(journal, calls).in_blocks();
     match search(&problem, budget) {
         Found::Order(_) => Decision::Holds,
-        // In blocks it knows what is seen later.
+        // The block rules look ahead to later reads, so `at` may be too early.
         Found::None { at, .. } => Decision::Fails(problem.blocks.is_none().then_some(at)),
         Found::Full { configurations } => Decision::Undecided { configurations },
     }
 }
 
-/// The places of every key's calls.
+/// The indexes of the journal's calls, grouped by key.
 struct ByKey {
     places: Vec<u32>,
-    /// Where each key's begin, and a last one where they all end.
+    /// The start of each key's range, followed by the total count.
     begins: Vec<usize>,
 }
 
 impl ByKey {
-    /// Sorts by counting.
+    /// Uses a counting sort.
     fn of(journal: &Journal) -> Self {
         let mut begins = vec![0_usize; journal.keys.len() + 1];
         for call in &journal.calls {
@@ -276,20 +276,20 @@ impl ByKey {
     fn calls(&self, journal: &Journal, key: u32, calls: &mut Vec<Call>) {
         calls.clear();
         calls.extend(self.places(key).iter().map(|&place| journal.calls[place as usize]));
-        // The file has them in this order, unless its times tell otherwise.
+        // File order is invocation order, unless the file's timestamps disagree.
         if !calls.is_sorted_by_key(|call| call.invoked) {
             calls.sort_by_key(|call| call.invoked);
         }
     }
 }
 
-/// What was known once the event at this place had happened.
+/// The prefix of the history up to and including event `place`. Calls still in flight become unknown.
 fn until(calls: &[Call], place: u32) -> Vec<Call> {
     let begun = calls.iter().filter(|call| call.invoked <= place);
     let known = begun.map(|call| match call.completed > place && call.ending == Ending::Ok {
         true => Call { ending: Ending::Unknown, completed: NEVER, ..*call },
         false => *call,
     });
-    // What failed later had not failed yet, but it never happened.
+    // Drop calls that fail later: they are still in flight, but never take effect.
     known.filter(|call| call.ending != Ending::Fail || call.completed <= place).collect()
 }

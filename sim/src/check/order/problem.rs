@@ -1,18 +1,18 @@
-//! One object's calls as the search needs them: what must be placed, what may be, and where the history falls apart.
+//! Prepares one object's calls for the search: classifies them as required or optional, and splits the history into pieces.
 //!
 //! ```text
-//!   ok                                                    must be placed between invocation and completion
-//!   unknown, and somebody saw what only it can have done  must be placed before that was seen
-//!   unknown, and nobody can have noticed                  left out
-//!   unknown otherwise                                     may be placed once, any time after its invocation
+//!   ok                                    must be placed between invocation and completion
+//!   unknown, unique effect observed       must be placed before the observation
+//!   unknown, cannot have been observed    omitted
+//!   unknown otherwise                     may be placed once, any time after its invocation
 //!
 //!   ├──┤ ├─────┤    ├──write 5──┤    ├───┤ ├───┤
-//!     ├────┤                       ├────┤              a call that overlaps no other, and after which the state is known:
-//!   └─────── piece ────────────┘ └──── piece ───┘      what follows is judged alone, from that state
+//!     ├────┤                       ├────┤              after a call that overlaps no other and determines the state,
+//!   └─────── piece ────────────┘ └──── piece ───┘      the rest is checked separately, starting from that state
 //! ```
 //!
-//! The cut is one of the partial order: everything before it comes before everything after it. Unknown calls that may still
-//! be placed reach over every cut, so that there is none while there are such.
+//! Every call before a cut precedes every call after it in real time. Optional calls would span every later cut, so a history that has
+//! any is not split.
 
 use std::ops::Range;
 
@@ -23,11 +23,11 @@ use crate::journal::{Call, Ending, Journal, NEVER};
 /// A call that must be placed.
 #[derive(Debug)]
 pub(super) struct Step<A> {
-    /// Its place among the calls of the object.
+    /// Its index among the object's calls.
     pub(super) call: u32,
     pub(super) action: A,
     pub(super) invoked: u32,
-    /// When it has taken effect at the latest.
+    /// The latest event index at which it can take effect.
     pub(super) deadline: u32,
 }
 
@@ -35,11 +35,11 @@ pub(super) struct Step<A> {
 #[derive(Debug)]
 pub(super) struct Group<A> {
     pub(super) action: A,
-    /// Invocation and place, ordered: the earliest is used first.
+    /// (invocation, call index), sorted. The earliest is used first.
     pub(super) calls: Vec<(u32, u32)>,
 }
 
-/// A part of the history that is judged alone.
+/// A part of the history that is checked separately.
 #[derive(Debug)]
 pub(super) struct Piece<S> {
     pub(super) steps: Range<usize>,
@@ -54,12 +54,12 @@ pub(super) struct Problem<M: Model> {
     pub(super) steps: Vec<Step<M::Action>>,
     pub(super) groups: Vec<Group<M::Action>>,
     pub(super) pieces: Vec<Piece<M::State>>,
-    /// Where each call installs a value or sees one, and the search may use that.
+    /// Set if the block rules apply and are enabled.
     pub(super) blocks: Option<Blocks>,
 }
 
 impl<M: Model> Problem<M> {
-    /// The problem that these calls, ordered by invocation, pose.
+    /// `calls` must be ordered by invocation.
     pub(super) fn of(journal: &Journal, calls: &[Call]) -> Self {
         let model = M::of(journal, calls);
         let fates = if calls.iter().any(|call| call.ending == Ending::Unknown) {
@@ -99,10 +99,10 @@ impl<M: Model> Problem<M> {
         Self { model, steps, groups, pieces, blocks: None }
     }
 
-    /// The same, for a search that need not tell which states it came through.
+    /// Enables the block rules if they apply. The search then cannot report the possible states at a violation.
     pub(super) fn in_blocks(self) -> Self {
         match Blocks::of(&self.model, &self.steps, &self.groups) {
-            // What is certain between two pieces is known to the rules as well.
+            // The block rules make splitting unnecessary.
             Some(blocks) => Self { pieces: whole(&self.model, self.steps.len()), blocks: Some(blocks), ..self },
             None => self,
         }
@@ -113,10 +113,10 @@ fn whole<M: Model>(model: &M, steps: usize) -> Vec<Piece<M::State>> {
     vec![Piece { steps: 0..steps, begins_with: model.initial() }]
 }
 
-/// A piece of fewer steps is not worth a search of its own.
+/// Smaller pieces are not worth a separate search.
 const PIECE_STEPS_MIN: usize = 64;
 
-/// Cuts behind steps that overlap no other and tell what they leave.
+/// Splits after steps that overlap no other step and determine the state.
 fn cut<M: Model>(model: &M, steps: &[Step<M::Action>]) -> Vec<Piece<M::State>> {
     let mut pieces = Vec::new();
     let (mut from, mut begins_with, mut latest) = (0, model.initial(), None);

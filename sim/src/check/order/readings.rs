@@ -1,8 +1,8 @@
-//! Whether a verdict hangs on how the history was read: what a `nil` that was read says, and what a failed cas.
+//! Tests whether a verdict depends on how reads of `nil` and failed compare-and-sets are interpreted.
 //!
 //! ```text
-//!   write 3, read nil     nil says nothing, as for Knossos:  linearizable       nil is absence:  not linearizable
-//!   cas 3 to 4 failed     it did not happen, and no more:    linearizable       it found no 3:   perhaps not
+//!   write 3, read nil     nil is unknown, as in Knossos:  linearizable       nil is absence:       not linearizable
+//!   cas 3 to 4 failed     it only had no effect:          linearizable       the value was not 3:  possibly not
 //! ```
 
 use std::sync::atomic::AtomicBool;
@@ -10,24 +10,24 @@ use std::sync::atomic::AtomicBool;
 use super::{Bounds, ByKey, Decision, decide_all};
 use crate::journal::{Call, Ending, Function, Journal, ModelName, Value};
 
-/// A way to read the history with which the verdict would be another.
+/// An interpretation of the history that would change the verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OtherReading {
-    /// Reads of nil say that there was nothing.
+    /// A read of nil means that the key was absent.
     NilIsAbsence,
-    /// Reads of nil say nothing.
+    /// A read of nil carries no information.
     NilIsUnknown,
-    /// A failed cas says that the register held something else.
+    /// A failed cas means that the register held a different value.
     FailedCasDiffered,
 }
 
-/// The readings with which a history that `holds` would not, or the other way round, as far as that is quickly told.
+/// The interpretations that would reverse the verdict `holds`, as far as a small search budget can determine.
 pub fn other_readings(journal: &mut Journal, holds: bool, bounds: &Bounds, stop: &AtomicBool) -> Vec<OtherReading> {
     if !matches!(journal.model, ModelName::Register | ModelName::CasRegister) || journal.spans_keys {
         return Vec::new();
     }
     let mut readings = Vec::new();
-    // The stricter reading of what holds, and the more lenient one of what does not.
+    // Try the stricter interpretation on a passing history, and the more lenient one on a failing history.
     if journal.nil_is_unknown == holds {
         let is_other = match holds && !journal.becomes_nil {
             true => Some(nil_comes_late(journal)),
@@ -59,11 +59,11 @@ fn is_nil(call: &Call) -> bool {
     call.function == Function::Read && call.ending == Ending::Ok && call.second == Value::NIL
 }
 
-/// Whether some register, of those that never lose the value that they once have, had one before a read of nil began. Where none
-/// had, all these reads come first, and hold.
+/// For registers that never return to nil: whether one held a value before a read of nil began. If none did, all reads of nil
+/// can be linearized first.
 fn nil_comes_late(journal: &Journal) -> bool {
     let begins_with_nil = journal.initial.value() == Value::NIL;
-    // By key: when a value was there at the latest, and when the last read of nil began.
+    // By key: the time by which it certainly held a value, and the last invocation of a read of nil.
     let mut known = vec![(if begins_with_nil { u32::MAX } else { 0 }, None); journal.keys.len()];
     for call in journal.calls.iter().filter(|call| call.ending == Ending::Ok) {
         let (there, read) = &mut known[call.key as usize];

@@ -1,21 +1,21 @@
-//! Finds an order of an object's calls that explains them, or proves that there is none, or runs out of memory.
+//! A backtracking search that finds a linearization of an object's calls, proves that none exists, or exhausts its budget.
 //!
-//! The search places one call after the other (Wing and Gong 1993): next may come any call that was invoked before the first
-//! completion that is left. Where several could be next it tries each, and remembers the configurations that failed (Lowe
-//! 2017). Four rules, none of which loses an order, spare it most of that:
+//! The search places one call at a time (Wing and Gong 1993). The candidates are the calls invoked before the first remaining
+//! completion. It tries each candidate and memoizes failed configurations (Lowe 2017). Four rules reduce the work without excluding
+//! any valid order:
 //!
 //! ```text
-//!   at once      a call that may come next, and could never change anything, comes next: what follows is not disturbed
-//!   likely first of several, the one whose middle is earliest is tried first: calls take effect in their middle on average
-//!                (of enqueues, the one whose value is dequeued first)
-//!   equals       of unknown calls that do the same, the earliest is used: they are interchangeable, and never due
-//!   cuts         what lies between two certain states is judged alone (problem.rs)
+//!   at once      place a valid read-only candidate immediately: it cannot affect later calls
+//!   likely first try the candidate with the earliest midpoint first, since calls take effect there on average
+//!                (among enqueues, the one whose value is dequeued first)
+//!   equals       of identical unknown calls, use the earliest: they are interchangeable and have no deadline
+//!   cuts         check the calls between two known states separately (problem.rs)
 //! ```
 //!
-//! Where calls only install and see values, `blocks.rs` has rules that leave hardly a choice.
+//! `blocks.rs` adds stronger rules for objects whose calls only install and read values.
 //!
-//! The furthest completion that blocks every configuration is the first at which the history stopped being linearizable: all
-//! that could be placed before it was tried, and nothing invoked after it was.
+//! The furthest completion that the search cannot get past is the first violation: the search has tried everything that could be
+//! placed before it, and nothing invoked after it.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -25,17 +25,17 @@ use super::visited::{Full, Visited};
 use crate::check::models::{Model, mix};
 use crate::check::timeline::{END, Event, Timeline};
 
-/// So many states are told.
+/// The maximum number of possible states reported.
 const STATES_MAX: usize = 8;
 
-/// What a search may spend.
+/// Resource limits for one search.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Budget<'s> {
-    /// Memory for the configurations that it remembers.
+    /// Memory for visited configurations.
     pub(crate) bytes: u64,
-    /// Events that it looks at.
+    /// The maximum number of events visited.
     pub(crate) steps: u64,
-    /// Set when its time is over.
+    /// Set when the time limit expires.
     pub(crate) stop: &'s AtomicBool,
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct Budget<'s> {
 pub(crate) static NO_STOP: AtomicBool = AtomicBool::new(false);
 
 impl Budget<'_> {
-    /// So much memory, and whatever time it takes.
+    /// A memory limit with no step or time limit.
     pub(crate) const fn of_bytes(bytes: u64) -> Self {
         Self { bytes, steps: u64::MAX, stop: &NO_STOP }
     }
@@ -52,20 +52,20 @@ impl Budget<'_> {
 /// What a search found.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Found<S> {
-    /// This order explains everything: places among the object's calls.
+    /// A valid linearization, as indexes into the object's calls.
     Order(Vec<u32>),
-    /// None does.
+    /// No linearization exists.
     None {
-        /// The place of the completion among all events that fits nowhere.
+        /// The event index of the completion that cannot be linearized.
         at: u32,
-        /// What the object may have held before it: some of the possibilities.
+        /// Some of the object's possible states before it.
         states: Vec<S>,
-        /// Whether there were more.
+        /// Whether `states` is incomplete.
         more: bool,
     },
-    /// The budget was not enough.
+    /// The budget ran out.
     Full {
-        /// How many there were.
+        /// The number of configurations visited.
         configurations: u64,
     },
 }
@@ -78,14 +78,14 @@ enum Move {
     Group(u32),
 }
 
-/// A place to return to: how much was placed there, and where its untried moves begin.
+/// A backtracking point: the number of placed moves, and the start of its alternatives in `untried`.
 #[derive(Debug)]
 struct Choice {
     placed: usize,
     untried: usize,
 }
 
-/// Searches for an order.
+/// Searches for a linearization.
 pub(super) fn search<M: Model>(problem: &Problem<M>, budget: &Budget<'_>) -> Found<M::State> {
     let mut order = Vec::new();
     let mut visited = Visited::new(budget.bytes);
@@ -101,11 +101,11 @@ pub(super) fn search<M: Model>(problem: &Problem<M>, budget: &Budget<'_>) -> Fou
 
 struct Search<'p, M: Model> {
     problem: &'p Problem<M>,
-    /// The number of the first step of the piece: those of the timeline count from there.
+    /// The index of the piece's first step. Timeline step numbers are relative to it.
     first_step: u32,
     timeline: Timeline,
     state: M::State,
-    /// Of what is placed.
+    /// The Zobrist hash of the placed calls.
     hash: u128,
     /// By group: how many of its calls are placed.
     used: Vec<u32>,
@@ -118,10 +118,10 @@ struct Search<'p, M: Model> {
     furthest: u32,
     states: Vec<M::State>,
     more_states: bool,
-    /// In blocks: the value that the object holds, and the reads of each that are not placed.
+    /// For the block rules: the current value. `missing` counts the unplaced reads of each value.
     value: u32,
     missing: Vec<u32>,
-    /// In blocks: values that calls see that could be next if the object held them.
+    /// For the block rules: the values that candidate reads are waiting for.
     wanted: Vec<u32>,
 }
 
@@ -169,7 +169,7 @@ impl<'p, M: Model> Search<'p, M> {
             self.note(due);
             let is_choice = self.untried.len() - from > 1 || !self.choices.is_empty();
             if is_choice {
-                // Without an open choice nothing could lead here a second time.
+                // Without an open choice, the search cannot reach this configuration again.
                 match self.visited.insert(self.configuration()) {
                     Ok(true) => {}
                     Ok(false) => self.untried.truncate(from),
@@ -186,7 +186,7 @@ impl<'p, M: Model> Search<'p, M> {
         Found::Full { configurations: self.visited.len() as u64 }
     }
 
-    /// The state's bits are mixed again, so that no state has those of a call.
+    /// Rehashes the state's fingerprint so that it cannot equal the hash of a call.
     fn configuration(&self) -> u128 {
         let state = self.problem.model.fingerprint(&self.state);
         self.hash ^ mix(state as u64).wrapping_add(mix((state >> 64) as u64).rotate_left(64))
@@ -209,8 +209,8 @@ impl<'p, M: Model> Search<'p, M> {
         &self.problem.steps[(self.first_step + number) as usize]
     }
 
-    /// Places what comes at once, and puts everything else that could be next on `untried`, the likeliest last. Returns the
-    /// first completion that is left.
+    /// Places valid read-only candidates, and pushes the other candidates on `untried`, likeliest last. Returns the
+    /// first remaining completion.
     fn look_ahead(&mut self) -> u32 {
         let from = self.untried.len();
         let mut due = u32::MAX;
@@ -255,7 +255,7 @@ impl<'p, M: Model> Search<'p, M> {
                         let step = &problem.steps[(first + number) as usize];
                         (&step.action, u64::from(step.invoked) + u64::from(step.deadline))
                     }
-                    // Usually tried when nothing else has helped.
+                    // Unknown calls are usually tried last.
                     Move::Group(group) => (&problem.groups[*group as usize].action, u64::MAX),
                 };
                 std::cmp::Reverse(problem.model.likely_at(action, state, middle))
@@ -264,7 +264,7 @@ impl<'p, M: Model> Search<'p, M> {
         due
     }
 
-    /// Takes from the untried moves those that the rules of blocks make needless.
+    /// Prunes the untried moves with the block rules.
     fn leave_needless(&mut self, blocks: &Blocks, from: usize, due: u32) {
         if blocks.has_one_install(self.value) && self.missing[self.value as usize] > 0 {
             self.untried.truncate(from); // *No way back*.
@@ -310,7 +310,7 @@ impl<'p, M: Model> Search<'p, M> {
         }
     }
 
-    /// The value of the first completion that is left, and when a call of another value is due.
+    /// The value of the first remaining completion, and the earliest deadline of a call with a different value.
     fn other_due(&mut self, blocks: &Blocks) -> (u32, u32) {
         let mut first = None;
         let mut place = self.timeline.first();
@@ -327,7 +327,7 @@ impl<'p, M: Model> Search<'p, M> {
         (first.unwrap_or(u32::MAX), u32::MAX)
     }
 
-    /// Unknown calls that could be next.
+    /// Adds the unknown calls that could come next to `untried`.
     fn add_unknown(&mut self, due: u32) {
         for (number, group) in self.problem.groups.iter().enumerate() {
             let Some(&(invoked, _)) = group.calls.get(self.used[number] as usize) else { continue };
@@ -341,7 +341,7 @@ impl<'p, M: Model> Search<'p, M> {
         }
     }
 
-    /// Remembers what the object may hold where the search came furthest.
+    /// Records the possible states at the furthest point reached.
     fn note(&mut self, due: u32) {
         if due > self.furthest {
             self.furthest = due;
@@ -356,7 +356,7 @@ impl<'p, M: Model> Search<'p, M> {
         }
     }
 
-    /// Makes the next untried move, back where it belongs; false when there is none.
+    /// Backtracks to the latest choice and makes its next move; returns false if none is left.
     fn next(&mut self) -> bool {
         let Some(choice) = self.choices.last() else { return false };
         let (placed, untried) = (choice.placed, choice.untried);
@@ -406,7 +406,7 @@ impl<'p, M: Model> Search<'p, M> {
         }
     }
 
-    /// The number that stands for what a move places. The n-th use of a group has one of its own.
+    /// The Zobrist key of a move. Each use of a group has its own key.
     fn key(&self, placed: Move) -> u128 {
         match placed {
             Move::Step(number) => mix(u64::from(number)),

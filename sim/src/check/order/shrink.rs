@@ -1,13 +1,13 @@
-//! The fewest calls that still cannot be explained.
+//! Shrinks a non-linearizable history to a small counterexample.
 //!
 //! ```text
-//!   observations first   a read says something and does nothing: without it, every order stays one
-//!   then whole values    a write goes with all reads of its value, an enqueue with its dequeue, an acquire with its release
+//!   observations first   a read has no effect, so removing it keeps every valid order valid
+//!   then whole values    a write is removed with all reads of its value, an enqueue with its dequeue, an acquire with its release
 //! ```
 //!
-//! Nothing is left out whose absence could itself be the contradiction (a read of a value that nobody wrote any more): what
-//! remains is wrong because the history was. The parts are tried in halves, quarters and so on down to single ones, as delta
-//! debugging does (Zeller and Hildebrandt 2002). Work is bounded, not time, so that the same history shrinks the same way.
+//! A removal never creates a new violation, such as a read whose write was removed, so the result fails only because the original
+//! did. Units are removed in halves, quarters and so on down to single units, as in delta debugging (Zeller and Hildebrandt 2002).
+//! The limit is on work rather than time, so the result is deterministic.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,12 +15,12 @@ use super::{Budget, Decision, decide};
 use crate::check::models::{Fate, Model, with_model};
 use crate::journal::{Call, Ending, Function, Journal, ModelName, Value};
 
-/// Calls judged in all, at most.
+/// The maximum total number of calls checked.
 const WORK_MAX: usize = 20_000_000;
-/// Memory of one judgement: what needs more is kept.
+/// The memory limit per check. If a check exceeds it, the calls being removed are kept.
 const BYTES_MAX: u64 = 32 << 20;
 
-/// What goes together, as places among the calls.
+/// Indexes of calls that must be removed together.
 type Unit = Vec<usize>;
 
 struct Shrinking<'j> {
@@ -29,7 +29,7 @@ struct Shrinking<'j> {
     work_left: usize,
 }
 
-/// The fewest calls found.
+/// Returns the smallest counterexample found.
 pub(super) fn shrink(journal: &Journal, calls: Vec<Call>) -> Vec<Call> {
     let mut shrinking = Shrinking { journal, calls, work_left: WORK_MAX };
     for units in [observations, values, observations] {
@@ -76,22 +76,22 @@ impl Shrinking<'_> {
     }
 }
 
-/// Calls that only say something.
+/// Calls that have no effect on the object.
 fn observations(journal: &Journal, calls: &[Call]) -> Vec<Unit> {
     let only_says = |call: &Call| match (call.function, call.ending) {
         (Function::Read, _) | (_, Ending::Fail) => true,
         (Function::Dequeue, Ending::Ok) => call.second == Value::NIL,
-        // An amount of nothing.
+        // Adding zero has no effect.
         (Function::Add, _) => journal.model == ModelName::Counter && journal.integer(call.argument) == Some(0),
         _ => false,
     };
     calls.iter().enumerate().filter(|(_, call)| only_says(call)).map(|(place, _)| vec![place]).collect()
 }
 
-/// Calls that can only go together.
+/// Groups of calls that can only be removed together.
 fn values(journal: &Journal, calls: &[Call]) -> Vec<Unit> {
     match journal.model {
-        // A cas that found another value may owe that to any call.
+        // Any write may be the reason that a cas failed.
         ModelName::CasRegister if journal.failed_cas_differed => Vec::new(),
         ModelName::Register if journal.spans_keys => Vec::new(),
         ModelName::Register | ModelName::CasRegister => by_value(calls),
@@ -103,7 +103,7 @@ fn values(journal: &Journal, calls: &[Call]) -> Vec<Unit> {
     }
 }
 
-/// For each value, all calls that install it or saw it, and those of the values that a cas made of it.
+/// For each value, the calls that install or observe it or any value derived from it by cas.
 fn by_value(calls: &[Call]) -> Vec<Unit> {
     let (mut touching, mut made_of) = (BTreeMap::<Value, Unit>::new(), BTreeMap::<Value, BTreeSet<Value>>::new());
     for (place, call) in calls.iter().enumerate() {
@@ -128,7 +128,7 @@ fn by_value(calls: &[Call]) -> Vec<Unit> {
     touching.keys().map(unit).collect()
 }
 
-/// For each text that was added or written, the call and all reads that contain it.
+/// For each append or write, the call and all reads that contain its string.
 fn by_text(journal: &Journal, calls: &[Call]) -> Vec<Unit> {
     let shown: Vec<(usize, String)> = (calls.iter().enumerate())
         .filter(|(_, call)| call.function == Function::Read)
@@ -165,7 +165,7 @@ fn by_element(journal: &Journal, calls: &[Call]) -> Vec<Unit> {
     changing.into_values().collect()
 }
 
-/// For each value of a queue, all calls that bring or take it.
+/// For each value of a queue, all calls that enqueue or dequeue it.
 fn by_token(calls: &[Call]) -> Vec<Unit> {
     let mut touching: BTreeMap<Value, Unit> = BTreeMap::new();
     for (place, call) in calls.iter().enumerate() {
@@ -188,7 +188,7 @@ fn by_holder(calls: &[Call]) -> Vec<Unit> {
         match (call.function, call.ending) {
             (Function::Acquire, Ending::Ok) => *held = Some(place),
             (Function::Release, Ending::Ok) => units.extend(held.take().map(|acquire| vec![acquire, place])),
-            // What is unknown may belong to either.
+            // Any other outcome makes the pairing ambiguous.
             _ => *held = None,
         }
     }
@@ -196,7 +196,7 @@ fn by_holder(calls: &[Call]) -> Vec<Unit> {
     units
 }
 
-/// Without the calls that nobody can have noticed.
+/// Drops the calls that cannot have been observed, and reads without a result.
 fn seen_only(journal: &Journal, calls: Vec<Call>) -> Vec<Call> {
     if journal.model == ModelName::Counter {
         return calls;

@@ -1,15 +1,14 @@
-//! The configurations that a search has visited, as 128 bits each, within a bound of memory.
+//! The search's visited set: 128-bit hashes of configurations, with a memory limit.
 //!
 //! ```text
-//!   slots   [ 128 bits ][ 0 ][ 128 bits ] ...    open addressing; a power of two of them, at most two thirds full
+//!   slots   [ 128 bits ][ 0 ][ 128 bits ] ...    open addressing; power-of-two size, at most two thirds full
 //! ```
 //!
-//! A configuration is the set of calls that were placed, and the state they left. The bits are the exclusive or of a number
-//! for each call (Zobrist 1970) with those of the state, so that to place a call costs no walk over a bitset, whatever the
-//! length of the history. Two configurations of n are taken for one with a probability below n^2 / 2^129: of a thousand
-//! million, once in 10^20 searches.
+//! A configuration is the set of placed calls and the resulting state. Its hash is the XOR of one key per call (Zobrist 1970) and the
+//! state's hash, so placing a call takes constant time regardless of history length. The probability of any collision among
+//! n configurations is below n^2 / 2^129: for a billion configurations, once in 10^20 searches.
 
-/// No more may be remembered.
+/// The memory limit was reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Full;
 
@@ -38,9 +37,9 @@ impl Visited {
         self.length = 0;
     }
 
-    /// Adds a configuration; false when it was there already.
+    /// Adds a configuration; returns false if it was already present.
     pub(super) fn insert(&mut self, configuration: u128) -> Result<bool, Full> {
-        // 0 marks what is empty.
+        // 0 marks an empty slot.
         let configuration = configuration.max(1);
         if 3 * (self.length + 1) > 2 * self.slots.len() {
             self.grow()?;
@@ -58,7 +57,7 @@ impl Visited {
         Ok(true)
     }
 
-    /// The old table is there while the new one is filled: both count.
+    /// Doubles the table. The old and new tables coexist during rehashing, so both count toward the limit.
     fn grow(&mut self) -> Result<(), Full> {
         let doubled = (2 * self.slots.len()).max(SLOTS_FIRST);
         if (doubled + self.slots.len()) as u64 * SLOT_BYTES > self.bytes_most {

@@ -1,8 +1,8 @@
-//! Registers in which every value was written once: decided in the time it takes to sort (Gibbons and Korach 1997).
+//! An O(n log n) fast path for registers in which every value is written once (Gibbons and Korach 1997).
 //!
-//! A value's calls, its write and all its reads, stand together in every order. From the first of their completions to the
-//! last of their invocations the register certainly held the value: a forward zone. Where the last invocation comes first,
-//! they all overlap, and one point of what lies between is enough: a backward zone.
+//! A value's write and all its reads are contiguous in every linearization. From the first of their completions to the last of their
+//! invocations, the register certainly held the value: this is a forward zone. If the last invocation comes first, the calls all
+//! overlap, and the register need hold the value at only one point of the overlap: this is a backward zone.
 //!
 //! ```text
 //!   write 1 ├───┤       read 1 ├──┤              forward    [completion of write 1 ──── invocation of read 1]
@@ -11,16 +11,16 @@
 //!   linearizable  ⇔  no read comes before its write, no two forward zones overlap, none contains a backward one
 //! ```
 //!
-//! An unknown write that was read happened before the first of those reads completed, and one that was not read is left out.
+//! An unknown write that was read took effect before the first of those reads completed. One that was never read is omitted.
 
 use crate::journal::{Call, Ending, Function, Journal, NEVER, Value};
 
-/// What was decided.
+/// The result of the zone check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Zoned {
     Linearizable,
     Violated,
-    /// Some value, or absence, was written more than once, or something else was called than reads and writes.
+    /// Not applicable: a value or absence was written more than once, or there are calls other than reads and writes.
     NotUnique,
 }
 
@@ -29,13 +29,13 @@ pub(super) enum Zoned {
 struct Cluster {
     value: Value,
     written: u32,
-    /// One more than the place of the first completion, so that the beginning is before everything.
+    /// The event index of the first completion plus one, so that the initial value (0) precedes every event.
     first_completed: u64,
     last_invoked: u64,
     is_certain: bool,
 }
 
-/// Judges a register's calls. `same` gives the value that stands for a value: in some models two of them mean the same.
+/// Checks a register's calls. `same` canonicalizes values, because some models treat two values as equal.
 pub(super) fn judge(journal: &Journal, calls: &[Call], same: impl Fn(Value) -> Value) -> Zoned {
     let begins_with = same(journal.initial.value());
     let Some(mut clusters) = Clusters::of(calls, begins_with, &same) else { return Zoned::NotUnique };
@@ -53,14 +53,14 @@ pub(super) fn judge(journal: &Journal, calls: &[Call], same: impl Fn(Value) -> V
     if clusters.fit_together() { Zoned::Linearizable } else { Zoned::Violated }
 }
 
-/// Clusters by value: an open-addressing hash table of their places plus one.
+/// Clusters by value, in an open-addressing hash table. Each slot holds an index into `all` plus one.
 struct Clusters {
     slots: Vec<u32>,
     all: Vec<Cluster>,
 }
 
 impl Clusters {
-    /// The writes; `None` when a value is written twice.
+    /// Creates one cluster per write; `None` if the zone check does not apply.
     fn of(calls: &[Call], begins_with: Value, same: impl Fn(Value) -> Value) -> Option<Self> {
         let begin = Cluster { value: begins_with, written: 0, first_completed: 0, last_invoked: 0, is_certain: true };
         let writes = calls.iter().filter(|call| call.function != Function::Read).count();
@@ -85,7 +85,7 @@ impl Clusters {
         Some(clusters)
     }
 
-    /// Where the value is, or belongs.
+    /// The slot that holds the value, or the free slot for it.
     fn slot(&self, value: Value) -> usize {
         let mask = self.slots.len() - 1;
         let mut at = (u64::from(value.0).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize & mask;
@@ -110,7 +110,7 @@ impl Clusters {
         self.all.get_mut(place as usize)
     }
 
-    /// Whether the zones leave room for each other.
+    /// Whether no two forward zones overlap and none contains a backward zone.
     fn fit_together(&self) -> bool {
         let certain = || self.all.iter().filter(|cluster| cluster.is_certain);
         let zones = |forward: bool| {

@@ -61,7 +61,7 @@ impl Windows {
         rate(pair).max(rate(pair.reversed()))
     }
 
-    /// A first schedule: positions that increase along every edge, with room between them.
+    /// An initial schedule: positions that increase along every edge, with gaps between them.
     pub(super) fn positions(&self, graph: &Polygraph<'_>, sorted: &[u32]) -> Vec<i64> {
         let mut positions = vec![0; sorted.len()];
         for &node in sorted {
