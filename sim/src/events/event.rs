@@ -1,4 +1,4 @@
-//! Forms become events: a scanner for blocks of a history.
+//! Parses a block of history text into events.
 //!
 //! ```text
 //!   {:process 9, :type :invoke, :f :append, :key "0", :value "x", :time 17}        EDN
@@ -7,9 +7,9 @@
 //!   [ {...} {...} ]   ( {...} )                                                    one pair of brackets around all of them
 //! ```
 //!
-//! An event holds places in the text, so that scanning allocates nothing but the list of events. What is not complete at the end
-//! of a block is left for the next one. Nothing is understood here but the names of fields, types and functions. Programs write
-//! their events alike: what stood between the values of one is compared with the next as a whole.
+//! An event holds offsets into the text, so scanning allocates only the event list. An incomplete event at the end of a block is
+//! left for the next block. The scanner interprets only field names, event types and function names. Generated files format all events
+//! alike, so a fast path compares the text between values with that of the previous event.
 
 use std::ops::Range;
 
@@ -23,7 +23,7 @@ use super::{Dialect, Event, Fault, Form, FormKind, Function, Phase, Unit, Who, W
 #[derive(Debug)]
 pub(super) enum End {
     Complete,
-    /// What begins here is not complete.
+    /// The event that starts at `at` is incomplete.
     Incomplete {
         at: usize,
     },
@@ -33,17 +33,17 @@ pub(super) enum End {
     },
 }
 
-/// What a block of text held.
+/// The result of scanning a block.
 #[derive(Debug)]
 pub(super) struct Scanned {
     pub(super) events: Vec<Event>,
-    /// Brackets outside of events.
+    /// Counts of opening and closing brackets outside events.
     pub(super) opened: u32,
     pub(super) closed: u32,
     pub(super) end: End,
 }
 
-/// What a field says.
+/// A recognized event field.
 #[derive(Debug, Clone, Copy)]
 enum Field {
     Process,
@@ -52,12 +52,12 @@ enum Field {
     Key,
     Value,
     Time(Unit),
-    /// One that only the operations of Porcupine have.
+    /// A field that occurs only in Porcupine operations.
     Whole,
     Other,
 }
 
-/// How the last event was written: what stands before each value, and behind the last.
+/// The layout of the previous event: the text before each value and after the last one.
 #[derive(Debug, Default)]
 struct Shape {
     fields: Vec<(Range<usize>, Field)>,
@@ -65,7 +65,7 @@ struct Shape {
     has_lines: bool,
 }
 
-/// Whether two texts of one length are equal. Most are short, and a call for each would cost more than to compare it.
+/// Compares two slices of equal length. Most are short, so comparing inline is cheaper than a function call.
 fn is_same(one: &[u8], other: &[u8]) -> bool {
     let length = one.len();
     match length {
@@ -116,7 +116,7 @@ pub(super) fn scan(text: &[u8], dialect: Dialect, events: Vec<Event>) -> Scanned
     }
 }
 
-/// A word as it would be written here: `" Invoke "` is `invoke`, and keywords that became strings may have kept their colon.
+/// Normalizes a word: `" Invoke "` becomes `invoke`. Also strips the colon that a keyword converted to a string may retain.
 fn plain(word: &[u8]) -> Vec<u8> {
     let word = word.trim_ascii();
     word.strip_prefix(b":").unwrap_or(word).to_ascii_lowercase()
@@ -132,7 +132,7 @@ fn phase_named(name: &[u8]) -> Option<Phase> {
     }
 }
 
-/// The function of a name, and the sign of what it is given.
+/// Looks up a function by name. The sign is 1 for `increment`, -1 for `decrement` and otherwise 0.
 pub(crate) fn function_named(name: &[u8]) -> Option<(Function, i8)> {
     let function = match name {
         b"read" | b"get" | b"r" => Function::Read,
@@ -154,7 +154,7 @@ pub(crate) fn function_named(name: &[u8]) -> Option<(Function, i8)> {
 }
 
 impl Scanner<'_> {
-    /// An event, or one of the brackets around all of them.
+    /// Scans an event, or one of the brackets that enclose all events.
     fn top(&mut self, scanned: &mut Scanned, shape: &mut Shape) -> Scan<Option<Event>> {
         let at = self.at;
         let Some(&byte) = self.text.get(at) else { return Ok(None) };
@@ -236,7 +236,7 @@ impl Scanner<'_> {
         }
     }
 
-    /// An event with the fields of the one before it, written in the same way: then only the values need be looked at.
+    /// Fast path for an event with the same layout as the previous one: only the values are parsed.
     fn like_the_last(&mut self, at: usize, shape: &Shape) -> Option<Event> {
         let mut event = Event { at: at as u32, ..Event::NOTHING };
         self.at = at;
@@ -249,7 +249,7 @@ impl Scanner<'_> {
         Some(event)
     }
 
-    /// Passes over a text that stood in another place already.
+    /// Skips the next bytes if they equal the text at `known`.
     fn pass(&mut self, known: &Range<usize>) -> Option<()> {
         let known = &self.text[known.clone()];
         let end = self.at + known.len();
@@ -299,7 +299,7 @@ impl Scanner<'_> {
                 Ok(process) => Who::Process(process),
                 Err(_) => return self.wrong("process", wanted, &form),
             },
-            // Tables keep numbers as text.
+            // Tabular exports store numbers as strings.
             FormKind::Word(_) => match std::str::from_utf8(text).ok().and_then(|text| text.trim().parse().ok()) {
                 Some(process) => Who::Process(process),
                 None => Who::Named { begin: form.begin, end: form.end },
@@ -331,13 +331,13 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// A time, in nanoseconds. What is no time says nothing: only the order of events matters, and the file has one.
+    /// Parses a time into nanoseconds. An invalid time is ignored: only the order of events matters, and the file provides one.
     fn time(&mut self, unit: Unit) -> Scan<(Option<u64>, Unit)> {
         let scaled = |number: u64| match unit {
             Unit::Microseconds => number.saturating_mul(1_000),
             _ => number,
         };
-        // Nearly always a plain number, and longer than the small ones.
+        // Fast path: a time is almost always a plain integer, too long for `FormKind::Small`.
         let digits = self.text[self.at..].iter().take(18).take_while(|byte| byte.is_ascii_digit());
         let (length, number) =
             digits.fold((0, 0), |(length, number), &digit| (length + 1, 10 * number + u64::from(digit - b'0')));
@@ -349,7 +349,7 @@ impl Scanner<'_> {
         let text = std::str::from_utf8(form.text(self.text)).unwrap_or_default();
         Ok(match form.kind {
             FormKind::Small => (Some(scaled(u64::from(form.begin))), unit),
-            // A clock may begin a little before 0.
+            // A clock may start slightly below 0.
             _ => match text.parse::<i64>() {
                 Ok(number) => (Some(scaled(number.max(0) as u64)), unit),
                 Err(_) => (seconds(text), Unit::Seconds),

@@ -1,4 +1,4 @@
-//! What can be wrong with a history, and what to do about it. Whoever reads the file adds line and column.
+//! Parse errors for history files, with advice on fixing them. The reader adds the line and column.
 //!
 //! ```text
 //!   histories/a.edn:4711:23: process 3 calls again while its call of line 4702 is in flight; ...
@@ -6,37 +6,37 @@
 
 use super::{Function, ModelName};
 
-/// Why a history is refused.
+/// Why a history file was rejected.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Fault {
-    /// Something else than a map stands where an event should.
+    /// Expected an event, but found something other than a map.
     #[error(
         "expected an event, a map such as {{:process 0, :type :invoke, :f :read, ...}} or {{\"process\":0,\"type\":\"invoke\",...}}; found {found}"
     )]
     NotAnEvent {
-        /// What stands there.
+        /// The text found.
         found: String,
     },
     /// The text is not well-formed.
     #[error("{what}")]
     Malformed {
-        /// What is not.
+        /// A description of the problem.
         what: &'static str,
     },
-    /// Forms within forms, too many.
+    /// Brackets are nested too deeply.
     #[error("brackets are nested more than {most} deep")]
     TooDeep {
-        /// The most that is read.
+        /// The maximum depth.
         most: usize,
     },
-    /// One event that would need too much memory.
+    /// An event exceeds the size limit.
     #[error("an event begins here and does not end within {most_bytes} bytes")]
     TooLong {
-        /// The most that is read.
+        /// The size limit in bytes.
         most_bytes: usize,
     },
-    /// The end of the file is not the end of the history.
+    /// The file is truncated.
     #[error(
         "the file ends in the middle of what begins here: it was cut off; write it again, or remove its last event"
     )]
@@ -44,31 +44,31 @@ pub enum Fault {
     /// There are no events at all.
     #[error("the file holds no events")]
     Empty,
-    /// A field that every event needs.
+    /// A required field is missing.
     #[error("an event needs the field `{field}`")]
     MissingField {
-        /// Its name.
+        /// The field name.
         field: &'static str,
     },
-    /// A field that holds something it cannot.
+    /// A field has an invalid value.
     #[error("`{field}` must be {what}; found {found}")]
     WrongField {
-        /// Its name.
+        /// The field name.
         field: &'static str,
-        /// What it must be.
+        /// What was expected.
         what: &'static str,
-        /// What it is.
+        /// The value found.
         found: String,
     },
-    /// A function that no object has, or not this one.
+    /// The model does not support the function.
     #[error("the model `{model}` has no function `{function}`; it has {}", functions(*model))]
     NoSuchFunction {
-        /// The model asked for.
+        /// The requested model.
         model: ModelName,
-        /// What was called.
+        /// The function name.
         function: String,
     },
-    /// A completion that completes nothing.
+    /// A completion has no matching invocation.
     #[error(
         "process {process} completes a call that it never began; every ok, fail and info needs an invoke before it"
     )]
@@ -76,7 +76,7 @@ pub enum Fault {
         /// The process.
         process: i64,
     },
-    /// A call begun while another is in flight.
+    /// A process invoked a call while its previous call was in flight.
     #[error(
         "process {process} calls again while its call of line {line} is in flight; give every concurrent call its own process"
     )]
@@ -91,22 +91,22 @@ pub enum Fault {
     AnotherCall {
         /// The process.
         process: i64,
-        /// What it completes.
+        /// The call that completed.
         completed: String,
-        /// What it had begun.
+        /// The call that was invoked.
         invoked: String,
-        /// The line of that.
+        /// The line of the invocation.
         line: u32,
     },
-    /// Some events have the key in the value, some have not.
+    /// The first event's value is a `[key value]` tuple, but this one is not.
     #[error(
         "the value must be `[key value]`, as in the first event; found {found} (`--keys none` reads values as they are)"
     )]
     NotATuple {
-        /// What it is.
+        /// The value found.
         found: String,
     },
-    /// Events that happened in another order than they are written, and cannot be sorted.
+    /// The events are not in time order and cannot be sorted.
     #[error(
         "this call ended, by its time, before the one of line {line} began, which stands before it: the file was put together \
          from several. Give every event its `time`, or sort them"
@@ -115,33 +115,33 @@ pub enum Fault {
         /// The line of the other call.
         line: u32,
     },
-    /// A drain of which nobody knows what it took.
+    /// A queue drain has an unknown outcome.
     #[error("the outcome of this drain is unknown, so any element may be gone: leave the calls from here on out")]
     UnknownDrain,
-    /// An initial value that the model does not have.
+    /// The model does not accept an initial value.
     #[error("the model `{model}` begins {begins}, and has no other initial value")]
     NoInitialValue {
         /// The model.
         model: &'static str,
-        /// How it begins.
+        /// A description of its fixed initial state.
         begins: &'static str,
     },
-    /// An operation of another tool that has no meaning here.
+    /// An operation from another tool is not supported.
     #[error("`{field}` of an operation must be {what}; found {found}")]
     UnknownOperation {
-        /// Where.
+        /// The field name.
         field: &'static str,
-        /// What it must be.
+        /// What was expected.
         what: &'static str,
-        /// What it is.
+        /// The value found.
         found: String,
     },
-    /// More than can be numbered.
+    /// The history exceeds a count limit.
     #[error("more than {most} {what}: split the history by key")]
     TooMany {
-        /// The most.
+        /// The limit.
         most: u64,
-        /// Of what.
+        /// What is counted.
         what: &'static str,
     },
 }

@@ -1,9 +1,9 @@
-//! Any fields of an object in JSON, beside those that every event has: `node` and `error` of the laboratory's own histories, and all
-//! that the operations of Porcupine consist of.
+//! Access to JSON fields beyond the standard event fields, such as `node` and `error` in simulator histories and the
+//! fields of Porcupine operations.
 
 use super::{Dialect, Event, Form, FormKind, items, string};
 
-/// The fields of a map, by name, whatever their case.
+/// The fields of a map, looked up by case-insensitive name.
 pub(crate) struct Fields<'t> {
     pub(crate) text: &'t [u8],
     forms: Vec<Form>,
@@ -52,7 +52,7 @@ impl<'t> Fields<'t> {
         }
     }
 
-    /// The text of a string or number; empty where there is none.
+    /// The text of a string or number field; empty if the field is missing.
     pub(crate) fn string(&self, name: &str) -> String {
         let form = self.get(&[name]);
         match form.kind {

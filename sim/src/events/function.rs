@@ -1,4 +1,4 @@
-//! What can be called, and on what.
+//! The object models and the functions that each supports.
 //!
 //! ```text
 //!   register   read write delete            set       read add remove          lock      acquire release
@@ -7,18 +7,18 @@
 
 use std::fmt;
 
-/// The objects whose histories can be judged.
+/// The object types whose histories can be checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ModelName {
     /// One value: read, write, delete.
     Register,
     /// A register with compare-and-set.
     CasRegister,
-    /// A text: read, write, append, delete.
+    /// A string: read, write, append, delete.
     Kv,
-    /// Elements: add, remove, read them all.
+    /// A set: add, remove, read all elements.
     Set,
-    /// A sum: add to it, read it.
+    /// A counter: add, read.
     Counter,
     /// First in, first out: enqueue, dequeue.
     Queue,
@@ -27,11 +27,11 @@ pub enum ModelName {
 }
 
 impl ModelName {
-    /// All of them, in the order of the help.
+    /// All models, in the order shown in the help.
     pub const ALL: [Self; 7] =
         [Self::Register, Self::CasRegister, Self::Kv, Self::Set, Self::Counter, Self::Queue, Self::Lock];
 
-    /// As the command line spells it.
+    /// The name used on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Register => "register",
@@ -44,7 +44,7 @@ impl ModelName {
         }
     }
 
-    /// What can be called on it.
+    /// The functions that the model supports.
     pub const fn functions(self) -> &'static [Function] {
         use Function::{Acquire, Add, Append, Cas, Delete, Dequeue, Enqueue, Read, Release, Remove, Write};
         match self {
@@ -65,36 +65,36 @@ impl fmt::Display for ModelName {
     }
 }
 
-/// What was called.
+/// The function of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Function {
-    /// Returns what the object holds. Also spelled `get`, `r`.
+    /// Returns the object's value. Aliases: `get`, `r`.
     Read,
-    /// Gives it a value. Also `put`, `set`, `w`.
+    /// Sets the value. Aliases: `put`, `set`, `w`.
     Write,
-    /// Makes it absent.
+    /// Deletes the value.
     Delete,
-    /// Gives it a value if it holds another: `[old new]`.
+    /// Compare-and-set: `[old new]` sets the value to `new` if it is `old`.
     Cas,
-    /// Adds a text at the end.
+    /// Appends a string.
     Append,
-    /// Puts an element into a set, or an amount on a counter. Also `increment`, `inc`; `decrement` and `dec` take away.
+    /// Adds an element to a set, or an amount to a counter. Aliases: `increment`, `inc`; `decrement` and `dec` subtract.
     Add,
-    /// Takes an element out of a set.
+    /// Removes an element from a set.
     Remove,
-    /// Also `push`.
+    /// Appends a value to a queue. Alias: `push`.
     Enqueue,
-    /// Also `pop`. Returns nil when the queue is empty.
+    /// Removes the head of a queue, or returns nil if it is empty. Alias: `pop`.
     Dequeue,
-    /// Also `lock`.
+    /// Acquires a lock. Alias: `lock`.
     Acquire,
-    /// Also `unlock`.
+    /// Releases a lock. Alias: `unlock`.
     Release,
 }
 
 impl Function {
-    /// As this tool writes it.
+    /// The canonical name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Read => "read",
@@ -111,7 +111,7 @@ impl Function {
         }
     }
 
-    /// Whether its completion brings the value, and not its invocation.
+    /// Whether the value is in the completion rather than the invocation.
     pub(crate) const fn returns(self) -> bool {
         matches!(self, Self::Read | Self::Dequeue)
     }

@@ -1,12 +1,12 @@
-//! One event a line: Jepsen's `history.txt`, and the lines that it logs.
+//! Parses formats with one event per line: Jepsen's `history.txt` and its log output.
 //!
 //! ```text
 //!   0  :invoke  :write  5
-//!   0  :info    :write  5  :timed-out               process, type, function, value, and perhaps an error; tabs between them
-//!   INFO  jepsen.util - 4  :ok  :read  nil          whatever stands before the process is passed over
+//!   0  :info    :write  5  :timed-out               process, type, function, value and an optional error, separated by tabs
+//!   INFO  jepsen.util - 4  :ok  :read  nil          any text before the process is skipped
 //! ```
 //!
-//! A line without a type is no event: a log tells of many other things.
+//! Lines without an event type are ignored, because logs contain many other messages.
 
 use memchr::{memchr, memmem};
 
@@ -14,19 +14,19 @@ use super::event::{End, Scanned};
 use super::scan::{Scanner, Stop};
 use super::{Dialect, Event, Form, Phase, Who};
 
-/// Where the type of an event begins in a line, if it has one.
+/// The offset of the event type in a line, if it has one.
 pub(super) fn phase(line: &[u8]) -> Option<usize> {
     let is_blank = |byte: Option<&u8>| byte.is_none_or(u8::is_ascii_whitespace);
     let begins = |word: &[u8]| {
         memmem::find_iter(line, word)
             .find(|&at| at > 0 && is_blank(line.get(at - 1)) && is_blank(line.get(at + word.len())))
     };
-    // A map that has the type in it is no line of this kind.
+    // A line that holds an EDN map is not in this format, even if it contains a type.
     let is_map = matches!(line.trim_ascii_start().first(), Some(b'{' | b'[' | b'(' | b'#'));
     [&b":invoke"[..], b":ok", b":fail", b":info"].into_iter().filter_map(begins).min().filter(|_| !is_map)
 }
 
-/// Scans a block of lines. What follows the last line end is left for the next.
+/// Scans a block of lines. Text after the last newline is left for the next block.
 pub(super) fn scan(text: &[u8], mut events: Vec<Event>) -> Scanned {
     let (mut at, mut line) = (0, 0);
     let mut end = End::Complete;
@@ -42,7 +42,7 @@ pub(super) fn scan(text: &[u8], mut events: Vec<Event>) -> Scanned {
                     end = End::Bad { at, fault: *fault };
                     break;
                 }
-                // A value that goes on in the next line is none that a client gave.
+                // A value that continues on the next line does not come from a client.
                 Err(Stop::Incomplete) => {}
             }
         }
@@ -52,7 +52,7 @@ pub(super) fn scan(text: &[u8], mut events: Vec<Event>) -> Scanned {
     Scanned { events, opened: 0, closed: 0, end }
 }
 
-/// The event of a line that ends with the text, and has its type at `phase`.
+/// Parses the line that starts at `begins` and ends with `text`. Its type is at offset `phase`.
 fn event(text: &[u8], begins: usize, phase: usize) -> Result<Event, Stop> {
     let before = text[begins..phase].trim_ascii_end();
     let last = before.iter().rposition(|byte| byte.is_ascii_whitespace()).map_or(0, |at| at + 1);
@@ -69,7 +69,7 @@ fn event(text: &[u8], begins: usize, phase: usize) -> Result<Event, Stop> {
     let value = scanner.form();
     event.value = match (value, event.phase) {
         (Ok(value), _) => value,
-        // The words of an error need not be EDN.
+        // An error message need not be valid EDN.
         (Err(_), Phase::Fail | Phase::Info) => Form::MISSING,
         (Err(Stop::Incomplete), _) => Form::MISSING,
         (Err(stop), _) => return Err(stop),

@@ -1,17 +1,17 @@
-//! The one reader of histories: text of any notation becomes events, which each kind of history joins in its own way.
+//! The shared parser for history files. It turns every supported format into events, which a `Sink` assembles into a history.
 //!
 //! ```text
 //!   {:process 9, :type :invoke, :f :append, :key "0", :value "x"}      EDN of Jepsen, Knossos and Elle: map by map, or one list
 //!   {"type":"ok","process":"client-3","f":"write","value":17}          JSON lines, or one array
 //!   9   :invoke   :append   ["0" "x"]                                  Jepsen's history.txt and its log lines
 //!   {"ClientId":0,"Input":{...},"Call":0,"Output":{...},"Return":10}   operations of Porcupine and of etcd's tests
-//!        │ read      the file in blocks, on all cores
-//!        │ event     text ─▶ forms ─▶ events: places in the text, no copies
+//!        │ read      reads the file in blocks, on all cores
+//!        │ event     text ─▶ forms ─▶ events, as offsets into the text without copying
 //!        ▼
 //!   Sink       journal (calls of one object) · history::transactions · history::json_lines
 //! ```
 //!
-//! Values are compared by their meaning, not by their spelling: `spelling` gives equal texts to equal values.
+//! Values are compared semantically: `spelling` gives equal values the same canonical text.
 
 mod event;
 mod fault;
@@ -30,11 +30,11 @@ pub(crate) use read::{Failure, Sink, read, read_file};
 pub(crate) use scan::{items, only_form, pair};
 pub(crate) use spelling::{hash, number, show, spell, string};
 
-/// What kind of form a text was: `"5"`, `:5` and `5` are different values.
+/// The type of a textual value: `"5"`, `:5` and `5` are different values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum WordKind {
-    /// Between quotation marks.
+    /// A quoted string.
     String,
     /// A number that is not a small integer.
     Number,
@@ -44,28 +44,28 @@ pub(crate) enum WordKind {
     Compound,
 }
 
-/// How a history is written.
+/// The format of a history file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Dialect {
     Edn,
     Json,
-    /// One event a line, its values in EDN.
+    /// One event per line, with values in EDN.
     Lines,
 }
 
-/// What kind of form stands somewhere.
+/// The type of a form (a parsed EDN or JSON value).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FormKind {
-    /// There is none.
+    /// No form is present.
     Missing,
     Nil,
-    /// A whole number below 2^31, kept in `begin`.
+    /// A non-negative integer below 2^31, stored in `begin`.
     Small,
-    /// A text, from `begin` to `end`, with its hash.
+    /// The text from `begin` to `end`, with its hash.
     Word(WordKind),
     /// A string with escapes, from `begin` to `end`, quotation marks included.
     Escaped,
-    /// A number that can be spelled in several ways, such as `1.50`.
+    /// A number with several possible spellings, such as `1.50`.
     Decimal,
     /// A vector, list or set, brackets included.
     Sequence,
@@ -73,7 +73,7 @@ pub(crate) enum FormKind {
     Map,
 }
 
-/// A form: what it is and where.
+/// A parsed value: its type and its location in the text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Form {
     pub(crate) kind: FormKind,
@@ -92,7 +92,7 @@ impl Form {
         }
     }
 
-    /// Whether no value stands here.
+    /// Whether the form is missing or nil.
     pub(crate) const fn is_nothing(&self) -> bool {
         matches!(self.kind, FormKind::Missing | FormKind::Nil)
     }
@@ -110,7 +110,7 @@ pub(crate) enum Who {
     },
 }
 
-/// What an event says of a call.
+/// The type of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {
     Missing,
@@ -118,29 +118,29 @@ pub(crate) enum Phase {
     Ok,
     Fail,
     Info,
-    /// The whole call, as Porcupine keeps it.
+    /// Invocation and completion in one record, as in Porcupine.
     Whole,
 }
 
-/// The unit in which a time was written. All are kept in nanoseconds.
+/// The unit in which a time was written. Times are stored in nanoseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unit {
-    /// As Jepsen's `:time`.
+    /// Jepsen's `:time`.
     Nanoseconds,
-    /// The field `time_micros` of this tool's own files: a clock that all processes share.
+    /// The `time_micros` field of Stormglass histories, from a clock that all processes share.
     Microseconds,
-    /// With a fraction, as Python's `time.time()`; or a date.
+    /// Fractional seconds, as from Python's `time.time()`, or a date.
     Seconds,
 }
 
 /// One event of a history.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Event {
-    /// Where it begins.
+    /// The start offset.
     pub(crate) at: u32,
-    /// Where it ends.
+    /// The end offset.
     pub(crate) end: u32,
-    /// Lines before it, in the same block.
+    /// The number of lines before it in its block.
     pub(crate) line: u32,
     pub(crate) who: Who,
     pub(crate) phase: Phase,
@@ -171,7 +171,7 @@ impl Event {
         time: None,
     };
 
-    /// Whether it tells of the nemesis, or of anything else that is no call of a client.
+    /// Whether the event's process is Jepsen's nemesis.
     pub(crate) fn is_of_nemesis(&self, text: &[u8]) -> bool {
         matches!(self.who, Who::Named { begin, end } if &text[begin as usize..end as usize] == b"nemesis")
     }

@@ -1,14 +1,14 @@
-//! A file becomes events: blocks of it are scanned on all cores, and given to the sink in their order on one.
+//! Reads a history file: scans blocks on all cores, and passes their events to the sink in order on one thread.
 //!
 //! ```text
-//!   file ──▶ block │ block │ block │ ...      cut where a line begins with `{` or `#`
+//!   file ──▶ block │ block │ block │ ...      split where a line begins with `{` or `#`
 //!              │       │       │              scanned by any free thread
-//!              └───────┴───────┴──▶ Sink      in order: if a block did not end where an event does, the cut was wrong,
-//!                                             and the file is read again from its beginning, by one thread, uncut
+//!              └───────┴───────┴──▶ Sink      in order; if a split falls inside an event, the file is
+//!                                             read again from the start on one thread
 //! ```
 //!
-//! Memory is bounded by a few blocks beside what the sink keeps. One event may be as long as `EVENT_BYTES_MAX`, since a read
-//! may return a large set. Whatever is refused is told with line and column.
+//! Memory use is a few blocks plus whatever the sink keeps. An event may be up to `EVENT_BYTES_MAX` long, since a read
+//! may return a large set. Errors are reported with line and column.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -23,23 +23,23 @@ use memchr::{memchr_iter, memrchr};
 use super::event::{End, Scanned, scan};
 use super::{Dialect, Event, Fault, lines};
 
-/// What is scanned at a time.
+/// The size of a block.
 const BLOCK_BYTES: usize = 1 << 20;
-/// No event is longer.
+/// The maximum size of an event.
 const EVENT_BYTES_MAX: usize = 64 << 20;
-/// Enough to see how the file is written.
+/// The length of the prefix used to detect the format.
 const HEAD_BYTES: usize = 64 << 10;
 const MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// What events are joined into.
+/// Assembles events into a history.
 pub(crate) trait Sink {
-    /// Why it refuses an event, or the file.
+    /// The error type for a rejected event or file.
     type Fault: From<Fault>;
 
-    /// Whether a file without events is a history.
+    /// Whether a file without events is valid.
     const MAY_BE_EMPTY: bool = false;
 
-    /// Takes the next event of the file. It stands in this block of text, and in this line of the file.
+    /// Consumes the next event. Its offsets refer to `text`, and `line` is its line in the file.
     fn event(&mut self, text: &[u8], event: &Event, line: u32) -> Result<(), Self::Fault>;
 }
 
@@ -48,7 +48,7 @@ pub(crate) trait Sink {
 pub(crate) enum Failure<F> {
     /// The file could not be read.
     Io(io::Error),
-    /// Something in it must be corrected: at this line and byte of the line, both counted from 1.
+    /// The content is invalid at this line and byte column, both 1-based.
     At { line: u64, column: u64, fault: F },
 }
 
@@ -58,7 +58,7 @@ impl<F> From<io::Error> for Failure<F> {
     }
 }
 
-/// Reads a file with so many threads. Gives the sink and the bytes read.
+/// Reads a file with `jobs` threads. Returns the sink and the number of bytes read.
 pub(crate) fn read_file<S: Sink>(
     path: &Path,
     jobs: usize,
@@ -82,7 +82,7 @@ pub(crate) fn read_file<S: Sink>(
     }
 }
 
-/// Reads whatever can be read only once.
+/// Reads from a stream that cannot seek.
 pub(crate) fn read<S: Sink>(
     mut input: impl Read,
     sink: impl FnOnce(Dialect) -> S,
@@ -100,11 +100,11 @@ fn at_the_beginning<F: From<Fault>>(fault: Fault) -> Failure<F> {
     Failure::At { line: 1, column: 1, fault: fault.into() }
 }
 
-/// By the first map: its keys are strings, or they are not; or there is none, and lines say what happened.
+/// Detects the format: `Lines` if the first line is a log event, JSON if the first map key is a string, otherwise EDN.
 fn dialect(head: &[u8]) -> Result<Dialect, Fault> {
     let is_utf_16 = match head {
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => true,
-        // Without a mark, every second byte of plain text is 0.
+        // Without a byte order mark, every second byte of ASCII text in UTF-16 is 0.
         [a, b, c, d, ..] => {
             matches!([a, b, c, d].map(|byte| *byte == 0), [true, false, true, false] | [false, true, false, true])
         }
@@ -134,7 +134,7 @@ struct Place {
 }
 
 impl Place {
-    /// The place of the byte `at` of a text that begins here.
+    /// The position after `text`, which starts at this position.
     fn after(self, text: &[u8]) -> Self {
         match memrchr(b'\n', text) {
             Some(last) => Self {
@@ -150,7 +150,7 @@ impl Place {
     }
 }
 
-/// What both ways of reading do with a block.
+/// Block processing shared by the sequential and parallel readers.
 struct Assembly<S> {
     sink: S,
     place: Place,
@@ -165,7 +165,7 @@ impl<S: Sink> Assembly<S> {
         Self { sink, place: Place::default(), opened: 0, closed: 0, events: 0, bytes: 0 }
     }
 
-    /// Hands over the events of a block, of which `used` bytes were scanned.
+    /// Passes a block's events to the sink. `used` is the number of bytes scanned.
     fn take(&mut self, text: &[u8], scanned: &mut Scanned, used: usize) -> Result<(), Failure<S::Fault>> {
         for event in &scanned.events {
             let line = u32::try_from(self.place.lines + u64::from(event.line) + 1).unwrap_or(u32::MAX);
@@ -190,7 +190,7 @@ impl<S: Sink> Assembly<S> {
         Ok(())
     }
 
-    /// Takes the last block, which ends with a line end that the file has not.
+    /// Finishes after the last block, to which the reader appended a newline.
     fn finish(mut self, text: &[u8], used: usize) -> Result<(S, u64), Failure<S::Fault>> {
         if used < text.len() || self.opened != self.closed {
             return Err(self.place.fault(Fault::Truncated));
@@ -203,7 +203,7 @@ impl<S: Sink> Assembly<S> {
     }
 }
 
-/// Reads block after block; what a block leaves over begins the next.
+/// Reads blocks on one thread, carrying an incomplete event over to the next block.
 fn sequential<S: Sink>(
     mut input: impl Read,
     dialect: Dialect,
@@ -233,12 +233,12 @@ fn sequential<S: Sink>(
         if text.len() > EVENT_BYTES_MAX {
             return Err(assembly.place.fault(Fault::TooLong { most_bytes: EVENT_BYTES_MAX }));
         }
-        // An event that did not fit is not scanned again before there is twice as much of it.
+        // Rescan an oversized event only after doubling the buffer.
         wanted = BLOCK_BYTES.max(text.len());
     }
 }
 
-/// Where blocks are cut from the file.
+/// Splits the file into blocks.
 struct Source {
     file: File,
     dialect: Dialect,
@@ -253,7 +253,7 @@ struct Block {
     is_last: bool,
 }
 
-/// What came of a block.
+/// A worker thread's result for one block.
 enum Cut {
     Scanned { block: Block, scanned: Scanned },
     NoBlock(NoBlock),
@@ -261,7 +261,7 @@ enum Cut {
 
 /// Why there is no next block.
 enum NoBlock {
-    /// No place to cut was found.
+    /// No split point was found.
     Nowhere,
     Failed(io::Error),
 }
@@ -298,7 +298,7 @@ impl Source {
     }
 }
 
-/// The last place where a line begins like an event.
+/// The start of the last line that looks like the start of an event.
 fn cut(text: &[u8], dialect: Dialect) -> Option<usize> {
     if dialect == Dialect::Lines {
         return memrchr(b'\n', text).map(|at| at + 1);
@@ -313,14 +313,14 @@ fn cut(text: &[u8], dialect: Dialect) -> Option<usize> {
     None
 }
 
-/// Memory of blocks that were joined, to be used again.
+/// Buffers of processed blocks, for reuse.
 type Spare = Mutex<Vec<(Vec<u8>, Vec<Event>)>>;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// `None` when the file cannot be cut.
+/// Returns `None` if the file cannot be split into blocks.
 fn parallel<S: Sink>(
     file: File,
     jobs: usize,
@@ -343,7 +343,7 @@ fn parallel<S: Sink>(
                         Ok(Some(block)) => Cut::Scanned { scanned: scan(&block.text, dialect, events), block },
                         Err(none) => Cut::NoBlock(none),
                     };
-                    // The reader has given up when nobody receives.
+                    // The receiver is gone if the reader has stopped.
                     if sender.send(cut).is_err() {
                         return;
                     }
@@ -355,7 +355,7 @@ fn parallel<S: Sink>(
     })
 }
 
-/// Hands over the blocks in their order.
+/// Passes the blocks to the sink in file order.
 fn in_order<S: Sink>(
     receiver: Receiver<Cut>,
     mut assembly: Assembly<S>,
@@ -386,6 +386,6 @@ fn in_order<S: Sink>(
             lock(spare).push((block.text, scanned.events));
         }
     }
-    // Every thread has ended without a last block: one of them has panicked, and the scope says so.
+    // All workers ended without a last block, so one panicked. The thread scope propagates the panic.
     Ok(None)
 }

@@ -1,26 +1,26 @@
-//! Text becomes forms: the part of EDN and JSON that histories are written in.
+//! A scanner for the subset of EDN and JSON used in histories. It produces forms (parsed values).
 //!
 //! ```text
 //!   :write "x" 17 1.5 nil \newline ##Inf    [1 [2 nil]]  #{1 2}  {:a 1}  #tag form  #_ left-out  ; comment
-//!   "write" 17 1.5e3 null true NaN          [1,[2,null]]         {"a":1}            commas and colons are blanks
+//!   "write" 17 1.5e3 null true NaN          [1,[2,null]]         {"a":1}            commas and colons are whitespace
 //! ```
 //!
-//! A form holds places in the text and a hash, no copies. What reaches the end of the text is incomplete: the rest of it is in
-//! the next block. JSON is read leniently: commas and colons may be missing.
+//! A form holds offsets into the text and a hash; nothing is copied. A form that reaches the end of the text is incomplete and continues in
+//! the next block. JSON is parsed leniently: commas and colons may be missing.
 
 use memchr::memchr2;
 
 use super::spelling::hash;
 use super::{Dialect, Fault, Form, FormKind, WordKind};
 
-/// Brackets within brackets, at most.
+/// The maximum nesting depth.
 const DEPTH_MAX: usize = 64;
 
 /// Why a scan stopped.
 pub(super) enum Stop {
     /// The text ended.
     Incomplete,
-    /// At this place. What is wrong is large, and hardly ever there.
+    /// An error at this offset. The fault is boxed because it is large and rare.
     Bad(usize, Box<Fault>),
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn items(text: &[u8], sequence: Form, dialect: Dialect) -> Vec<Form> 
     Items::of(text, sequence, dialect).collect()
 }
 
-/// The forms of a sequence that has two.
+/// The two forms of a sequence; `None` unless it has exactly two.
 pub(crate) fn pair(text: &[u8], sequence: Form, dialect: Dialect) -> Option<[Form; 2]> {
     if sequence.kind != FormKind::Sequence {
         return None;
@@ -47,7 +47,7 @@ pub(crate) fn pair(text: &[u8], sequence: Form, dialect: Dialect) -> Option<[For
     items.next().is_none().then_some(both)
 }
 
-/// What stands between the brackets of a sequence or map; nothing for what has none.
+/// Iterates over the forms in a sequence or map. Empty for any other form.
 struct Items<'t> {
     scanner: Scanner<'t>,
     last: usize,
@@ -60,7 +60,7 @@ impl<'t> Items<'t> {
         }
         let (begin, last) = (collection.begin as usize, collection.end as usize - 1);
         let opening = if text[begin] == b'#' { 2 } else { 1 };
-        // The closing bracket stays, as the end of the last item.
+        // Keep the closing bracket, which terminates the last item.
         Self { scanner: Scanner::new(&text[..=last], begin + opening, dialect), last }
     }
 }
@@ -74,7 +74,7 @@ impl Iterator for Items<'_> {
     }
 }
 
-/// The form that is all of a text, which gets a line end behind it.
+/// Parses `text` as exactly one form. Appends a newline to `text`.
 pub(crate) fn only_form(text: &mut Vec<u8>, dialect: Dialect) -> Option<Form> {
     text.push(b'\n');
     let mut scanner = Scanner::new(text, 0, dialect);
@@ -84,18 +84,18 @@ pub(crate) fn only_form(text: &mut Vec<u8>, dialect: Dialect) -> Option<Form> {
     (scanner.at == text.len()).then_some(form)
 }
 
-/// `Incomplete` when the form reaches the end of the text, which is then not the whole of it.
+/// A cursor over a block of text. Its methods return `Incomplete` if a form reaches the end of the block.
 pub(super) struct Scanner<'t> {
     pub(super) text: &'t [u8],
     pub(super) at: usize,
     depth: usize,
     pub(super) dialect: Dialect,
     ends: &'static [bool; 256],
-    /// Whether what was scanned since this was cleared may be more than one line.
+    /// Whether the text scanned since this flag was cleared may span several lines.
     pub(super) may_have_lines: bool,
 }
 
-/// By byte, whether it ends a word: blanks, quotation marks and brackets; in JSON colons as well.
+/// A lookup table of the bytes that end a token: whitespace, quotes and brackets, plus colons in JSON.
 const fn ends_a_token(bytes: &[u8]) -> [bool; 256] {
     let mut ends = [false; 256];
     let mut at = 0;
@@ -125,7 +125,7 @@ impl<'t> Scanner<'t> {
         Err(Stop::bad(self.at, fault))
     }
 
-    /// Skips blanks, comments and discarded forms; stops at the end of the text as well.
+    /// Skips whitespace, comments and discarded forms, up to the end of the text.
     pub(super) fn skip_blanks(&mut self) -> Scan<()> {
         while let Some(&byte) = self.text.get(self.at) {
             match byte {
@@ -135,7 +135,7 @@ impl<'t> Scanner<'t> {
                     self.at += 1;
                 }
                 b':' if self.dialect == Dialect::Json => self.at += 1,
-                // JSON has no comments, but people write them as in their scripts.
+                // JSON has no comments, but accept `#` comments because users write them.
                 b';' | b'#' if (byte == b';') == (self.dialect == Dialect::Edn) => {
                     let rest = &self.text[self.at..];
                     self.at += memchr::memchr(b'\n', rest).ok_or(Stop::Incomplete)?;
@@ -153,7 +153,7 @@ impl<'t> Scanner<'t> {
         Ok(())
     }
 
-    /// `#_` and the form behind it.
+    /// Skips `#_` and the form after it.
     fn discard(&mut self) -> Scan<()> {
         self.enter()?;
         self.at += 2;
@@ -171,7 +171,7 @@ impl<'t> Scanner<'t> {
         Ok(())
     }
 
-    /// Everything up to a blank or bracket.
+    /// Scans up to the next delimiter.
     pub(super) fn token(&mut self) -> Scan<&'t [u8]> {
         let from = self.at;
         let length = self.text[from..].iter().position(|&byte| self.ends_token(byte)).ok_or(Stop::Incomplete)?;
@@ -183,7 +183,7 @@ impl<'t> Scanner<'t> {
         self.ends[byte as usize]
     }
 
-    /// A string; its form has no quotation marks unless there are escapes in it.
+    /// Scans a string. The form excludes the quotes unless the string contains escapes.
     pub(super) fn string(&mut self) -> Scan<Form> {
         let begin = self.at + 1;
         let (mut at, mut escaped) = (begin, false);
@@ -270,7 +270,7 @@ impl<'t> Scanner<'t> {
         }
     }
 
-    /// Nearly every number: at most nine digits, of which the first is 0 only where it stands alone. With its length.
+    /// Fast path for an integer of at most nine digits without leading zeros. Returns its value and length.
     fn small(&self) -> Option<(u32, usize)> {
         let text = &self.text[self.at..];
         let (mut number, mut length) = (0, 0);

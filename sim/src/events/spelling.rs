@@ -1,10 +1,10 @@
-//! One spelling for each value, so that equal values have equal texts however a client wrote them.
+//! Canonical text for values, so that equal values compare equal however a client formatted them.
 //!
 //! ```text
-//!   {:a 1, :b 2}   {:b 2, :a 1}      one map: entries have no order, and neither have the elements of a set
-//!   [1 2]          (1 2)             one sequence
-//!   1   1N   +1                      one number; in JSON 1.0 and 1e0 as well, where there is no other kind of number
-//!   "1"            1                 two values: a text is not the number that it spells
+//!   {:a 1, :b 2}   {:b 2, :a 1}      the same map: map entries and set elements are unordered
+//!   [1 2]          (1 2)             the same sequence
+//!   1   1N   +1                      the same number; also 1.0 and 1e0 in JSON, which has a single number type
+//!   "1"            1                 different values: a string never equals a number
 //! ```
 
 use std::borrow::Cow;
@@ -14,12 +14,12 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Dialect, Form, FormKind, WordKind, items};
 
-/// The hash of a text; 32 bits of it find its slot in a table.
+/// A 32-bit hash of a text, for hash table lookups.
 pub(crate) fn hash(kind: WordKind, text: &[u8]) -> u32 {
     xxh3_64_with_seed(text, kind as u64) as u32
 }
 
-/// Appends the spelling of a form. Strings stand between quotation marks.
+/// Appends the canonical text of a form. Strings are quoted.
 pub(crate) fn spell(text: &[u8], form: &Form, dialect: Dialect, into: &mut Vec<u8>) {
     match form.kind {
         FormKind::Missing | FormKind::Nil => {
@@ -47,7 +47,7 @@ pub(crate) fn spell(text: &[u8], form: &Form, dialect: Dialect, into: &mut Vec<u
     }
 }
 
-/// The spellings of forms, so many of them together.
+/// The canonical text of each group of `together` forms.
 fn each(text: &[u8], forms: &[Form], together: usize, dialect: Dialect) -> Vec<Vec<u8>> {
     let spelled = forms.chunks(together).map(|group| {
         let mut into = Vec::new();
@@ -84,7 +84,7 @@ fn quote(string: &[u8], into: &mut Vec<u8>) {
     into.push(b'"');
 }
 
-/// The one spelling of a number.
+/// The canonical text of a number.
 pub(crate) fn number(token: &[u8], dialect: Dialect) -> String {
     let token = String::from_utf8_lossy(token);
     let digits = token.trim_start_matches('+').trim_end_matches('N');
@@ -102,7 +102,7 @@ pub(crate) fn number(token: &[u8], dialect: Dialect) -> String {
     }
 }
 
-/// The bytes of a string.
+/// The unescaped bytes of a string.
 pub(crate) fn string<'t>(text: &'t [u8], form: &Form) -> Cow<'t, [u8]> {
     let written = form.text(text);
     if form.kind != FormKind::Escaped {
@@ -133,7 +133,7 @@ pub(crate) fn string<'t>(text: &'t [u8], form: &Form) -> Cow<'t, [u8]> {
     string.into()
 }
 
-/// The character behind `\u`, perhaps of two halves, and the length of its text.
+/// Decodes the text after `\u`, which may be a surrogate pair. Returns the character and the number of bytes consumed.
 fn character(text: &[u8]) -> (char, usize) {
     let unit = |at: usize| {
         let digits = text.get(at..at + 4).and_then(|digits| std::str::from_utf8(digits).ok());
@@ -148,7 +148,7 @@ fn character(text: &[u8]) -> (char, usize) {
     }
 }
 
-/// Nanoseconds of a time in seconds with a fraction, or of a date as RFC 3339 has it.
+/// Parses fractional seconds or an RFC 3339 date into nanoseconds.
 pub(super) fn seconds(text: &str) -> Option<u64> {
     if let Some((whole, fraction)) = text.split_once('.')
         && let Ok(whole) = whole.parse::<u64>()
@@ -165,7 +165,7 @@ pub(super) fn seconds(text: &str) -> Option<u64> {
     u64::try_from(date.duration_since(UNIX_EPOCH).ok()?.as_nanos()).ok()
 }
 
-/// A form for a person, cut where it is long.
+/// Formats a form for an error message, truncating it if it is long.
 pub(crate) fn show(text: &[u8], form: &Form) -> String {
     match form.kind {
         FormKind::Missing => "nothing".to_string(),

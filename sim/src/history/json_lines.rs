@@ -1,4 +1,4 @@
-//! Histories on disk: one JSON object a line, two lines an operation, in the shape of Jepsen's events.
+//! The history file format: JSON lines modelled on Jepsen's events, with two lines per operation.
 //!
 //! ```text
 //!   {"type":"invoke","process":3,"f":"write","key":"k1","value":"v17","time_micros":120,"node":"n1","consistency":"quorum"}
@@ -7,13 +7,13 @@
 //!   {"type":"info","process":4,"f":"read","key":"k1","value":null,"time_micros":950,...,"error":"deadline passed"}
 //! ```
 //!
-//! `type` is `invoke`, then `ok`, `fail` (it did not happen) or `info` (nobody knows); an invocation without a second line
-//! never completed. `value` is what a write writes or a read returned, and null for an absent key. A completion is joined
-//! to its invocation by `process`, and must repeat `f` and `key`. Fields that are not listed here are ignored, so that
-//! other tools may add their own; `node` and `consistency` may be missing.
+//! `type` is `invoke`, then `ok`, `fail` (not applied) or `info` (outcome unknown). An invocation without a second line
+//! never completed. `value` is the value written or read, and null for an absent key. A completion is matched
+//! to its invocation by `process`, and must repeat `f` and `key`. Unknown fields are ignored, so
+//! other tools may add their own. `node` and `consistency` are optional.
 //!
-//! The reader refuses what the checks could not judge, with the line's number: see [`LineFault`]. Histories of other tools are
-//! read by `journal`.
+//! The reader rejects histories that the checkers cannot handle, and reports the line: see [`LineFault`]. `journal` reads
+//! histories from other tools.
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
@@ -37,7 +37,7 @@ pub enum HistoryReadError {
         /// The cause.
         source: io::Error,
     },
-    /// A line that must be corrected.
+    /// A line is invalid.
     #[error("line {line}: {fault}")]
     Line {
         /// The line, counted from 1.
@@ -69,7 +69,7 @@ pub enum LineFault {
         /// The same as completed.
         completed: String,
     },
-    /// The history could not have happened, or not be judged.
+    /// The history is impossible or cannot be checked.
     #[error(transparent)]
     Impossible(#[from] HistoryFault),
 }
@@ -99,8 +99,8 @@ struct Event<'a> {
     error: Option<Cow<'a, str>>,
 }
 
-/// Writes a history, its events in the order of their times (at equal times completions first, so that a session's next
-/// operation follows its last).
+/// Writes a history's events in time order. At equal times completions come first, so that a session's next
+/// operation follows its previous one.
 pub fn write_json_lines(history: &History, output: &mut impl Write) -> io::Result<()> {
     let mut completions = BinaryHeap::new();
     for operation in &history.operations {
@@ -170,7 +170,7 @@ impl From<Fault> for LineFault {
     }
 }
 
-/// Joins events to operations.
+/// Assembles events into operations.
 struct Reader {
     recorder: Recorder,
 }

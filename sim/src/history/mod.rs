@@ -1,4 +1,4 @@
-//! What the clients saw: every operation, when it began, when it ended, and how.
+//! Operation histories as observed by clients: each operation's invocation time, completion time and outcome.
 //!
 //! ```text
 //!   session 3   ──[ write k1 v17 ]──────[ read k1 = v17 ]───[ delete k1 ···········    (never completed: unknown)
@@ -6,12 +6,12 @@
 //!                       ▲ invoked      ▲ completed             true virtual time, microseconds ─▶
 //! ```
 //!
-//! A history is all that the checks know of a run, so everything they may conclude has to be in it: true time (never a
-//! node's clock), values that are unique (so that a read names the write it saw), and outcomes that tell *failed* (it did
-//! not happen, and never will) from *unknown* (it may have happened, and may still). This follows Jepsen's histories of
-//! `:invoke`, `:ok`, `:fail` and `:info`; [`read_json_lines`] and [`write_json_lines`] keep that shape on disk.
+//! The checkers draw their conclusions from the history, so it records three things precisely: true time (never a
+//! node's clock), unique values (so that a read identifies the write it saw), and outcomes that distinguish *failed* (not applied, and
+//! never will be) from *unknown* (may have been applied, or may still be). This follows Jepsen's histories of
+//! `:invoke`, `:ok`, `:fail` and `:info`, and so does the file format of [`read_json_lines`] and [`write_json_lines`].
 //!
-//! A history judges nothing; that is `check`.
+//! The checkers themselves are in `check`.
 
 mod json_lines;
 mod recorder;
@@ -30,15 +30,15 @@ use serde::{Deserialize, Serialize};
 /// The reason given for an operation that had not completed when the history ended.
 pub const NEVER_COMPLETED: &str = "never completed";
 
-/// What an operation asked for.
+/// The type of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum OperationKind {
     /// Returns the key's value, or that it is absent.
     Read,
-    /// Gives the key a value.
+    /// Sets the key's value.
     Write,
-    /// Makes the key absent.
+    /// Deletes the key.
     Delete,
 }
 
@@ -46,7 +46,7 @@ impl OperationKind {
     /// Every kind, in the order of reports.
     pub const ALL: [Self; 3] = [Self::Read, Self::Write, Self::Delete];
 
-    /// As scenarios and histories write it.
+    /// The name used in scenarios and history files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Read => "read",
@@ -62,7 +62,7 @@ impl fmt::Display for OperationKind {
     }
 }
 
-/// How an operation ended, as its client knows it.
+/// The outcome of an operation, as observed by its client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
     /// Acknowledged.
@@ -70,14 +70,14 @@ pub enum Outcome {
         /// What a read returned; `None` when the key was absent, and for writes and deletes.
         value: Option<String>,
     },
-    /// Refused: it was not applied and never will be.
+    /// Failed: it was not applied and never will be.
     Fail {
-        /// Why, in the words of the error.
+        /// The error message.
         reason: String,
     },
     /// It may have been applied, and may still be.
     Unknown {
-        /// Why, in the words of the error.
+        /// The error message.
         reason: String,
     },
 }
@@ -94,22 +94,22 @@ impl Outcome {
     }
 }
 
-/// One client operation: its invocation and its completion, joined.
+/// One client operation, with its invocation and completion.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Operation {
     /// Its position in the history, by invocation.
     pub id: u32,
-    /// The session that asked (a Jepsen process): one operation in flight at a time.
+    /// The client session (a Jepsen process), which has at most one operation in flight.
     pub session: u32,
-    /// The node that was asked.
+    /// The node that received the request.
     pub coordinator: String,
     /// The key.
     pub key: String,
-    /// What was asked for.
+    /// The type of operation.
     pub kind: OperationKind,
     /// The value that a write writes, unique in its history; `None` for reads and deletes.
     pub written: Option<String>,
-    /// The level that was asked for, as the scenario spells it.
+    /// The requested consistency level, as written in the scenario.
     pub consistency: String,
     /// True time of the invocation, in microseconds since the run began.
     pub invoked_micros: u64,

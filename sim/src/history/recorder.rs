@@ -1,44 +1,44 @@
-//! Writes a history down while it happens, and refuses one that could not have happened.
+//! Records a history during a run and validates that it is well-formed.
 //!
 //! ```text
 //!   invoke(session 3, write k1 v17, at 120) ──▶ OperationId(0) ──▶ complete(OperationId(0), at 340, Ok)
 //! ```
 //!
-//! The rules are what the checks stand on: a session has one operation in flight, its time never goes back, no value is
-//! written twice, a write has a value and nothing else has. The reader of histories on disk applies the same rules through
-//! `try_invoke` and `try_complete`; to a workload, breaking one is a bug, and `invoke` and `complete` panic.
+//! The checkers rely on these rules: a session has at most one operation in flight, its time never decreases, no value is
+//! written twice, and only writes carry a value. The file reader enforces them through `try_invoke` and `try_complete`.
+//! A workload that breaks one has a bug, so `invoke` and `complete` panic.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{History, NEVER_COMPLETED, Operation, OperationKind, Outcome};
 
-/// A recorded operation, until the recorder finishes.
+/// Identifies a recorded operation. Valid until the recorder finishes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct OperationId(pub u32);
 
-/// What a client asks for.
+/// A client request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invocation {
-    /// The session that asks.
+    /// The client session.
     pub session: u32,
-    /// The node it asks.
+    /// The node that receives the request.
     pub coordinator: String,
     /// The key.
     pub key: String,
-    /// What it asks for.
+    /// The type of operation.
     pub kind: OperationKind,
     /// The value to write; `None` for reads and deletes.
     pub written: Option<String>,
-    /// The level it asks for.
+    /// The requested consistency level.
     pub consistency: String,
     /// True time, in microseconds since the run began.
     pub invoked_micros: u64,
 }
 
-/// A history that could not have happened, or that the checks could not judge.
+/// Why a history is impossible or cannot be checked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HistoryFault {
-    /// A session asked again before its operation had completed.
+    /// A session invoked an operation while its previous one was in flight.
     #[error(
         "process {session} already has operation {in_flight} in flight; give every concurrent operation its own process"
     )]
@@ -48,7 +48,7 @@ pub enum HistoryFault {
         /// Its operation in flight, by order of invocation.
         in_flight: u32,
     },
-    /// A session's time went back.
+    /// A session's time went backwards.
     #[error("process {session} is at {micros} microseconds after it was at {before_micros}; write true time")]
     TimeWentBack {
         /// The session.
@@ -70,13 +70,13 @@ pub enum HistoryFault {
     /// A read or delete with a value to write.
     #[error("a {kind} writes no value")]
     ValueNotWritten {
-        /// What was asked for.
+        /// The type of operation.
         kind: OperationKind,
     },
-    /// A write or delete that returned a value, as only reads do.
+    /// A write or delete returned a value; only reads may.
     #[error("a {kind} returns no value")]
     ValueNotRead {
-        /// What was asked for.
+        /// The type of operation.
         kind: OperationKind,
     },
     /// A completion of an operation that is not in flight.
@@ -110,7 +110,7 @@ impl Recorder {
         Self::default()
     }
 
-    /// An empty recorder with room for so many operations: a history that grows is copied again and again.
+    /// An empty recorder with capacity for `operations`, which avoids copying the history as it grows.
     pub fn with_room_for(operations: usize) -> Self {
         Self { operations: Vec::with_capacity(operations), ..Self::default() }
     }
@@ -118,7 +118,7 @@ impl Recorder {
     /// Records that an operation began.
     ///
     /// # Panics
-    /// When the invocation breaks a rule of [`HistoryFault`]: a bug of the workload.
+    /// If the invocation breaks a rule of [`HistoryFault`], which is a bug in the workload.
     pub fn invoke(&mut self, invocation: Invocation) -> OperationId {
         self.try_invoke(invocation).unwrap_or_else(|fault| panic!("a workload broke the rules of histories: {fault}"))
     }
@@ -126,14 +126,14 @@ impl Recorder {
     /// Records that an operation ended.
     ///
     /// # Panics
-    /// When the completion breaks a rule of [`HistoryFault`]: a bug of the workload.
+    /// If the completion breaks a rule of [`HistoryFault`], which is a bug in the workload.
     pub fn complete(&mut self, id: OperationId, micros: u64, outcome: Outcome) {
         if let Err(fault) = self.try_complete(id, micros, outcome) {
             panic!("a workload broke the rules of histories: {fault}");
         }
     }
 
-    /// Records that an operation began, or says which rule forbids it; nothing is recorded then.
+    /// Records an invocation. On error, nothing is recorded.
     pub fn try_invoke(&mut self, invocation: Invocation) -> Result<OperationId, HistoryFault> {
         let Invocation { session, coordinator, key, kind, written, consistency, invoked_micros } = invocation;
         let known = self.sessions.get(&session).copied().unwrap_or(Session { at_micros: 0, in_flight: None });
@@ -173,7 +173,7 @@ impl Recorder {
         Ok(OperationId(id))
     }
 
-    /// Records that an operation ended, or says which rule forbids it; nothing is recorded then.
+    /// Records a completion. On error, nothing is recorded.
     pub fn try_complete(&mut self, id: OperationId, micros: u64, outcome: Outcome) -> Result<(), HistoryFault> {
         let not_in_flight = HistoryFault::NotInFlight { operation: id.0 };
         let Some(operation) = self.operations.get_mut(id.0 as usize) else { return Err(not_in_flight) };
@@ -207,15 +207,15 @@ impl Recorder {
     /// The operation as recorded so far.
     ///
     /// # Panics
-    /// When the recorder did not give out `id`.
+    /// If `id` did not come from this recorder.
     pub fn operation(&self, id: OperationId) -> &Operation {
         &self.operations[id.0 as usize]
     }
 
-    /// The history. What is in flight never completed. Where invocations were not recorded in the order of their times
-    /// (only sessions recorded apart from each other do that), they are put in order and numbered again.
+    /// Returns the history. Operations still in flight count as never completed. If invocations were recorded out of time order,
+    /// which happens only when sessions are recorded separately, they are sorted and renumbered.
     pub fn finish(mut self) -> History {
-        // A sort makes room for a second history before it looks whether there is anything to do.
+        // A stable sort allocates its buffer even if the input is already sorted.
         if !self.operations.is_sorted_by_key(|operation| operation.invoked_micros) {
             self.operations.sort_by_key(|operation| operation.invoked_micros);
         }

@@ -1,12 +1,12 @@
-//! Histories that are linearizable by construction: what the checks are measured on, and what tests spoil.
+//! Generates histories that are linearizable by construction, for benchmarking the checkers and for tests that inject anomalies.
 //!
 //! ```text
-//!   client 0   ──[ invoked ··· ● effect ··· completed ]──[ ... ]──▶     effects are applied to one map in the order
-//!   client 1   ────[ invoked · ● effect ······· completed ]───────▶     of their times; reads return what they meet
+//!   client 0   ──[ invoked ··· ● effect ··· completed ]──[ ... ]──▶     effects are applied to one map in time order;
+//!   client 1   ────[ invoked · ● effect ······· completed ]───────▶     reads return the current value
 //! ```
 //!
-//! Every operation takes effect at one drawn moment between its invocation and its completion. One with unknown outcome
-//! takes effect within ten times its duration, or never; its client goes on under a new session, as in a workload.
+//! Every operation takes effect at a random moment between its invocation and its completion. One with an unknown outcome
+//! takes effect within ten times its duration, or never. Its client then continues in a new session, as in a workload.
 
 use std::collections::BTreeMap;
 
@@ -14,22 +14,22 @@ use engine::world::Rng;
 
 use super::{History, Operation, OperationKind, Outcome};
 
-/// What to draw.
+/// Parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
 pub struct Specimen {
     /// The seed; the same specimen gives the same history.
     pub seed: u64,
-    /// Operations in all.
+    /// The total number of operations.
     pub operations: u32,
     /// Clients, each with one operation in flight.
     pub clients: u32,
-    /// Keys, each as likely as the next.
+    /// The number of keys, chosen uniformly.
     pub keys: u32,
-    /// Reads in a hundred operations.
+    /// The percentage of reads.
     pub reads_percent: u64,
-    /// Deletes in a hundred operations; the rest are writes.
+    /// The percentage of deletes; the rest are writes.
     pub deletes_percent: u64,
-    /// Operations in a hundred whose outcome is unknown.
+    /// The percentage of operations with an unknown outcome.
     pub unknowns_percent: u64,
 }
 
@@ -39,7 +39,7 @@ impl Specimen {
         Self { seed: 1, operations, clients, keys, reads_percent: 50, deletes_percent: 5, unknowns_percent: 0 }
     }
 
-    /// Draws the history.
+    /// Generates the history.
     ///
     /// # Panics
     /// When there are no clients or no keys.
@@ -103,7 +103,7 @@ impl Specimen {
     }
 }
 
-/// Applies the effects in the order of their times, and lets the reads return what they meet.
+/// Applies the effects in time order and fills in the results of reads.
 fn take_effect(drawn: &mut [(Operation, Option<u64>)]) {
     let mut effects: Vec<(u64, usize)> =
         drawn.iter().enumerate().filter_map(|(index, (_, effect))| effect.map(|micros| (micros, index))).collect();

@@ -1,18 +1,18 @@
-//! What clients saw of transactions: several reads and writes that shall happen together, and how each ended.
+//! Transactional histories as observed by clients: each transaction's reads, writes and outcome.
 //!
 //! ```text
 //!   T1   ──[ append k1 7, read k2 = [3 4], commit ]───────────     committed
-//!   T2   ─────[ read k1 = [], append k2 5, commit ]───             aborted: it did not happen, and never will
-//!   T3   ──────────[ append k1 8, commit ··················        unknown: it may have happened, and may still
-//!          ▲ invoked                          ▲ completed          places among all events, one after the other ─▶
+//!   T2   ─────[ read k1 = [], append k2 5, commit ]───             aborted: not applied, and never will be
+//!   T3   ──────────[ append k1 8, commit ··················        unknown: may have been applied, or may still be
+//!          ▲ invoked                          ▲ completed          event indexes ─▶
 //! ```
 //!
-//! Two kinds of object, as in Elle (Kingsbury & Alvaro, VLDB 2020): a *list* to which values are appended, and which reads
-//! return whole; and a *register* that writes overwrite. In both, no value is written to a key twice, so that a read names
-//! the write that it saw. Keys and values are numbers here; [`TransactionHistory::key_name`] gives back what they stand for.
+//! There are two object types, as in Elle (Kingsbury & Alvaro, VLDB 2020): an append-only *list* that is read
+//! whole, and a read-write *register*. No value is written to a key twice, so a read identifies the write that it saw.
+//! Keys and values are interned as integers; [`TransactionHistory::key_name`] returns the original text.
 //!
-//! Order in time is the order of the events themselves, as Jepsen writes them down: what completes before another begins
-//! stands before it. `read` joins the events of any notation, `write` writes JSON lines.
+//! Real-time order is the order of the events, as in Jepsen: a transaction precedes another if its completion comes before the
+//! other's invocation. `read` parses any supported format, and `write` writes JSON lines.
 
 mod names;
 mod read;
@@ -31,18 +31,18 @@ pub(crate) use read::ANONYMOUS;
 pub use read::{EdnFault, ReadFault, TransactionReadError, read_transactions, read_transactions_file};
 pub use write::write_transactions;
 
-/// What kind of object the keys name.
+/// The type of object stored under each key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TransactionModel {
-    /// A list that grows by one value at its end; reads return all of it.
+    /// An append-only list; reads return all of it.
     ListAppend,
     /// A register that holds the value written last.
     RwRegister,
 }
 
 impl TransactionModel {
-    /// As Jepsen and the command line spell it.
+    /// The name used by Jepsen and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::ListAppend => "list-append",
@@ -51,15 +51,15 @@ impl TransactionModel {
     }
 }
 
-/// How a transaction ended, as its client knows it.
+/// The outcome of a transaction, as observed by its client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TransactionOutcome {
     /// Its commit was acknowledged.
     Committed,
-    /// It was refused, or given up before its commit was asked for.
+    /// It was rejected, or abandoned before the client requested a commit.
     Aborted,
-    /// Its commit was asked for, and nobody knows what became of it.
+    /// The client requested a commit but did not learn the result.
     Unknown,
 }
 
@@ -71,14 +71,14 @@ pub enum MicroOperation {
     Append {
         /// The key.
         key: u32,
-        /// The value, which nothing else appends to this key.
+        /// The value, unique for this key.
         value: u32,
     },
-    /// Gives a register a value.
+    /// Sets a register's value.
     Write {
         /// The key.
         key: u32,
-        /// The value, which nothing else writes to this key.
+        /// The value, unique for this key.
         value: u32,
     },
     /// A read of a list: its values are `first..end` of the history's elements.
@@ -94,15 +94,15 @@ pub enum MicroOperation {
     ReadValue {
         /// The key.
         key: u32,
-        /// What it held.
+        /// The value read.
         value: u32,
     },
-    /// A read of what nobody had written: an empty list, or a register without a value.
+    /// A read of an empty list or an unwritten register.
     ReadNothing {
         /// The key.
         key: u32,
     },
-    /// A read of which nobody knows what it returned.
+    /// A read with an unknown result.
     ReadUnknown {
         /// The key.
         key: u32,
@@ -131,7 +131,7 @@ impl MicroOperation {
     }
 }
 
-/// A read or write as it is handed to [`TransactionHistory::push`].
+/// A read or write, as passed to [`TransactionHistory::push`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     /// Appends a value to a key.
@@ -142,9 +142,9 @@ pub enum Step {
     ReadList(u32, Vec<u32>),
     /// Read a value.
     ReadValue(u32, u32),
-    /// Read a key that held nothing.
+    /// Read an empty key.
     ReadNothing(u32),
-    /// Read a key; what it held is not known.
+    /// Read a key, with an unknown result.
     ReadUnknown(u32),
 }
 
@@ -155,17 +155,17 @@ pub struct Transaction {
     pub process: u64,
     /// How it ended.
     pub outcome: TransactionOutcome,
-    /// The place of its invocation among all events.
+    /// The event index of its invocation.
     pub invoked: u64,
-    /// The place of its completion; `None` when it never completed, or nobody knows how.
+    /// The event index of its completion; `None` if its outcome is unknown.
     pub completed: Option<u64>,
-    /// The line of its invocation in the file that it was read from; 0 when it was read from none.
+    /// The line of its invocation in the source file; 0 if it did not come from a file.
     pub line: u32,
     first: u32,
     end: u32,
 }
 
-/// A history whose transactions could not be judged.
+/// Why a transactional history cannot be checked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransactionFault {
     /// Lists and registers in one history.
@@ -191,7 +191,7 @@ pub enum TransactionFault {
         /// The line of the transaction that wrote it before.
         other_line: u32,
     },
-    /// More than the checks can number.
+    /// The number of operations or list elements exceeds `u32::MAX`.
     #[error("the history has more than {} operations or values read", u32::MAX)]
     TooLarge,
 }
@@ -232,32 +232,32 @@ impl TransactionHistory {
         self.names.keys.len()
     }
 
-    /// How a key is spelled.
+    /// The original text of a key.
     pub fn key_name(&self, key: u32) -> &str {
         self.names.keys.name(key)
     }
 
-    /// How a value is spelled.
+    /// The original text of a value.
     pub fn value_name(&self, value: u32) -> &str {
         self.names.values.name(value)
     }
 
-    /// The number of a key, by its spelling.
+    /// Interns a key and returns its id.
     pub fn key(&mut self, name: &str) -> u32 {
         self.names.keys.number(name)
     }
 
-    /// The number of a value, by its spelling.
+    /// Interns a value and returns its id.
     pub fn value(&mut self, name: &str) -> u32 {
         self.names.values.number(name)
     }
 
-    /// The model of its operations; `None` while nothing told.
+    /// The model of its operations; `None` until an operation determines it.
     pub fn model(&self) -> Option<TransactionModel> {
         self.model
     }
 
-    /// Adds a transaction with the places of its two events.
+    /// Adds a transaction. `events` holds the event indexes of its invocation and completion.
     ///
     /// # Errors
     ///
@@ -309,8 +309,8 @@ impl TransactionHistory {
         }
     }
 
-    /// Gives the events of the transactions, in the order in which these were added, new places: by the times at which each
-    /// began and ended. What meets at one time overlaps.
+    /// Reassigns event indexes by timestamp. `times` holds each transaction's start and end, in insertion order. Transactions that
+    /// touch at one instant overlap.
     fn order_by(&mut self, times: &[(u64, u64)]) {
         let mut events: Vec<(u64, bool, usize)> = Vec::with_capacity(2 * times.len());
         for (number, (transaction, &(begun, ended))) in self.transactions.iter().zip(times).enumerate() {
@@ -333,7 +333,7 @@ impl TransactionHistory {
     ///
     /// # Errors
     ///
-    /// `WrittenTwice`, with the line of the second of both transactions.
+    /// `WrittenTwice`, with the line of the later transaction.
     pub fn finish(mut self) -> Result<Self, (u32, TransactionFault)> {
         self.transactions.sort_by_key(|transaction| transaction.invoked);
         let mut written: Vec<(u32, u32, u32)> = Vec::new();

@@ -1,11 +1,10 @@
-//! Names as numbers: each spelling of a key or a value gets the next number when it is met first.
+//! Interns keys and values: each distinct string gets the next id when it is first seen.
 //!
 //! ```text
-//!   "k1" ─▶ 0    "k2" ─▶ 1    "k1" ─▶ 0          all spellings lie behind one another in one string
+//!   "k1" ─▶ 0    "k2" ─▶ 1    "k1" ─▶ 0          all strings are concatenated in one buffer
 //! ```
 //!
-//! The table that finds a spelling again has a fixed hash and is never walked, so that the numbers are the same in every
-//! run.
+//! The lookup table uses a fixed hash and is never iterated, so the ids are deterministic.
 
 use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64;
@@ -17,7 +16,7 @@ pub(super) struct Names {
     pub(super) values: Spellings,
 }
 
-/// Spellings by number, and numbers by spelling.
+/// A two-way map between strings and ids.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Spellings {
     text: String,
@@ -26,9 +25,8 @@ pub(super) struct Spellings {
 }
 
 impl Spellings {
-    /// How many there are.
     pub(super) fn len(&self) -> u32 {
-        // Every spelling was given a number of 32 bits when it was added.
+        // `number` checks that every id fits in 32 bits.
         self.ends.len() as u32
     }
 

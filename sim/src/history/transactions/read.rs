@@ -1,4 +1,4 @@
-//! Histories of transactions, of any notation that `events` reads.
+//! Reads transactional histories in any format that `events` supports.
 //!
 //! ```text
 //!   {:type :invoke, :f :txn, :value [[:append 1 2] [:r 3 nil]],   :process 0, :time 1, :index 0}
@@ -7,12 +7,12 @@
 //!   {"type":"invoke","f":"txn","value":[["w",1,2],["r",3,null]],"process":0}
 //! ```
 //!
-//! `:type` is `:invoke`, then `:ok`, `:fail` (it did not happen) or `:info` (nobody knows); an invocation without a second
-//! event is unknown too. A completion is joined to its invocation by `:process`, and must repeat its functions, keys and
-//! written values. Before the first invocation, a completion is a transaction by itself, which began at an unknown time.
-//! `:f` is ignored. In a history without `:process`, each transaction is its own session, and a completion is joined to
+//! `:type` is `:invoke`, then `:ok`, `:fail` (not applied) or `:info` (outcome unknown). An invocation without a completion
+//! is also unknown. A completion is matched to its invocation by `:process`, and must repeat its functions, keys and
+//! written values. Before the first invocation, a completion is a whole transaction with an unknown start time.
+//! `:f` is ignored. In a history without `:process`, each transaction is its own session, and a completion is matched to
 //! the one pending invocation with the same operations.
-//! What the checks could not judge is refused, with its line.
+//! A history that cannot be checked is rejected with the offending line.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead};
@@ -37,7 +37,7 @@ pub struct TransactionReadError {
 /// What is wrong with a line.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadFault {
-    /// The text is none of a history, or ends too early.
+    /// The text is malformed or truncated.
     #[error(transparent)]
     Edn(#[from] EdnFault),
     /// It is not JSON.
@@ -46,13 +46,13 @@ pub enum ReadFault {
     /// The file could not be read.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// A line without an end.
+    /// A line is too long.
     #[error("a line without an end: this is no history")]
     TooLong,
-    /// Something else than a map or an object.
+    /// The event is not a map or an object.
     #[error("not an event: a map of `type`, `f`, `value` and `process` is wanted")]
     NotAnEvent,
-    /// A field that is not there, or not what it should be.
+    /// A field is missing or invalid.
     #[error("`{field}` {wanted}")]
     Field {
         /// The field.
@@ -60,15 +60,15 @@ pub enum ReadFault {
         /// What it should be.
         wanted: &'static str,
     },
-    /// A read or write that is none.
+    /// A read or write is malformed.
     #[error("operation {place} of the transaction {wanted}")]
     Operation {
-        /// Its place in the transaction, from 1.
+        /// Its 1-based position in the transaction.
         place: usize,
         /// What it should be.
         wanted: &'static str,
     },
-    /// A second invocation of a process.
+    /// A process invoked a transaction while its previous one was in flight.
     #[error(
         "process {process} begins a transaction while the one of line {line} is under way; give every concurrent transaction \
          its own process"
@@ -93,10 +93,10 @@ pub enum ReadFault {
         /// The line of the invocation.
         line: u32,
     },
-    /// The history could not be judged.
+    /// The history cannot be checked.
     #[error(transparent)]
     Impossible(#[from] TransactionFault),
-    /// What is wrong with an event of any history.
+    /// An error from the shared event parser.
     #[error(transparent)]
     Event(Fault),
 }
@@ -110,19 +110,19 @@ pub enum EdnFault {
     /// It ends within a form.
     #[error("the history ends in the middle of an event; it is truncated: cut it off before that event")]
     Truncated,
-    /// A character where nothing begins like that.
+    /// An unexpected character.
     #[error("`{}` does not belong here", char::from(*.0).escape_default())]
     Unexpected(u8),
     /// A map with a key and no value.
     #[error("a map has a key without a value")]
     OddMap,
-    /// Something longer than anything in a history.
+    /// An event exceeds the size limit.
     #[error("an event without an end: this is no history")]
     TooLong,
-    /// More levels than anything in a history.
+    /// Brackets are nested too deeply.
     #[error("brackets within brackets without an end: this is no history")]
     TooDeep,
-    /// Bytes that are no text.
+    /// A name is not valid UTF-8.
     #[error("a name is not UTF-8")]
     NotText,
 }
@@ -147,20 +147,20 @@ impl From<Failure<ReadFault>> for TransactionReadError {
     }
 }
 
-/// Reads a history, in whichever notation it is.
+/// Reads a history, detecting its format.
 ///
 /// # Errors
 ///
-/// The first thing that is wrong with it.
+/// The first I/O or parse error.
 pub fn read_transactions(input: impl BufRead) -> Result<TransactionHistory, TransactionReadError> {
     events::read(input, Joiner::new)?.0.finish()
 }
 
-/// Reads a file, scanning it with so many threads.
+/// Reads a history file, scanning it with `jobs` threads.
 ///
 /// # Errors
 ///
-/// The first thing that is wrong with it.
+/// The first I/O or parse error.
 pub fn read_transactions_file(path: &Path, jobs: usize) -> Result<TransactionHistory, TransactionReadError> {
     events::read_file(path, jobs, Joiner::new)?.0.finish()
 }
@@ -173,12 +173,12 @@ struct Begun {
     steps: Vec<Step>,
 }
 
-/// Processes without a number get one from here on.
+/// The first id assigned to processes that have a name instead of a number.
 const NAMELESS: u64 = 1 << 32;
-/// Transactions without a process get one each from here on.
+/// The first process id assigned to transactions that have no process.
 pub(crate) const ANONYMOUS: u64 = 2 * NAMELESS;
 
-/// Joins events into transactions.
+/// Assembles events into transactions.
 struct Joiner {
     history: TransactionHistory,
     dialect: Dialect,
@@ -186,7 +186,7 @@ struct Joiner {
     clients: BTreeMap<Vec<u8>, u64>,
     /// Pending invocations without a process, by the key and written value of each operation.
     anonymous: BTreeMap<Vec<(u32, Option<u32>)>, u64>,
-    /// The processes that called, numbered.
+    /// A dense index for each process seen.
     processes: BTreeMap<u64, u32>,
     events: u64,
     has_invocations: bool,
@@ -211,7 +211,7 @@ impl Joiner {
         }
     }
 
-    /// The process of an event; `None` for what is no client.
+    /// The process of an event; `None` if it is not a client event.
     fn process(&mut self, text: &[u8], event: &Event) -> Result<Option<u64>, ReadFault> {
         match event.who {
             Who::Process(process) => {
@@ -281,7 +281,7 @@ impl Joiner {
             None if self.has_invocations => return Err(ReadFault::CompletionWithoutInvocation { process }),
             None => Begun { line, place: 0, time: None, steps: self.steps(text, event, is_committed)? },
         };
-        // What did not commit may say nothing of what it read.
+        // The completion of an uncommitted transaction may omit its operations.
         let steps = match is_committed || event.value.kind == FormKind::Sequence {
             true => self.steps(text, event, is_committed)?,
             false => begun.steps.clone(),
@@ -311,8 +311,7 @@ impl Joiner {
         Ok(())
     }
 
-    /// The reads and writes of an event. A read without a value found nothing when the transaction has committed, and is
-    /// not known otherwise.
+    /// The reads and writes of an event. A nil read result means empty if the transaction committed, and unknown otherwise.
     fn steps(&mut self, text: &[u8], event: &Event, is_committed: bool) -> Result<Vec<Step>, ReadFault> {
         if event.value.kind != FormKind::Sequence {
             let wanted = "is a list of operations, like [[:append 1 2] [:r 3 nil]]";
@@ -357,7 +356,7 @@ impl Joiner {
         Ok(self.history.value(&name))
     }
 
-    /// How a scalar is spelled, a string between quotation marks; `None` for what has parts.
+    /// The canonical text of a scalar, with strings quoted; `None` for a collection.
     fn name(&self, text: &[u8], form: &Form) -> Option<String> {
         match form.kind {
             FormKind::Sequence | FormKind::Map | FormKind::Missing => None,
@@ -412,7 +411,7 @@ impl Sink for Joiner {
     }
 }
 
-/// Whether an operation was completed that was begun.
+/// Whether a completed operation matches the invoked one.
 fn is_same((completed, begun): (&Step, &Step)) -> bool {
     let read = |step: &Step| match step {
         Step::ReadList(key, _) | Step::ReadValue(key, _) | Step::ReadNothing(key) | Step::ReadUnknown(key) => {

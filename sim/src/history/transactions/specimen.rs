@@ -1,40 +1,40 @@
-//! Histories of transactions that are strictly serializable by construction: what the checks are measured on, and what
-//! tests spoil.
+//! Generates transactional histories that are strictly serializable by construction, for benchmarking the checkers and for
+//! tests that inject anomalies.
 //!
 //! ```text
-//!   client 0   ──[ invoked ··· ● effect ··· completed ]──[ ... ]──▶     effects are applied one after the other, in the
-//!   client 1   ────[ invoked · ● effect ······· completed ]───────▶     order of their times; reads return what they meet
+//!   client 0   ──[ invoked ··· ● effect ··· completed ]──[ ... ]──▶     effects are applied serially in time order;
+//!   client 1   ────[ invoked · ● effect ······· completed ]───────▶     reads return the current value
 //! ```
 //!
-//! A key is written so many times, then another takes its place: a list that is read often must not grow for ever.
+//! A key is retired and replaced after a fixed number of writes, which bounds the length of lists.
 
 use engine::world::Rng;
 
 use super::{Step, TransactionHistory, TransactionModel, TransactionOutcome};
 
-/// What to draw.
+/// Parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
 pub struct TransactionSpecimen {
     /// The seed; the same specimen gives the same history.
     pub seed: u64,
     /// The kind of objects.
     pub model: TransactionModel,
-    /// Transactions in all.
+    /// The total number of transactions.
     pub transactions: u32,
-    /// Clients, each with one transaction under way.
+    /// Clients, each with one transaction in flight.
     pub clients: u32,
     /// Keys in use at a time.
     pub keys: u32,
-    /// Reads and writes of a transaction, at most.
+    /// The maximum number of reads and writes per transaction.
     pub operations: u32,
-    /// Writes to a key, after which another takes its place.
+    /// The number of writes after which a key is replaced.
     pub writes_per_key: u32,
-    /// Transactions in a hundred that abort.
+    /// The percentage of transactions that abort.
     pub aborts_percent: u64,
 }
 
 impl TransactionSpecimen {
-    /// 16 clients, 50 keys at a time, up to 7 operations, 64 writes a key, 5 aborts in a hundred.
+    /// 16 clients, 50 active keys, up to 7 operations, 64 writes per key and 5 % aborts.
     pub fn new(model: TransactionModel, transactions: u32) -> Self {
         Self {
             seed: 1,
@@ -48,7 +48,7 @@ impl TransactionSpecimen {
         }
     }
 
-    /// Draws the history.
+    /// Generates the history.
     ///
     /// # Panics
     ///
@@ -144,7 +144,7 @@ enum Kind {
     Completed,
 }
 
-/// A place where one key after the other is in use.
+/// Holds one active key at a time.
 #[derive(Debug, Clone, Default)]
 struct Slot {
     key: Option<u32>,
@@ -160,7 +160,7 @@ struct Objects {
 }
 
 impl Objects {
-    /// The key that is in use at a place. One that was written so often goes.
+    /// The active key of a slot. Replaces the key once it has been written `writes_most` times.
     fn key(&mut self, place: usize, writes_most: u32, history: &mut TransactionHistory) -> u32 {
         let slot = &mut self.slots[place];
         match slot.key {

@@ -1,11 +1,11 @@
-//! Writes histories of transactions as JSON lines, two lines a transaction, for `read` and for anybody else.
+//! Writes transactional histories as JSON lines, two lines per transaction, for `read` and for other tools.
 //!
 //! ```text
 //!   {"type":"invoke","process":0,"f":"txn","value":[["append",1,2],["r",3,null]],"index":0}
 //!   {"type":"ok","process":0,"f":"txn","value":[["append",1,2],["r",3,[4,5]]],"index":1}
 //! ```
 //!
-//! A transaction that is unknown has its second line last of all: nobody knows when it ended.
+//! Completions of transactions with an unknown outcome come last, because their end time is unknown.
 
 use std::io::{self, Write};
 
@@ -15,7 +15,7 @@ use super::{MicroOperation, Transaction, TransactionHistory, TransactionModel, T
 ///
 /// # Errors
 ///
-/// Those of the output.
+/// Any I/O error from `output`.
 pub fn write_transactions(history: &TransactionHistory, output: &mut impl Write) -> io::Result<()> {
     let mut events: Vec<(u64, bool, usize)> = Vec::with_capacity(history.transactions.len() * 2);
     for (number, transaction) in history.transactions.iter().enumerate() {
@@ -77,14 +77,14 @@ fn write_operations(
     Ok(())
 }
 
-/// A spelling, as JSON: a number, or a string.
+/// Formats a key or value as a JSON number or string.
 struct Json<'a>(&'a str);
 
 impl std::fmt::Display for Json<'_> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match (self.0.parse::<i64>(), serde_json::from_str::<String>(self.0)) {
             (Ok(integer), _) => write!(formatter, "{integer}"),
-            // What was a string in JSON or EDN is one again.
+            // A value that was a string in the input is already quoted.
             (_, Ok(_)) => formatter.write_str(self.0),
             _ => formatter.write_str(&serde_json::to_string(self.0).map_err(|_| std::fmt::Error)?),
         }
