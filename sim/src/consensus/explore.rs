@@ -1,15 +1,14 @@
-//! Every state that a small group can reach: all orders, losses and repetitions of messages, timeouts, crashes at every point, and
-//! a change of members.
+//! Exhaustive model checking of a small Raft group: all message orders, losses and duplicates, timeouts, crashes at every point, and
+//! a membership change.
 //!
 //! ```text
-//!   state = machines, disks, every message ever sent, and what may still happen
-//!   a message may arrive at any time, again, or never: it stays in the state, and nobody has to choose to lose it
-//!   a node may die between two events, or in one: some messages are out then, and nothing is synced
+//!   state = state machines, disks, every message ever sent, and the remaining event budget
+//!   a message stays in the state, so it may arrive at any time, repeatedly or never; loss needs no separate event
+//!   a node may crash between events or during one: in that case some messages are sent but nothing is synced
 //! ```
 //!
-//! Ours and not `stateright`: what is explored is the production machine itself. It is a value that can be cloned, compared and
-//! hashed, so that the search is no more than this file. States with the fewest events come first: what is found wrong is told
-//! with the shortest way to it.
+//! This explores the production state machine directly, without `stateright`. The machine can be cloned, compared and hashed, so the
+//! search fits in this file. The search is breadth-first, so a violation is reported with its shortest trace.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -26,27 +25,27 @@ use xxhash_rust::xxh3::Xxh3;
 use super::group::{Node, Told};
 use super::invariants::History;
 
-/// What may happen in a group, and how often.
+/// The bounds of an exploration: the group size and the maximum number of each event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Scope {
-    /// For people.
+    /// The display name.
     pub name: &'static str,
-    /// Nodes that found the group.
+    /// Nodes in the initial membership.
     pub founders: u16,
-    /// Nodes that nobody knows at first.
+    /// Additional nodes that start outside the group.
     pub others: u16,
-    /// Times that somebody loses its patience.
+    /// Election timeouts.
     pub timeouts: u8,
     /// Proposals.
     pub proposals: u8,
     /// Crashes, each followed by a restart.
     pub crashes: u8,
-    /// Changes of members.
+    /// Membership changes.
     pub changes: u8,
 }
 
 impl Scope {
-    /// Those that take seconds each, the smallest first.
+    /// The built-in scopes, smallest first. Each takes seconds to explore.
     pub const ALL: [Self; 3] = [
         Self { name: "an election and a proposal", ..Self::NOTHING }.with(1, 1, 0, 0),
         Self { name: "a change of one voter of two", founders: 2, others: 1, ..Self::NOTHING }.with(1, 0, 0, 1),
@@ -60,17 +59,17 @@ impl Scope {
     }
 }
 
-/// States that can be next: the place of the node that has changed, and what has happened.
+/// Successor states, each with the index of the node that changed and the event.
 type Successors = Vec<(usize, Event, State)>;
 
-/// What was explored.
+/// Statistics of an exploration.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Explored {
     /// Distinct states.
     pub states: u64,
-    /// Events that led from one to another.
+    /// Transitions.
     pub steps: u64,
-    /// States in which somebody leads.
+    /// States with a leader.
     pub led: u64,
     /// The highest index that was committed.
     pub committed_most: u64,
@@ -112,11 +111,11 @@ fn hash(value: &impl Hash) -> u128 {
     hasher.digest128()
 }
 
-/// Ticks are as rare as can be: the first is one too many.
+/// The shortest possible timeouts, so that a single tick triggers an election.
 const SETTINGS: Settings =
     Settings { election_ticks: 1, heartbeat_ticks: 1, entries_a_message: 2, messages_in_flight: 2, piece_bytes: 1 };
 
-/// What leads from one state to another.
+/// A state transition.
 #[derive(Debug, Clone)]
 enum Event {
     Arrives(Arc<Message>),
@@ -124,7 +123,7 @@ enum Event {
     Proposes(NodeId),
     ChangesMembers(NodeId),
     Crashes(NodeId),
-    /// Before it has synced what this asks for.
+    /// The node handles the inner event but crashes before syncing.
     DiesOf(Box<Event>, NodeId),
 }
 
@@ -146,11 +145,11 @@ impl fmt::Display for Event {
     }
 }
 
-/// What has become of a node, and the messages that it has sent.
+/// A node's state after an event, and the messages that it sent.
 struct Happened {
     node: Known<Node>,
     sent: Vec<(u128, Arc<Message>)>,
-    /// How many of them before its sync.
+    /// The number of messages sent before the sync.
     at_once: usize,
 }
 
@@ -161,7 +160,7 @@ impl Happened {
     }
 }
 
-/// What came of messages, by the node as it was and the message; nothing if nothing did.
+/// Memoized delivery results by (node hash, message hash); `None` if the delivery had no effect.
 type Deliveries = BTreeMap<(u128, u128), Option<Happened>>;
 
 impl State {
@@ -174,15 +173,14 @@ impl State {
         Self { nodes: nodes.collect(), messages: Arc::default(), history: Known::new(History::default()), left: scope }
     }
 
-    /// The same for states that are the same.
     fn hash(&self) -> u128 {
         let nodes: Vec<u128> = self.nodes.iter().map(|node| node.hash).collect();
-        // Hashes of messages are as good as drawn: their sum stands for the set.
+        // Message hashes are effectively random, so their sum is a good hash of the set.
         let messages = self.messages.keys().fold(0_u128, |sum, hash| sum.wrapping_add(*hash));
         hash(&(nodes, messages, self.history.hash, self.left))
     }
 
-    /// What becomes of a node when it is called; nothing if it refuses.
+    /// Applies `call` to a copy of the node and syncs it; `None` if the node rejects the call.
     fn call(&self, place: usize, call: impl FnOnce(&mut Machine) -> Option<Outputs>) -> Option<Happened> {
         let mut node = Node::clone(&self.nodes[place].value);
         let outputs = call(node.machine.as_mut()?)?;
@@ -192,7 +190,7 @@ impl State {
         Some(Happened::new(node, told, at_once))
     }
 
-    /// The state when that has happened; and, while crashes are left, when the node has died of it.
+    /// Adds the state after an event and, if the crash budget allows, the state in which the node crashed before syncing.
     fn after(&self, place: usize, event: Event, happened: &Happened, left: Scope, next: &mut Successors) {
         if left.crashes > 0 && happened.at_once > 0 {
             let left = Scope { crashes: left.crashes - 1, ..left };
@@ -203,7 +201,7 @@ impl State {
         next.push((place, event, Self { left, ..self.with(place, &happened.node, &happened.sent) }));
     }
 
-    /// A node that has crashed and started again. To be away for longer is like hearing nothing.
+    /// The node after a crash and an immediate restart. Longer downtime is equivalent to receiving no messages.
     fn restarted(&self, place: usize) -> Known<Node> {
         let mut node = Node::clone(&self.nodes[place].value);
         node.crash();
@@ -220,7 +218,6 @@ impl State {
         next
     }
 
-    /// Every state that can be next, with the place of the node that has changed.
     fn successors(&self, known: &mut Deliveries) -> Successors {
         let mut next = Vec::new();
         for place in 0..self.nodes.len() {
@@ -233,7 +230,7 @@ impl State {
     fn deliveries(&self, place: usize, known: &mut Deliveries, next: &mut Successors) {
         let node = &self.nodes[place];
         for (hash, message) in self.messages.iter().filter(|(_, message)| message.to == node.id) {
-            // What a message does to a node depends on nothing else.
+            // The result depends only on the node and the message, so it can be memoized.
             let happened = known.entry((node.hash, *hash)).or_insert_with(|| {
                 let happened = self.call(place, |machine| Some(machine.receive(Message::clone(message))))?;
                 (happened.node.hash != node.hash || !happened.sent.is_empty()).then_some(happened)
@@ -244,7 +241,7 @@ impl State {
         }
     }
 
-    /// What a node does by itself, or is asked for.
+    /// Adds the local events of a node: timeouts, proposals, membership changes and crashes.
     fn calls(&self, place: usize, next: &mut Successors) {
         let (node, left) = (&self.nodes[place], self.left);
         let Some(machine) = &node.machine else { return };
@@ -253,7 +250,7 @@ impl State {
                 self.after(place, event, &happened, left, next);
             }
         };
-        // Whoever is the first to wait in vain is the first node: any other gives the same states with other names.
+        // Symmetry reduction: only the first node may time out first. Any other gives the same states up to renaming.
         let is_like_others = self.messages.is_empty() && place > 0;
         if left.timeouts > 0 && !machine.is_leader() && !is_like_others {
             let happened = self.call(place, |machine| Some(machine.tick(&mut Rng::from_seed(0))));
@@ -265,7 +262,7 @@ impl State {
             add(Event::Proposes(node.id), happened, Scope { proposals: left.proposals - 1, ..left });
         }
         if left.changes > 0 && machine.is_leader() {
-            // Away with the first voter, and in with whoever is none.
+            // Remove the first voter and make all other nodes voters.
             let first = machine.status().membership.voters.first().copied();
             let others = self.nodes.iter().map(|node| node.id).filter(|id| Some(*id) != first);
             let happened = self.call(place, |machine| machine.change(Membership::settled(others, [])).ok());
@@ -283,11 +280,11 @@ impl State {
     }
 }
 
-/// Goes to every state within the scope, and holds each against the properties. `progress` hears the number of states now and
-/// then. `Err` says which property was broken, and how.
+/// Visits every state within `scope` and checks the invariants. Calls `progress` periodically with the number of states visited.
+/// `Err` names the violated invariant and gives the trace.
 pub fn explore(scope: Scope, progress: &mut dyn FnMut(u64)) -> Result<Explored, String> {
     let beginning = State::beginning(scope);
-    // Each state with the one before it, and what led from there.
+    // Each visited state, with its predecessor and the event that led to it.
     let mut seen: BTreeMap<u128, Option<(u128, Event)>> = BTreeMap::from([(beginning.hash(), None)]);
     let (mut open, mut known) = (VecDeque::from([(beginning.hash(), beginning)]), Deliveries::new());
     let mut explored = Explored::default();
@@ -316,7 +313,7 @@ pub fn explore(scope: Scope, progress: &mut dyn FnMut(u64)) -> Result<Explored, 
     Ok(explored)
 }
 
-/// The events that lead to a state, and one more.
+/// Formats the trace that leads to `state`, followed by `last`.
 fn way(seen: &BTreeMap<u128, Option<(u128, Event)>>, mut state: u128, last: &Event) -> String {
     let mut events = vec![last.to_string()];
     while let Some(Some((before, event))) = seen.get(&state) {

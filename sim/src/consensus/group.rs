@@ -1,8 +1,8 @@
-//! A group of machines, each with a disk that keeps what was synced, and whatever they have sent each other.
+//! A test node for the Raft state machine, with an in-memory disk that keeps only synced data.
 //!
 //! ```text
-//!   machine ─▶ outputs: messages at once │ what to persist, replies ─▶ waiting ── sync ──▶ disk, then the replies
-//!                                                                       ╰──── crash ────▶ gone
+//!   machine ─▶ outputs: immediate messages │ state to persist, replies ─▶ waiting ── sync ──▶ disk, then the replies
+//!                                                                            ╰──── crash ────▶ lost
 //! ```
 
 use std::collections::VecDeque;
@@ -11,17 +11,17 @@ use bytes::Bytes;
 use cluster::raft::{Machine, Message, Outputs, Persist, ReadReady, Settings, Stored};
 use cluster::world::NodeId;
 
-/// A node: its machine while it lives, and its disk.
+/// A node: its state machine (`None` while crashed) and its disk.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Node {
     pub(super) id: NodeId,
     pub(super) machine: Option<Machine>,
     pub(super) disk: Stored,
-    /// What is not synced yet.
+    /// Outputs waiting for a sync.
     pub(super) waiting: VecDeque<Outputs>,
 }
 
-/// What a node has told the world.
+/// The externally visible effects of a node.
 #[derive(Debug, Default)]
 pub(super) struct Told {
     pub(super) messages: Vec<Message>,
@@ -44,7 +44,7 @@ impl Node {
         Self { id, machine: Some(Machine::new(id, settings, disk.clone())), disk, waiting: VecDeque::new() }
     }
 
-    /// Takes what a call asks for: messages go out, the rest waits for a sync.
+    /// Handles a call's outputs: returns the messages and queues the rest until the next sync.
     pub(super) fn take(&mut self, mut outputs: Outputs) -> Told {
         let messages = std::mem::take(&mut outputs.messages);
         if !outputs.is_empty() {
@@ -53,7 +53,7 @@ impl Node {
         Told { messages, ..Told::default() }
     }
 
-    /// Makes everything durable that waits, and does what waited for it.
+    /// Persists all queued state and releases the outputs that were waiting for it.
     pub(super) fn sync(&mut self) -> Told {
         let mut told = Told::default();
         while let Some(outputs) = self.waiting.pop_front() {
@@ -70,19 +70,19 @@ impl Node {
         told
     }
 
-    /// The process dies: what was not synced is gone.
+    /// Crashes the process, losing unsynced state.
     pub(super) fn crash(&mut self) {
         self.machine = None;
         self.waiting.clear();
     }
 
-    /// It starts again with what is on its disk.
+    /// Restarts the node from its disk.
     pub(super) fn restart(&mut self, settings: Settings) {
         assert!(self.machine.is_none() && self.waiting.is_empty());
         self.machine = Some(Machine::new(self.id, settings, self.disk.clone()));
     }
 
-    /// Replaces the log's beginning.
+    /// Replaces the log up to `index` with a snapshot.
     pub(super) fn compact(&mut self, index: u64, data: Bytes) {
         let machine = self.machine.as_mut().expect("only the living compact");
         self.disk.snapshot = machine.compact(index, data).clone();
@@ -90,7 +90,7 @@ impl Node {
     }
 }
 
-/// Does to a disk what a machine asks for.
+/// Applies a persist request to a disk.
 fn write(disk: &mut Stored, persist: &Persist) {
     disk.hard_state = persist.hard_state;
     if let Some(snapshot) = &persist.snapshot {

@@ -1,4 +1,4 @@
-//! The five properties of the Raft paper (figure 3), held after every event.
+//! The five safety properties of the Raft paper (figure 3), checked after every event.
 //!
 //! | property | what must hold |
 //! |---|---|
@@ -6,25 +6,25 @@
 //! | leader append-only | a leader never replaces or removes an entry of its log |
 //! | log matching | logs that share an entry's index and term are equal up to it |
 //! | leader completeness | what was committed is in the log of every later leader |
-//! | state machine safety | nobody commits another entry at an index |
+//! | state machine safety | no two nodes commit different entries at the same index |
 //!
-//! And one of our own: who has the same log has the same members.
+//! One additional invariant is checked: nodes with the same log have the same membership.
 
 use std::collections::BTreeMap;
 
 use cluster::raft::{Entry, Machine};
 use cluster::world::NodeId;
 
-/// What has happened so far, as far as the properties need it.
+/// The history of leaders and commits that the invariants need.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct History {
     leaders: BTreeMap<u64, NodeId>,
-    /// What was committed, by index, with the lowest term in which a node knew it.
+    /// Committed entries by index, each with the term in which it was first seen committed.
     committed: BTreeMap<u64, (Entry, u64)>,
 }
 
 impl History {
-    /// Holds a group against the properties. `changed` is the machine that has just done something, as it was before.
+    /// Checks all invariants. `changed` is the previous state of the machine that just handled an event.
     pub(super) fn check<'m>(
         &mut self,
         changed: Option<&Machine>,
@@ -109,7 +109,7 @@ fn matching(one: NodeId, first: &Machine, other: NodeId, second: &Machine) -> Re
     Ok(())
 }
 
-/// Members are what the log says. Who was never told of any has none, whatever its log.
+/// The log determines the membership. A node that has not yet learned any membership is exempt.
 fn members(one: NodeId, first: &Machine, other: NodeId, second: &Machine) -> Result<(), String> {
     let ((known, _), (also, _)) = (first.log().membership(), second.log().membership());
     let ends = [first, second].map(|machine| (machine.log().last_index(), machine.log().last_term()));

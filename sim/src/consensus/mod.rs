@@ -1,13 +1,13 @@
-//! The consensus machine, held against what the Raft paper promises.
+//! Checks the Raft state machine against the safety properties of the Raft paper.
 //!
 //! ```text
-//!   group     machines, their disks, what they send          invariants   the paper's five properties, after every event
-//!   walk      long random lives, each by its seed            explore      every state that a small group can reach
-//!   script    scripts/*.txt: commands, and what came of them, to be read like a protocol's trace
+//!   group     test nodes with disks and messages             invariants   the paper's five properties, after every event
+//!   walk      long, seeded, randomized executions            explore      every state that a small group can reach
+//!   script    scripts/*.txt: commands and their expected output, readable as protocol traces
 //! ```
 //!
-//! There is no world in between: the machine has neither clock nor disk nor network, so that whatever these can do is a choice
-//! of whoever calls it, and a life of fifteen hundred events takes milliseconds.
+//! These tests bypass the simulator. The state machine has no clock, disk or network, so the caller controls all their behaviour,
+//! and an execution of 1,500 events takes milliseconds.
 
 mod explore;
 mod group;

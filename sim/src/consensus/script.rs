@@ -1,15 +1,15 @@
-//! Scripts of a group: `scripts/*.txt` hold commands, each with what came of it, to be read like a protocol's trace.
+//! Golden-file tests for Raft: `scripts/*.txt` hold commands and their expected output, readable as protocol traces.
 //!
 //! ```text
-//!   > timeout n1                                  a command; `Stage::command` knows them all
-//!   n1: pre-candidate t0                          what it has changed at once
+//!   > timeout n1                                  a command; see `Stage::command` for the list
+//!   n1: pre-candidate t0                          its immediate effect
 //!   > deliver
-//!   n1 > n2 pre-vote t1, log 0 t0                 a message that arrives
-//!   n2 > n1 pre-voted t1 yes => n1: candidate t1, stores vote n1      and what it has changed there
+//!   n1 > n2 pre-vote t1, log 0 t0                 a delivered message
+//!   n2 > n1 pre-voted t1 yes => n1: candidate t1, stores vote n1      and its effect on the receiver
 //! ```
 //!
-//! `REWRITE=1 cargo test -p sim --lib script` writes what comes of the commands now; the difference is for reviewers. The
-//! properties of `invariants` hold after every line.
+//! `REWRITE=1 cargo test -p sim --lib script` regenerates the expected output; review the diff. The
+//! properties in `invariants` are checked after every line.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -29,9 +29,9 @@ const SETTINGS: Settings =
 struct Stage {
     nodes: BTreeMap<NodeId, Node>,
     wire: Vec<Message>,
-    /// Ways on which everything is lost.
+    /// Directed links that drop all messages.
     cut: BTreeSet<(NodeId, NodeId)>,
-    /// Nodes whose disks wait to be told.
+    /// Nodes whose disks sync only on the `sync` command.
     slow: BTreeSet<NodeId>,
     history: History,
     rng: Rng,
@@ -60,26 +60,26 @@ impl Stage {
         let node =
             |place: usize| -> NodeId { named(place).parse().unwrap_or_else(|error| panic!("`{line}`: {error}")) };
         match *command {
-            // Entries of one message.
+            // The maximum number of entries per message.
             "limit" => self.settings.entries_a_message = named(0).parse().expect("a limit is a number"),
-            // Founders, and behind a bar those who know nobody yet.
+            // The initial members, then `|` and the nodes that start outside the group.
             "group" => self.group(rest),
-            // What is on a disk when the node starts: the terms of its entries.
+            // Restarts a node with a log whose entries have these terms.
             "disk" => {
                 let terms = rest[1..].iter().map(|term| term.parse().expect("a term is a number"));
                 self.start_with(node(0), terms.collect());
             }
-            // Ticks until it does something.
+            // Ticks the node until it produces output.
             "timeout" => {
                 let mut rng = self.rng.fork(line);
                 self.call(node(0), None, move |machine| {
                     let ticks = (0..4 * SETTINGS.election_ticks).map(|_| machine.tick(&mut rng));
-                    // Heartbeats on the way are not what is waited for.
+                    // Stop at the first tick that sends a message or persists state.
                     let role = |outputs: &Outputs| !outputs.messages.is_empty() || outputs.persist.is_some();
                     Ok(ticks.into_iter().find(role).unwrap_or_default())
                 });
             }
-            // A leader hears nobody for the time of an election.
+            // A leader receives no messages for an election timeout.
             "lonely" => {
                 for _ in 0..2 * SETTINGS.election_ticks {
                     let mut rng = self.rng.fork(line);
@@ -147,7 +147,7 @@ impl Stage {
         node.restart(self.settings);
     }
 
-    /// `n3`: all its ways; `n1 > n2`: that one.
+    /// `n3` cuts all links of that node; `n1 > n2` cuts one direction.
     fn cut(&mut self, words: &[&str]) {
         let names: Vec<NodeId> = words.iter().filter_map(|word| word.parse().ok()).collect();
         if words.contains(&">") {
@@ -159,7 +159,7 @@ impl Stage {
         }
     }
 
-    /// Everything that is on its way, and what comes of it; `n1 n2`: only that from one to the other, and not what follows.
+    /// Delivers messages until none is left. With `n1 n2`, delivers only those already in flight from n1 to n2.
     fn deliver(&mut self, words: &[&str]) {
         let names: Vec<NodeId> = words.iter().map(|word| word.parse().expect("a node's name")).collect();
         if let [from, to] = names[..] {
@@ -179,7 +179,7 @@ impl Stage {
         self.call(message.to, Some(words), |machine| Ok(machine.receive(message)));
     }
 
-    /// Something happens to a node; the trace says what has changed there.
+    /// Applies an event to a node, records the changes in the trace and checks the invariants.
     fn call(&mut self, id: NodeId, cause: Option<String>, call: impl FnOnce(&mut Machine) -> Result<Outputs, Refusal>) {
         let node = self.nodes.get_mut(&id).expect("it is in the group");
         let Some(machine) = &mut node.machine else { return };
@@ -232,14 +232,14 @@ impl Stage {
     }
 }
 
-/// `n1 n2 | n3`: voters, and behind a bar learners.
+/// Parses `n1 n2 | n3`: voters, then `|` and learners.
 fn membership(words: &[&str]) -> Membership {
     let (voters, learners) = words.split_at(words.iter().position(|word| *word == "|").unwrap_or(words.len()));
     let names = |words: &[&str]| -> Vec<NodeId> { words.iter().filter_map(|word| word.parse().ok()).collect() };
     Membership::settled(names(voters), names(learners))
 }
 
-/// What is another with a node than it was.
+/// Describes the changes between two states of a node.
 fn changed(before: &Machine, after: &Machine, told: &Told) -> Vec<String> {
     let (was, is) = (before.status(), after.status());
     let mut changes = Vec::new();
@@ -275,7 +275,7 @@ fn changed(before: &Machine, after: &Machine, told: &Told) -> Vec<String> {
     changes
 }
 
-/// An entry in few letters: `5:t2 x`.
+/// Formats an entry compactly: `5:t2 x`.
 fn entry_text(entry: &Entry) -> String {
     let Entry { index, term, body } = entry;
     match body {
@@ -315,7 +315,7 @@ fn message_text(message: &Message) -> String {
     format!("{from} > {to} {words}")
 }
 
-/// Plays a script again: its commands and remarks, with what comes of them now.
+/// Replays a script. Returns its commands and comments with the current output.
 fn play(script: &str) -> String {
     let mut stage = Stage::new();
     for line in script.lines() {
@@ -327,7 +327,7 @@ fn play(script: &str) -> String {
             None if line.starts_with('#') || line.is_empty() => {
                 let _ = writeln!(stage.trace, "{line}");
             }
-            // What came of it last time.
+            // Skip the previously recorded output.
             None => {}
         }
     }

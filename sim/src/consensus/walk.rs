@@ -1,9 +1,9 @@
-//! Long random lives of a group, each by its seed: what is too deep to reach in every order is reached in many.
+//! Long, seeded, randomized executions of a Raft group. They reach states that are too deep for exhaustive exploration.
 //!
 //! ```text
-//!   a step: a message arrives, again, or never │ ticks │ a sync │ a crash, a restart │ a proposal, a read
-//!           │ other members │ another leader │ a shorter log │ a network in two parts, or silent
-//!   the end: nothing is lost any more ─▶ one leader, equal logs, and every read sees what was committed before it
+//!   a step:  deliver, duplicate or drop a message │ tick │ sync │ crash, restart │ propose, read
+//!            │ membership change │ leadership transfer │ log compaction │ network partition or silence
+//!   the end: faults stop ─▶ one leader and equal logs; every read must see what was committed before it
 //! ```
 
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ use crate::crash::caught;
 
 const NODES: u16 = 5;
 
-/// Steps until the group is left in peace.
+/// The number of random steps before faults stop.
 const STEPS: u64 = 1_500;
 
 struct Walk {
@@ -28,20 +28,20 @@ struct Walk {
     nodes: Vec<Node>,
     wire: Vec<Message>,
     history: History,
-    /// The highest index that was committed anywhere, and where it was when each read was asked for.
+    /// The highest index committed on any node. `reads` holds its value at the time each read was requested.
     committed: u64,
     reads: BTreeMap<u64, u64>,
     reads_answered: u64,
     changes: u64,
-    /// One step in so many is no message, while there are messages.
+    /// While messages are in flight, one step in this many does something other than deliver one.
     calm: u64,
-    /// The part of the network that each node is in, by its number.
+    /// Each node's side of the network partition, by node id.
     parts: [bool; NODES as usize + 1],
-    /// A node that has just promised something crashes once in so many times.
+    /// A node that has just persisted a term or vote crashes with probability 1 in this many.
     dies_one_in: u64,
-    /// Once in so many times, a new leader is harried.
+    /// A new leader is disrupted (see `harry`) with probability 1 in this many.
     harried_one_in: u64,
-    /// Of four changes, those of one voter.
+    /// How many of four membership changes add or remove a single voter.
     small_changes: u64,
 }
 
@@ -83,7 +83,7 @@ impl Walk {
         }
     }
 
-    /// Something happens to a node; then the properties must hold.
+    /// Applies an event to a node, then checks the invariants.
     fn call(&mut self, place: usize, call: impl FnOnce(&mut Machine) -> Result<Outputs, Refusal>) {
         let before = self.nodes[place].machine.clone();
         let Some(Ok(outputs)) = self.nodes[place].machine.as_mut().map(call) else { return };
@@ -92,7 +92,7 @@ impl Walk {
         if self.rng.chance(3, 4) {
             let promised = self.nodes[place].disk.hard_state;
             self.sync(place);
-            // Whatever it has promised, it must remember.
+            // The term and vote must survive a crash.
             if self.nodes[place].disk.hard_state != promised && self.rng.chance(1, self.dies_one_in) {
                 self.nodes[place].crash();
                 self.nodes[place].restart(self.settings);
@@ -136,7 +136,7 @@ impl Walk {
 
     fn step(&mut self, number: u64) {
         let place = self.rng.below(self.nodes.len() as u64) as usize;
-        // Most of the time messages arrive; how calm the rest is differs from life to life.
+        // Most steps deliver a message. The rate of other events varies by seed.
         if !self.wire.is_empty() && !self.rng.chance(1, self.calm) {
             return self.deliver();
         }
@@ -177,7 +177,7 @@ impl Walk {
         }
     }
 
-    /// A leader is asked for other members: any at all, or one voter more or less.
+    /// Asks a leader for a membership change: an arbitrary new membership, or one voter added or removed.
     fn change(&mut self, place: usize) {
         let (drawn, is_next) = (self.rng.next_u64(), self.rng.chance(self.small_changes, 4));
         let members = |shift: u32| (1..=NODES).filter(move |id| drawn >> (shift + u32::from(*id)) & 1 == 1);
@@ -191,25 +191,25 @@ impl Walk {
         self.changes += u64::from(is_begun);
     }
 
-    /// The network is whole, or in two parts: who leads in one does not know who leads in the other.
+    /// Heals the network or partitions it in two.
     fn split(&mut self) {
         let drawn = if self.rng.chance(1, 2) { self.rng.next_u64() } else { 0 };
         self.parts = std::array::from_fn(|id| drawn >> id & 1 == 1);
     }
 
-    /// A new leader, which has committed nothing yet, reaches one other node alone, and is asked for other members.
+    /// Isolates a new leader with one other node before it has committed anything, and asks it for a membership change.
     fn harry(&mut self, leader: usize) {
         let companion = self.rng.below(u64::from(NODES)) as usize;
         self.parts = std::array::from_fn(|id| id == leader + 1 || id == companion + 1);
         self.change(leader);
     }
 
-    /// A message arrives, is lost, or arrives and is still on its way.
+    /// Delivers, drops or duplicates a random message.
     fn deliver(&mut self) {
         let chosen = self.rng.below(self.wire.len() as u64) as usize;
         let part_of = |node: NodeId| self.parts[usize::from(node.0)];
         if part_of(self.wire[chosen].from) != part_of(self.wire[chosen].to) {
-            // Half of it is lost, the rest comes when nobody expects it any more.
+            // Across a partition, drop half of the messages and delay the rest.
             return if self.rng.chance(1, 2) {
                 drop(self.wire.swap_remove(chosen))
             };
@@ -222,7 +222,7 @@ impl Walk {
         self.call(usize::from(message.to.0) - 1, |machine| Ok(machine.receive(message)));
     }
 
-    /// Time passes for everybody, and no message arrives: several may want to lead then.
+    /// Ticks all nodes without delivering messages, so that several may start elections.
     fn fall_silent(&mut self, number: u64) {
         for tick in 0..2 * self.settings.election_ticks {
             for place in 0..self.nodes.len() {
@@ -232,7 +232,7 @@ impl Walk {
         }
     }
 
-    /// Somebody who believes that it leads is asked; there may be several.
+    /// Calls a random node that believes it is the leader; there may be several.
     fn call_leader(&mut self, call: impl FnOnce(&mut Machine) -> Result<Outputs, Refusal>) {
         if let Some(place) = self.some_leader() {
             self.call(place, call);
@@ -245,7 +245,7 @@ impl Walk {
         self.rng.pick(&leaders).copied()
     }
 
-    /// What is committed and durable is applied, and the log begins behind it.
+    /// Syncs the node and compacts its log up to the commit index.
     fn compact(&mut self, place: usize) {
         if self.nodes[place].machine.is_some() {
             self.sync(place);
@@ -254,7 +254,7 @@ impl Walk {
         }
     }
 
-    /// Nothing is lost any more: the group must find a leader, and everybody the same log.
+    /// Stops all faults. The group must elect a leader and converge on one log.
     fn settle(&mut self) {
         for place in 0..self.nodes.len() {
             if self.nodes[place].machine.is_none() {
@@ -309,7 +309,7 @@ impl Walk {
     }
 }
 
-/// The same members, but that one votes who did not, or the other way round.
+/// The same membership with `one` added to or removed from the voters.
 fn with_other(membership: &Membership, one: NodeId) -> Membership {
     let others = membership.voters.iter().copied().filter(|voter| *voter != one);
     let added = (!membership.is_voter(one)).then_some(one);
@@ -317,18 +317,18 @@ fn with_other(membership: &Membership, one: NodeId) -> Membership {
     Membership::settled(others.chain(added), learners)
 }
 
-/// What came of a life.
+/// Statistics of one randomized execution.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Walked {
     /// The last index that was committed.
     pub committed: u64,
     /// Reads that were answered.
     pub reads: u64,
-    /// Changes of members that were begun.
+    /// Membership changes started.
     pub changes: u64,
 }
 
-/// Lives the life of a seed. `Err` says which property was broken, or that the group did not come to rest.
+/// Runs the execution for a seed. `Err` names the violated invariant, or says that the group did not converge.
 pub fn walk(seed: u64) -> Result<Walked, String> {
     caught(|| {
         let mut walk = Walk::new(seed);

@@ -1,5 +1,5 @@
-//! Goes to every state of a scope, the nearest first, so that the story of a broken promise is as short as it can be. States are
-//! kept whole and found again by their hash; a scope has fewer than a million.
+//! Visits every state of a scope breadth first, so that counterexamples are as short as possible. States are
+//! stored in full and indexed by hash; a scope has fewer than a million.
 
 use std::fmt::Write as _;
 use std::hash::BuildHasher;
@@ -11,23 +11,23 @@ use xxhash_rust::xxh3::Xxh3Builder;
 use super::Rule;
 use super::state::{DISKS, Disks, Histories, State, Step, disk, follow};
 
-/// What is explored. Disks are letters from A to F.
+/// The bounds of an exploration. Disks are the letters A to F.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Scope {
-    /// What it is about.
+    /// The display name.
     pub name: &'static str,
-    /// The members in the beginning.
+    /// The initial members.
     pub members: &'static str,
-    /// The sets that are to take over, one after the other, each whenever the group likes: also while a change is in progress.
+    /// The target sets, in order. The metadata group may start each change at any time, even while another is in progress.
     pub changes: &'static [&'static str],
     /// The disks that may be lost, at any time.
     pub may_be_lost: &'static str,
-    /// The disks that never answer again, whatever happened before: the replacement must come to its end without them.
+    /// The disks that are permanently down: the replacement must be able to complete without them.
     pub never_answer: &'static str,
 }
 
 impl Scope {
-    /// One of three replaced. Every rule is needed for it, or for the next.
+    /// One of three replicas is replaced. Every rule is needed by this scope or by the next.
     pub const REPLACED: Self = Self {
         name: "one of three replaced",
         members: "ABC",
@@ -35,7 +35,7 @@ impl Scope {
         may_be_lost: "ABCD",
         never_answer: "",
     };
-    /// The replacement is replaced, and then taken after all.
+    /// A replacement is superseded by another, and then chosen again.
     pub const TURNED_TWICE: Self = Self {
         name: "another replacement, and the first again",
         members: "ABC",
@@ -43,7 +43,7 @@ impl Scope {
         may_be_lost: "",
         never_answer: "",
     };
-    /// What is explored unless something else is asked.
+    /// The default scopes.
     pub const ALL: [Self; 8] = [
         Self::REPLACED,
         Self { name: "one of two replaced", members: "AB", changes: &["BC"], may_be_lost: "ABC", never_answer: "" },
@@ -86,20 +86,20 @@ impl Scope {
     ];
 }
 
-/// What was seen.
+/// Statistics of an exploration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Explored {
-    /// Different states.
+    /// Distinct states.
     pub states: u64,
-    /// Ways from one to another.
+    /// Transitions.
     pub steps: u64,
 }
 
-/// Goes to every state, with one of the rules left out or with none. `told` hears now and then how many there were.
+/// Visits every state, optionally with one rule disabled. Calls `told` periodically with the number of states found.
 ///
 /// # Errors
 ///
-/// A story in which a client is told less than it had been promised, a step a line.
+/// A counterexample, one step per line: a read misses an acknowledged or previously read row, or a replacement cannot complete.
 pub fn explore(scope: &Scope, without: Option<Rule>, told: &mut dyn FnMut(u64)) -> Result<Explored, String> {
     let mut histories = Histories::new(scope);
     let hasher = Xxh3Builder::new();
@@ -108,7 +108,7 @@ pub fn explore(scope: &Scope, without: Option<Rule>, told: &mut dyn FnMut(u64)) 
         start.seats[member.number as usize].epoch = 1;
     }
     let mut states = vec![start];
-    // By state: where it was reached from, and how.
+    // Each state's predecessor, and the step from it.
     let mut reached: Vec<(u32, Step)> = vec![(0, Step::Decided)];
     let mut known: HashTable<u32> = HashTable::new();
     known.insert_unique(hasher.hash_one(start), 0, |_| 0);
@@ -144,7 +144,7 @@ pub fn explore(scope: &Scope, without: Option<Rule>, told: &mut dyn FnMut(u64)) 
     Ok(Explored { states: states.len() as u64, steps })
 }
 
-/// Whether the change in progress cannot end while these disks are silent: then too few are left to fill from.
+/// Whether the current change cannot complete while the `silent` disks are down, because too few sources remain to rebuild from.
 fn is_stuck(state: &State, histories: &Histories<'_>, silent: &str) -> bool {
     let current = histories.last(state.history);
     let answers = |disk: Disk| {
@@ -158,7 +158,7 @@ fn is_stuck(state: &State, histories: &Histories<'_>, silent: &str) -> bool {
     !silent.is_empty() && current.is_changing() && current.completed(may_fill).is_none()
 }
 
-/// How a state was reached, and what happened then.
+/// Formats the trace that leads to state `at`, followed by `last`.
 fn story(
     states: &[State],
     reached: &[(u32, Step)],

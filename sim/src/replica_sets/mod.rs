@@ -1,15 +1,15 @@
-//! The rules of a replica set, in every state that they allow: the decisions are those of `cluster::replica_set`, what happens
-//! between them is anything that disks, networks and a group that changes its mind can do.
+//! Exhaustive model checking of replica set reconfiguration. All protocol decisions come from `cluster::replica_set`. The model
+//! supplies every possible behaviour of the disks, the network and the metadata group.
 //!
 //! ```text
-//!   scope      a set, the sets that are to take over, one after the other, and the disks that may be lost
-//!   state      what each disk holds and has stored, the epoch, one operation in progress, what clients were promised
-//!   rule       one of the rules left out: then the search must find a story in which a client is deceived
+//!   scope      the initial set, the sequence of target sets, and the disks that may be lost
+//!   state      each disk's row and stored epoch, the current epoch, one operation in progress, and what clients have observed
+//!   rule       disables one rule; the search must then find a counterexample
 //! ```
 //!
-//! One promise and one read are enough. What breaks a promise is an operation that ended (a write, or a read that returned it) and
-//! a read that began later and returned less. All others matter only by what they leave on some disks, and *any disk may get the
-//! row at any time* stands for every other write, repair, late message and dead coordinator, in any number.
+//! One completed operation and one read are enough. A violation consists of a completed write (or a read that returned it) and
+//! a later read that misses it. Other operations matter only through the rows they leave on disks, so the step *any disk may get the
+//! row at any time* covers any number of other writes, repairs, delayed messages and crashed coordinators.
 
 mod explore;
 pub mod handover;

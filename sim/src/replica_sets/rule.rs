@@ -1,37 +1,37 @@
-//! The rules of a replica set, each of which can be left out: whatever it is for must then show. What they say in full stands in
-//! `cluster::replica_set`.
+//! The safety rules of a replica set. Each can be disabled, and the model checker must then find a violation.
+//! `cluster::replica_set` describes them in full.
 
 use std::fmt;
 
 /// A rule of a replica set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rule {
-    /// A quorum counts answers of one epoch.
+    /// A quorum counts responses from a single epoch.
     OneEpochAQuorum,
-    /// A member answers in no epoch older than the one that it has stored.
+    /// A member rejects requests from epochs older than its stored epoch.
     NothingOlder,
-    /// It stores an epoch so that a restart does not forget it.
+    /// Epochs are persisted across restarts.
     EpochsAreStored,
-    /// An emptied disk is another member.
+    /// A wiped disk is a new member.
     AnEmptyDiskIsNew,
     /// During a change, a write needs its quorum in the old set.
     QuorumOfTheOldSet,
-    /// And in the new one.
+    /// During a change, a write also needs its quorum in the new set.
     QuorumOfTheNewSet,
-    /// A read that found nothing has that confirmed.
+    /// A read that found no row still needs confirmation.
     NothingIsConfirmed,
-    /// A read whose answers agree has them confirmed in both sets.
+    /// A read whose responses agree still needs confirmation in both sets.
     AgreementIsConfirmed,
-    /// A filling member reads so many that every acknowledged write is among them.
+    /// A rebuilding member reads enough sources to cover every acknowledged write.
     FilledByEnough,
-    /// Whom it reads has stored the epoch first.
+    /// A rebuild source persists the epoch before it is read.
     SourcesStoreTheEpoch,
-    /// What was read in an older epoch does not count.
+    /// Rebuild progress from an older epoch does not count.
     FilledInOneEpoch,
 }
 
 impl Rule {
-    /// All of them.
+    /// All rules.
     pub const ALL: [Self; 11] = [
         Self::OneEpochAQuorum,
         Self::NothingOlder,

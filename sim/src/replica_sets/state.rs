@@ -1,5 +1,5 @@
-//! One state of a replica set with its clients, and every state that may follow it. One row that is there or not is enough: what
-//! was promised of it must hold.
+//! The state of a replica set and its clients, and its successor states. The model has a single row that is present or absent:
+//! once a client has observed it, every later read must return it.
 
 use cluster::replica_set::{Admission, Configuration, Disk, Request, admit, majority};
 use cluster::world::NodeId;
@@ -9,7 +9,7 @@ use super::{Rule, Scope};
 /// Disks, A to F.
 pub(super) const DISKS: usize = 6;
 
-/// Some of them, a bit each.
+/// A bitmask of disks.
 pub(super) type Disks = u8;
 
 /// What one disk holds.
@@ -20,11 +20,11 @@ pub(super) struct Seat {
     /// The newest epoch that it has stored.
     pub(super) epoch: u8,
     pub(super) is_lost: bool,
-    /// The members that it has read, while it fills.
+    /// The sources that it has read while rebuilding.
     pub(super) read: Disks,
 }
 
-/// What a client is being told.
+/// The client operation in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(super) enum Operation {
     #[default]
@@ -33,7 +33,7 @@ pub(super) enum Operation {
         epoch: u8,
         acknowledged: Disks,
     },
-    /// Until enough have answered, and then until enough have confirmed.
+    /// Has two phases: collect a read quorum, then a confirmation quorum.
     Read {
         epoch: u8,
         answered: Disks,
@@ -43,18 +43,18 @@ pub(super) enum Operation {
     },
 }
 
-/// Everything.
+/// The complete model state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(super) struct State {
     pub(super) seats: [Seat; DISKS],
-    /// The epochs so far, as a number in [`Histories`].
+    /// The sequence of epochs so far, as an index into [`Histories`].
     pub(super) history: u16,
-    /// Whether a client knows that the row is there.
+    /// Whether a write was acknowledged or a read returned the row.
     pub(super) is_promised: bool,
     pub(super) operation: Operation,
 }
 
-/// What happened.
+/// A state transition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
     Decided,
@@ -69,7 +69,7 @@ pub(super) enum Step {
     Returned { disk: usize, epoch: u8, found: bool },
 }
 
-/// The epochs that a group may have decided one after the other: each way to get there once.
+/// The distinct sequences of epochs that the metadata group may have decided.
 pub(super) struct Histories<'s> {
     scope: &'s Scope,
     /// The configurations, and how many of the scope's changes were begun.
@@ -99,7 +99,7 @@ impl<'s> Histories<'s> {
         &self.all[usize::from(history)].0[usize::from(epoch) - 1]
     }
 
-    /// The newest one.
+    /// The latest configuration.
     pub(super) fn last(&self, history: u16) -> &Configuration {
         let epochs = &self.all[usize::from(history)].0;
         &epochs[epochs.len() - 1]
@@ -116,7 +116,7 @@ impl<'s> Histories<'s> {
         u16::try_from(number).expect("a scope has few changes")
     }
 
-    /// The epochs that the group may decide now.
+    /// The histories that result from each possible next decision.
     fn decisions(&mut self, state: &State, without: Option<Rule>) -> Vec<u16> {
         let current = self.last(state.history).clone();
         let begun = self.all[usize::from(state.history)].1;
@@ -133,7 +133,7 @@ impl<'s> Histories<'s> {
     }
 }
 
-/// Calls `tell` with each state that may follow, and whether a client was deceived.
+/// Calls `tell` with each successor state, its step, and whether the step is a violation.
 pub(super) fn follow(
     state: &State,
     histories: &mut Histories<'_>,
@@ -188,7 +188,7 @@ pub(super) fn follow(
     operate(state, histories, epochs, without, tell);
 }
 
-/// Asks a disk for something; tells whether it has the row if it does what it is asked.
+/// Sends a request to a disk. Returns whether it has the row, or `None` if it does not serve the request.
 fn asked(state: &mut State, at: usize, of: &Configuration, request: Request, without: Option<Rule>) -> Option<bool> {
     let seat = &mut state.seats[at];
     if seat.is_lost {
@@ -205,7 +205,7 @@ fn asked(state: &mut State, at: usize, of: &Configuration, request: Request, wit
     Some(seat.has_row)
 }
 
-/// What a client's operation may come to next.
+/// Generates the next steps of the client operation.
 fn operate(
     state: &State,
     histories: &Histories<'_>,
@@ -253,7 +253,7 @@ fn write(
     let is_done = match without {
         Some(Rule::OneEpochAQuorum) => acknowledged.count_ones() as usize >= quorum,
         Some(Rule::QuorumOfTheNewSet) => of.is_read(has(acknowledged), quorum),
-        // The new set by itself is what it will be when the change is over.
+        // The completed configuration contains only the new set.
         Some(Rule::QuorumOfTheOldSet) => {
             let over = of.completed(|_| true).unwrap_or_else(|| of.clone());
             over.is_read(has(acknowledged), quorum)
@@ -283,7 +283,7 @@ fn read(
     let was_chosen = is_chosen;
     let mut agree = false;
     let has_row = if is_chosen {
-        // Holding what was found is a write; holding nothing, or more, is any answer.
+        // Confirming a row that was found writes it back. Any response confirms an absent row.
         let asked = if confirmed >> at & 1 == 1 { None } else { asked(&mut next, at, of, Request::Write, without) };
         let Some(has_row) = asked else { return };
         next.seats[at].has_row |= found;
@@ -312,7 +312,7 @@ fn read(
         tell(next, Step::Returned { disk: at, epoch, found }, state.is_promised && !found);
         return;
     }
-    // Only what chose counts from here on.
+    // Once the result is chosen, the first-phase responses no longer matter.
     let answered = if is_chosen { 0 } else { answered };
     next.operation = Operation::Read { epoch, answered, found, confirmed, is_chosen };
     let step =

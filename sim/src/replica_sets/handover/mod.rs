@@ -18,7 +18,7 @@ use super::Explored;
 /// What is explored. Nodes are the letters A to G; D, E and F are in another data centre.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Scope {
-    /// The first set, and those that are to take over, each at any time. A repeated set is an unrelated epoch.
+    /// The initial set, then the target sets; each change may start at any time. A repeated set is an unrelated epoch.
     sets: &'static [&'static str],
     write: Level,
     read: Level,
@@ -57,7 +57,7 @@ impl fmt::Display for Scope {
     }
 }
 
-/// A rule that can be left out.
+/// A rule that can be disabled to show that it is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "`Display` states each rule")]
@@ -117,7 +117,7 @@ impl fmt::Display for Rule {
 ///
 /// # Errors
 ///
-/// A shortest counterexample, one step a line.
+/// A shortest counterexample, one step per line.
 pub fn explore(scope: &Scope, without: Option<Rule>) -> Result<Explored, String> {
     let (mut model, hasher) = (Model::new(scope, without), Xxh3Builder::new());
     // Each state with its predecessor and the step from there.
@@ -145,7 +145,7 @@ pub fn explore(scope: &Scope, without: Option<Rule>) -> Result<Explored, String>
     Ok(Explored { states: states.len() as u64, steps })
 }
 
-/// What goes wrong without a rule, in the first scope that needs it.
+/// A counterexample for disabling `rule`, from the first scope that needs it.
 pub fn counterexample(rule: Rule) -> Option<String> {
     SCOPES.iter().find_map(|scope| Some(format!("    {scope}\n{}", explore(scope, Some(rule)).err()?)))
 }

@@ -13,7 +13,7 @@ use super::{Rule, Scope};
 
 const NODES: usize = 7;
 
-/// Some nodes, a bit each.
+/// A bitmask of nodes.
 type Nodes = u8;
 
 /// A, B, C and G.
@@ -32,7 +32,7 @@ enum Write {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub(super) struct State {
-    /// The latest decision of the group.
+    /// The latest decision of the metadata group.
     decision: u32,
     holders: Nodes,
     lost: Nodes,
@@ -118,7 +118,7 @@ impl<'s> Model<'s> {
         &self.decisions[state.decision as usize].set
     }
 
-    /// Every epoch so far as an operation at `level` counts it, with its quorum.
+    /// Each epoch's configuration as seen by an operation at `level`, with its quorum size.
     fn epochs(&self, state: &State, level: Level) -> impl Iterator<Item = (Configuration, usize)> {
         let numbers = std::iter::successors(Some(state.decision), |number| self.decisions[*number as usize].parent);
         numbers.map(move |number| {
@@ -220,7 +220,7 @@ impl<'s> Model<'s> {
         let (set, mut steps) = (self.current(state), Vec::new());
         for disk @ Disk { node, .. } in disks("ABCDEFG") {
             let emptied = State { holders: state.holders & !bit(node), ..*state };
-            // Nothing is promised of a row whose last copy is lost.
+            // Losing the last copy is outside the guarantee.
             if self.scope.may_be_lost.contains(name(node)) && state.holders != bit(node) {
                 steps.push((State { lost: state.lost | bit(node), ..emptied }, Step::Lost(node)));
             }
