@@ -1,9 +1,9 @@
-//! One burst: writers, readers and counters at once on one database, each operation judged when it ends.
+//! One burst of concurrent writers, readers and counters on a database. Each operation is checked when it completes.
 //!
 //! ```text
-//!   pair 7   "p07a" = "23:xxxx"   "p07b" = "23:xxxx"      one batch; a snapshot never shows two numbers, nor one without the other
-//!            deleted one by one, or as a range
-//!   counter  "c1"   = "105"                               as many as there were writes on the condition that held
+//!   pair 7   "p07a" = "23:xxxx"   "p07b" = "23:xxxx"      one batch; a snapshot must show the same number for both, or neither key
+//!            deleted individually or as a range
+//!   counter  "c1"   = "105"                               must equal the number of successful conditional writes
 //! ```
 
 use std::collections::BTreeMap;
@@ -30,20 +30,20 @@ const COUNTERS: usize = 2;
 const OPERATIONS_A_TASK: u64 = 400;
 const PAIRS_A_WRITER: usize = PAIRS / WRITERS;
 
-/// A writer stays with a pair for so long.
+/// The number of writes before a writer moves on to the next pair.
 const WRITES_A_PAIR: u64 = 12;
 
-/// How long writers leave flushes alone that are behind.
+/// The backoff after a write is rejected because flushes are behind.
 const BEHIND: Duration = Duration::from_millis(1);
 
-/// What tasks have done and learnt.
+/// The expected state and counters, shared by all tasks.
 #[derive(Debug)]
 pub(super) struct Ledger {
     pairs: Vec<Register>,
     counters: Vec<AtomicU64>,
     writes: AtomicU64,
     reads: AtomicU64,
-    /// The first thing that was wrong; the others stop.
+    /// The first violation. Once it is set, all tasks stop.
     wrong: Mutex<Option<String>>,
 }
 
@@ -61,15 +61,15 @@ impl Default for Ledger {
 
 type World = RealWorld;
 
-/// Runs all tasks to their ends.
+/// Runs all tasks to completion.
 pub(super) async fn burst((db, directory): (&Db<World>, &Path), ledger: &Arc<Ledger>, rng: &Rng) -> Result<(), String> {
     let mut tasks = JoinSet::new();
-    // The tables of a writer that is alone do not overlap: they are moved without being merged.
+    // A single writer produces non-overlapping tables, which exercises trivial moves.
     let is_alone = rng.fork("alone").chance(1, 3);
     for task in (0..WRITERS + READERS + SCANNERS + COUNTERS).filter(|task| !is_alone || *task == 0) {
         let (db, ledger, mut rng) = (db.clone(), ledger.clone(), rng.fork(&task.to_string()));
         tasks.spawn(async move {
-            // Some end long before the others, so that the last is alone.
+            // Vary the task lengths so that the last task runs alone.
             for operation in 0..1 + rng.below(OPERATIONS_A_TASK) {
                 if ledger.wrong().is_some() {
                     return;
@@ -105,7 +105,7 @@ pub(super) async fn burst((db, directory): (&Db<World>, &Path), ledger: &Arc<Led
     ledger.wrong().take().map_or(Ok(()), Err)
 }
 
-/// Goes on until it is dropped.
+/// Evicts files from the page cache until the future is dropped.
 async fn kernel_forgets(directory: &Path, mut rng: Rng) {
     loop {
         let (directory, mut drawn) = (directory.to_path_buf(), Rng::from_seed(rng.next_u64()));
@@ -121,7 +121,7 @@ fn counter(number: usize) -> String {
     format!("c{number}")
 }
 
-/// The number in front of a value, which must be as long as the number says.
+/// Parses the change number at the start of a value, and checks the value's length against it.
 fn number(value: &[u8]) -> Result<u64, String> {
     let text = std::str::from_utf8(value).map_err(|_| "a value is no text".to_string())?;
     let (number, padding) = text.split_once(':').unwrap_or((text, ""));
@@ -139,7 +139,7 @@ impl Ledger {
         self.wrong.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Batches that were acknowledged, and reads that were judged.
+    /// The numbers of acknowledged batches and checked reads.
     pub(super) fn counts(&self) -> (u64, u64) {
         (self.writes.load(Ordering::Relaxed), self.reads.load(Ordering::Relaxed))
     }
@@ -178,7 +178,7 @@ impl Ledger {
         self.pairs[pair].judge(least, found).map_err(|wrong| format!("reads: {name}: {wrong}"))
     }
 
-    /// Reads all pairs as one snapshot has them.
+    /// Scans all pairs in one snapshot.
     async fn scan(&self, db: &Db<World>, rng: &mut Rng) -> Result<(), String> {
         let least: Vec<u64> = self.pairs.iter().map(Register::least).collect();
         let snapshot = db.snapshot();
@@ -199,7 +199,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Adds one to a counter, unless somebody else has meanwhile.
+    /// Increments a counter with a conditional write, which fails if another task got there first.
     async fn count(&self, db: &Db<World>, which: usize, rng: &mut Rng) -> Result<(), String> {
         let name = counter(which);
         let there = within(db.get(name.as_bytes()), "a get").await?;
@@ -219,7 +219,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Nobody writes: everything must be just as it was acknowledged.
+    /// With no writers running, checks that the database matches the acknowledged writes exactly.
     pub(super) async fn check_at_rest(&self, db: &Db<World>) -> Result<(), String> {
         let found = changes(db, &db.snapshot(), Direction::Forward).await?;
         for (pair, register) in self.pairs.iter().enumerate() {

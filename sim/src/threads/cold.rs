@@ -1,11 +1,11 @@
-//! The kernel forgets what it has cached of a file, all but some pages, while the engine reads it.
+//! Evicts most of a file from the page cache while the engine reads it.
 //!
 //! ```text
-//!   a file   ░░░░▓▓░░░░░░▓▓▓▓░░░░      ░ on the disk alone   ▓ cached
-//!                 [ a read ]           begins in one and ends in the other: it comes in pieces, by two ways
+//!   a file   ░░░░▓▓░░░░░░▓▓▓▓░░░░      ░ only on disk   ▓ cached
+//!                 [ a read ]           spans both, so it is served in pieces by two code paths
 //! ```
 //!
-//! It does so by itself on machines that are short of memory, and hardly ever where tests run. File systems in memory forget nothing.
+//! The kernel does this under memory pressure, which is rare on test machines. Eviction has no effect on in-memory file systems.
 
 use std::fs::{self, File};
 use std::io;
@@ -17,10 +17,10 @@ use rustix::fs::{Advice, fadvise};
 
 const PAGE_BYTES: u64 = 4_096;
 
-/// Pages that come back, at most.
+/// The maximum number of pages read back into the cache.
 const KEPT_MOST: u64 = 4;
 
-/// Takes a file of this folder out of the kernel's cache and reads some pages of it again. Files that have gone meanwhile stay gone.
+/// Evicts a random file of `directory` from the page cache and rereads a few pages. Ignores files that were deleted meanwhile.
 pub(super) fn forget_one(directory: &Path, rng: &mut Rng) {
     let files: Vec<PathBuf> =
         fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect();
@@ -32,7 +32,7 @@ pub(super) fn forget_one(directory: &Path, rng: &mut Rng) {
 fn forget(path: &Path, rng: &mut Rng) -> io::Result<()> {
     let file = File::open(path)?;
     let pages = file.metadata()?.len().div_ceil(PAGE_BYTES);
-    // What is not on the disk yet stays; and nothing is read ahead, which would bring back what was forgotten.
+    // Dirty pages stay cached. Disable readahead, which would reload the evicted pages.
     fadvise(&file, 0, None, Advice::DontNeed)?;
     fadvise(&file, 0, None, Advice::Random)?;
     for _ in 0..rng.below(KEPT_MOST + 1).min(pages) {

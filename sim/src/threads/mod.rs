@@ -1,18 +1,18 @@
-//! The real engine among real threads: what the sealed world cannot show, where one task runs at a time and a step without an await is
-//! never interrupted.
+//! Stress-tests the engine with real threads. This finds races that the deterministic simulator cannot, because it runs one task at a
+//! time and switches only at await points.
 //!
 //! ```text
-//!   round   options drawn ─▶ open ─▶ bursts ─▶ all is still: every key is exactly right ─▶ close
-//!   burst   writers    two keys a batch, always with the same number       ╮
-//!           readers    gets │ scans of a snapshot, both ways, some twice   ├─ on all threads at once
-//!           counters   read, and write one more if nobody has meanwhile    ╯
-//!           kernel     forgets parts of a file that is being read, at times
+//!   round   random options ─▶ open ─▶ bursts ─▶ quiesce and verify every key ─▶ close
+//!   burst   writers    two keys per batch, always with the same number        ╮
+//!           readers    gets │ snapshot scans in both directions, some twice   ├─ on all threads at once
+//!           counters   read, then increment with a conditional write          ╯
+//!           kernel     sometimes evicts parts of a file from the page cache
 //! ```
 //!
-//! Memtables hold a few writes, so that the engine freezes, flushes and merges thousands of times a second: what readers see is put
-//! together anew all the time. Each burst ends with an operation that no other follows; a wake-up that is lost there is lost for good.
+//! Memtables hold only a few writes, so the engine freezes, flushes and compacts thousands of times per second and constantly
+//! replaces the readers' view. No operation follows the last one of a burst, so a lost wake-up there shows as a hang.
 //!
-//! The seed decides the options and what is asked. When, the machine decides: a failure comes again after some time, not at once.
+//! The seed determines the options and operations but not thread scheduling, so reproducing a failure may take many rounds.
 
 mod burst;
 mod cold;
@@ -29,45 +29,45 @@ use engine::{Db, Durability, Error, Options};
 
 use self::burst::Ledger;
 
-/// Bursts between two openings.
+/// Bursts per round, split between its two openings of the database.
 const BURSTS_A_ROUND: u32 = 8;
 
-/// An operation that takes longer has been forgotten.
+/// An operation that takes longer is considered hung.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// How far it goes.
+/// Parameters of a stress test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
-    /// Decides options, keys and operations.
+    /// Determines the options, keys and operations.
     pub seed: u64,
-    /// No round begins later.
+    /// The time after which no new round starts.
     pub time: Duration,
     /// Threads that run the engine and its clients.
     pub threads: usize,
 }
 
-/// What was done, and what was wrong.
+/// The statistics and result of a stress test.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Seen {
-    /// Openings, each with options of its own.
+    /// Rounds run, each with its own options.
     pub rounds: u64,
     /// Batches that were acknowledged.
     pub writes: u64,
-    /// Gets and scans that were judged.
+    /// Gets and scans checked.
     pub reads: u64,
-    /// Memtables that became tables.
+    /// Memtable flushes.
     pub flushes: u64,
-    /// Merges of tables.
+    /// Compactions.
     pub compactions: u64,
-    /// The first thing that was wrong, with what the round was.
+    /// The first violation, with its round number and options.
     pub violation: Option<String>,
 }
 
-/// Runs rounds in a folder until the time is up, or until something is wrong. `progress` hears of every round.
+/// Runs rounds in `folder` until the time limit or the first violation. Calls `progress` after every round.
 ///
 /// # Errors
 ///
-/// When the operating system gives no threads.
+/// If the runtime's threads cannot be created.
 pub fn stress(folder: &Path, settings: &Settings, mut progress: impl FnMut(&Seen)) -> std::io::Result<Seen> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(settings.threads.max(2)).enable_all().build()?;
@@ -78,7 +78,7 @@ pub fn stress(folder: &Path, settings: &Settings, mut progress: impl FnMut(&Seen
         let options = options(&mut drawn);
         let directory = folder.join(format!("round-{}", seen.rounds));
         seen.rounds += 1;
-        // A panic on another thread would leave its round without an end.
+        // Spawn the round as a task, so that a panic is reported as a violation.
         let round = runtime.block_on(runtime.spawn(round(directory.clone(), options.clone(), drawn)));
         match round {
             Ok(Ok(of_round)) => {
@@ -86,7 +86,7 @@ pub fn stress(folder: &Path, settings: &Settings, mut progress: impl FnMut(&Seen
                 seen.reads += of_round.reads;
                 seen.flushes += of_round.flushes;
                 seen.compactions += of_round.compactions;
-                // What cannot be removed is in a folder that goes anyway.
+                // Ignore errors: the parent folder is removed later.
                 let _ = std::fs::remove_dir_all(directory);
             }
             Ok(Err(wrong)) => seen.violation = Some(format!("{wrong} (round {}, {options:?})", seen.rounds)),
@@ -96,14 +96,14 @@ pub fn stress(folder: &Path, settings: &Settings, mut progress: impl FnMut(&Seen
         }
         progress(&seen);
     }
-    // What waits for ever is not waited for.
+    // Do not wait for hung tasks.
     runtime.shutdown_background();
     Ok(seen)
 }
 
 fn options(rng: &mut Rng) -> Options {
     let memtable_bytes = 1024 << rng.below(7);
-    // As small as memtables, so that there are several levels.
+    // Keep tables about as small as memtables, so that there are several LSM levels.
     let table_bytes = 4096 << rng.below(4);
     let leveled = Leveled { base_bytes: 4 * table_bytes, table_bytes, fanout: 4, ..Leveled::default() };
     Options {
@@ -121,12 +121,12 @@ fn options(rng: &mut Rng) -> Options {
     }
 }
 
-/// One life of a database.
+/// Runs one round on a new database.
 async fn round(directory: PathBuf, options: Options, rng: Rng) -> Result<Seen, String> {
     let ledger = Arc::new(Ledger::default());
     let told = |what: &str, error: Error| format!("{what}: {error}");
     let mut seen = Seen::default();
-    // The second opening recovers what the first has left.
+    // The second opening tests recovery.
     for opening in 0..2 {
         let opened = within(Db::open(RealWorld::new(), &directory, options.clone()), "opening").await?;
         let (db, _) = opened.map_err(|error| told("opening", error))?;
@@ -143,7 +143,7 @@ async fn round(directory: PathBuf, options: Options, rng: Rng) -> Result<Seen, S
     Ok(seen)
 }
 
-/// The result, unless there is none in time.
+/// Awaits an operation, failing if it exceeds `PATIENCE`.
 async fn within<T>(operation: impl Future<Output = T>, what: &str) -> Result<T, String> {
     tokio::time::timeout(PATIENCE, operation)
         .await

@@ -1,17 +1,17 @@
-//! What many threads may see of something that one of them writes: a judge that costs two loads a read, so that it slows nobody down.
+//! A linearizability check for a single-writer register. It costs two atomic loads per read, so it barely slows the threads down.
 //!
 //! ```text
-//!   begun   ──1────2────────3──▶  stored before a write is sent
-//!   known   ────1──────2──────▶   raised when it was acknowledged, or when anybody has read it
-//!   a read  from known = 1 to begun = 3 may find 1, 2 or 3; then nobody finds less than that
+//!   begun   ──1────2────────3──▶  incremented before a write is sent
+//!   known   ────1──────2──────▶   raised when a write is acknowledged or read
+//!   a read  from known = 1 to begun = 3 may return 1, 2 or 3; no later read may return less
 //! ```
 //!
-//! One writer a register, and changes are numbered: all that linearizability demands is that a read finds a number between the two.
+//! Changes are numbered, so linearizability only requires that a read returns a number between these two bounds.
 //! Every eighth change is a deletion.
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
-/// Change number so and so many is a deletion.
+/// Changes whose number is a multiple of this are deletions.
 pub(super) const DELETED_ONE_IN: u64 = 8;
 
 /// Whether a change deletes.
@@ -19,7 +19,7 @@ pub(super) fn is_deletion(change: u64) -> bool {
     change.is_multiple_of(DELETED_ONE_IN)
 }
 
-/// What is known of a register. Before change 1 there is nothing.
+/// The bounds on a register's current change number. The register is empty before change 1.
 #[derive(Debug, Default)]
 pub(super) struct Register {
     begun: AtomicU64,
@@ -27,22 +27,22 @@ pub(super) struct Register {
 }
 
 impl Register {
-    /// The number of the next change, which is about to be sent.
+    /// Returns the number of the next change. Call it before sending the write.
     pub(super) fn begin(&self) -> u64 {
         self.begun.fetch_add(1, SeqCst) + 1
     }
 
-    /// A change was acknowledged.
+    /// Records that a change was acknowledged.
     pub(super) fn acknowledge(&self, change: u64) {
         self.known.fetch_max(change, SeqCst);
     }
 
-    /// The least that a read may find that begins now.
+    /// The lowest change that a read starting now may return.
     pub(super) fn least(&self) -> u64 {
         self.known.load(SeqCst)
     }
 
-    /// Judges what a read has found that has ended now, and remembers it.
+    /// Checks the result of a read that has just completed, and raises the lower bound.
     pub(super) fn judge(&self, least: u64, found: Option<u64>) -> Result<(), String> {
         let most = self.begun.load(SeqCst);
         let change = match found {
@@ -51,7 +51,7 @@ impl Register {
             }
             Some(change) => change,
             None if least == 0 => return Ok(()),
-            // Whichever deletion it was, it was not before this one.
+            // Assume the earliest deletion that the read can have observed.
             None => least.next_multiple_of(DELETED_ONE_IN),
         };
         let told = if found.is_some() { format!("change {change}") } else { "nothing".to_string() };

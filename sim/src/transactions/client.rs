@@ -1,8 +1,8 @@
-//! One client: transaction after transaction, each a few reads and writes of drawn keys, then its commit.
+//! A client that runs transactions in sequence, each with a few reads and writes of random keys and a commit.
 //!
 //! ```text
 //!   begin ─▶ read 3 ─▶ think ─▶ append 2 ─▶ commit ─▶ committed │ conflict │ too old
-//!                                              └ not waited for any longer ─▶ unknown, and the client goes on as another
+//!                                              └ abandoned ─▶ unknown, and the client continues as a new process
 //! ```
 
 use std::future::Future;
@@ -17,19 +17,19 @@ use super::record::{Begun, Ended, Record, Seen};
 use crate::history::transactions::TransactionModel;
 use crate::world::turns;
 
-/// One commit in so many is not waited for to its end.
+/// The client abandons one commit in this many.
 const GIVE_UP_ONE_IN: u64 = 24;
 
-/// One transaction of a single operation in so many is a plain get or put.
+/// One single-operation transaction in this many is a plain get or put.
 const ALONE_ONE_IN: u64 = 4;
 
-/// One transaction in so many reads one key and writes another, and is over: two of them that cross are write skew.
+/// One transaction in this many only reads one key and writes one. Two of them with swapped keys can cause write skew.
 const CROSSES_ONE_IN: u64 = 2;
 
-/// Where registers lie on shelves, one transaction in so many is a batch that clears one.
+/// With `Layout::Shelves`, one transaction in this many is a batch with a range deletion.
 const CLEARS_ONE_IN: u64 = 3;
 
-/// One client of a life.
+/// One client, for one lifetime of the engine process.
 pub(super) struct Client<W: World> {
     pub(super) world: W,
     pub(super) db: Db<W>,
@@ -40,7 +40,7 @@ pub(super) struct Client<W: World> {
 }
 
 impl<W: World> Client<W> {
-    /// Runs transactions. `Err` is what should not have happened.
+    /// Runs transactions. `Err` describes an unexpected error or an invalid read.
     pub(super) async fn run(mut self, transactions: u64) -> Result<(), String> {
         for _ in 0..transactions {
             self.think().await;
@@ -68,7 +68,7 @@ impl<W: World> Client<W> {
         Ok(())
     }
 
-    /// Time passes, now and then.
+    /// Yields to other tasks, or occasionally sleeps.
     async fn think(&mut self) {
         if self.rng.chance(1, 6) {
             let clock = self.world.clock();
@@ -158,8 +158,7 @@ impl<W: World> Client<W> {
         Ok(Ended::Committed)
     }
 
-    /// Looks at one register and writes several, by a batch that clears their shelf and demands that what was seen is still
-    /// there.
+    /// Reads one register, then writes several in a batch that range-deletes their old rows and requires the row read to be unchanged.
     async fn clear(&mut self, begun: Begun) -> Result<Ended, Unread> {
         let (looked_at, place) = (self.place(), self.place());
         let found = looked_at.look(&self.db).await?;
@@ -178,7 +177,7 @@ impl<W: World> Client<W> {
     }
 }
 
-/// Waits for a call, for so many turns at most if a bound is given.
+/// Awaits a call, for at most `most` scheduler turns if given.
 async fn in_turns<T>(call: impl Future<Output = T>, most: Option<u64>) -> Option<T> {
     let Some(most) = most else { return Some(call.await) };
     tokio::select! {

@@ -1,14 +1,14 @@
-//! How a list or a register lies in the engine, and how a transaction reads and writes it there.
+//! How lists and registers are stored as engine rows, and how transactions read and write them.
 //!
 //! ```text
-//!   whole      key 3              ─▶ "4 9 7"                 one row, put again and again
-//!   wandering  key 3/b            ─▶ "4 9 7"                 each write puts it elsewhere and deletes where it was: tombstones
-//!   rows       key 3/00001 ─▶ "4 9",  key 3/00002 ─▶ "7"     an append puts the next row; now and then rows are joined
-//!   shelves    a/3 ─▶ "7"    or    b/3 ─▶ "7"               who writes 2, 3 and 4 at once clears a/2 to a/4 by one deletion
+//!   whole      key 3              ─▶ "4 9 7"                 one row, overwritten in place
+//!   wandering  key 3/b            ─▶ "4 9 7"                 each write moves the row and leaves a tombstone
+//!   rows       key 3/00001 ─▶ "4 9",  key 3/00002 ─▶ "7"     an append adds a row; rows are occasionally merged
+//!   shelves    a/3 ─▶ "7"    or    b/3 ─▶ "7"               a batch that writes 2, 3 and 4 range-deletes a/2 to a/4
 //! ```
 //!
-//! In each, two writers of one key write a row in common, so that no two of them can both commit from the same snapshot.
-//! Wandering objects exist from the beginning: else two first writers would choose different places.
+//! In every layout, two writers of one key write at least one common row, so they cannot both commit from the same snapshot.
+//! Wandering objects are created up front, because otherwise two first writers could choose different rows.
 
 use std::ops::Bound;
 
@@ -19,27 +19,27 @@ use serde::Serialize;
 
 use crate::history::transactions::TransactionModel;
 
-/// See the module.
+/// How an object is stored as engine rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Layout {
     /// One row.
     Whole,
-    /// One row of several, now here, now there.
+    /// One row that moves between several engine keys.
     Wandering,
     /// A row for every few values of a list.
     Rows,
-    /// One row of two, each among those of its neighbours.
+    /// One row under either of two prefixes, adjacent to the rows of neighbouring keys.
     Shelves,
 }
 
-/// Between these an object goes to and fro.
+/// The two prefixes between which an object alternates.
 const SHELVES: [&str; 2] = ["a", "b"];
 
-/// Places between which an object wanders.
+/// The suffixes between which a wandering object moves.
 const PLACES: [&str; 3] = ["a", "b", "c"];
 
-/// Rows that a read of a list looks for at most.
+/// The row limit for scans.
 const ROWS_MAX: usize = 10_000;
 
 impl Layout {
@@ -47,7 +47,7 @@ impl Layout {
         [Self::Whole, Self::Wandering, Self::Rows][rng.below(3) as usize]
     }
 
-    /// A register has one value, and a list is never written without a look at it.
+    /// Adapts the layout to the model: a register has a single value, and a list cannot be written without reading it.
     pub(super) fn fitting(self, model: TransactionModel) -> Self {
         match (self, model) {
             (Self::Rows | Self::Wandering, TransactionModel::RwRegister) => Self::Shelves,
@@ -56,7 +56,7 @@ impl Layout {
         }
     }
 
-    /// What must be in the engine before anybody works on it.
+    /// The batch that creates the initial rows.
     pub(super) fn beginning(self, keys: u64) -> Batch {
         match self {
             Self::Whole | Self::Rows | Self::Shelves => Batch::new(),
@@ -65,20 +65,20 @@ impl Layout {
     }
 }
 
-/// An object: where it is, and what is in it.
+/// An object's values and the rows that store them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Object {
     pub(super) values: Vec<u64>,
-    /// Its rows, in order, with what each holds.
+    /// Its rows, in key order.
     rows: Vec<(Bytes, Bytes)>,
 }
 
 /// Why an object could not be read.
 #[derive(Debug)]
 pub(super) enum Unread {
-    /// The engine refused.
+    /// The engine returned an error.
     Refused(Error),
-    /// It is there, and wrong.
+    /// The stored data is invalid.
     Wrong(String),
 }
 
@@ -104,7 +104,7 @@ fn on_shelf(shelf: usize, key: u64) -> Bytes {
     Bytes::from(format!("{}/{key:05}", SHELVES[shelf]))
 }
 
-/// All rows of a key, and no others: `0` follows `/`.
+/// The range of exactly the rows of `key`. In ASCII, `0` follows `/`.
 fn rows_of(key: u64) -> (Bound<Bytes>, Bound<Bytes>) {
     (Bound::Included(Bytes::from(format!("{key}/"))), Bound::Excluded(Bytes::from(format!("{key}0"))))
 }
@@ -148,7 +148,7 @@ impl Place {
                 }
             }
             Layout::Wandering | Layout::Rows => rows = transaction.scan(rows_of(key), ROWS_MAX).await?,
-            // Who finds it on one shelf does not look at the other.
+            // Stop at the first shelf that has the row.
             Layout::Shelves => {
                 let (first, by_get) = (rng.below(2) as usize, rng.chance(1, 3));
                 for shelf in [first, 1 - first] {
@@ -175,7 +175,7 @@ impl Place {
         self.object(rows)
     }
 
-    /// Reads the object of one row without a transaction.
+    /// Reads a single-row object outside a transaction.
     pub(super) async fn read_alone<W: World>(self, db: &Db<W>) -> Result<Object, Unread> {
         let name = whole(self.key);
         let found = db.get(name.as_bytes()).await?;
@@ -207,7 +207,7 @@ impl Place {
         }
     }
 
-    /// Writes what the object holds from now on, over what was read.
+    /// Replaces the contents of `object` with `values`.
     pub(super) fn write<W: World>(
         self,
         object: &Object,
@@ -234,7 +234,7 @@ impl Place {
         transaction.put(chosen, spell(values));
     }
 
-    /// Joins all rows of a list in its last one, which changes nothing of what it holds.
+    /// Merges all rows of a list into its last row, without changing the list.
     pub(super) fn join<W: World>(self, object: &Object, transaction: &mut Transaction<W>) {
         if let (Layout::Rows, [others @ .., (last, _)]) = (self.layout, &object.rows[..]) {
             others.iter().for_each(|(name, _)| transaction.delete(name));
@@ -242,7 +242,7 @@ impl Place {
         }
     }
 
-    /// What lies on a shelf, with the row's name and sequence, if somebody finds it there.
+    /// Looks for the object on both shelves, outside a transaction. Returns the row's key, its sequence number and the object.
     pub(super) async fn look<W: World>(self, db: &Db<W>) -> Result<Option<(Bytes, Sequence, Object)>, Unread> {
         for shelf in 0..SHELVES.len() {
             let name = on_shelf(shelf, self.key);
@@ -254,13 +254,13 @@ impl Place {
         Ok(None)
     }
 
-    /// A write that looks at nothing.
+    /// A blind write outside a transaction.
     pub(super) async fn write_alone<W: World>(self, db: &Db<W>, value: u64) -> Result<(), Error> {
         db.put(whole(self.key), value.to_string()).await.map(drop)
     }
 
-    /// Writes this key and others behind it, all at once, if the row that was looked at is still what it was. They leave the
-    /// shelf that it lies on.
+    /// Atomically writes this key and the following ones, provided that the `looked_at` row is unchanged. The keys move from that
+    /// row's shelf to the other.
     pub(super) async fn clear_and_write<W: World>(
         self,
         db: &Db<W>,

@@ -1,17 +1,17 @@
-//! The engine's own transactions under attack: many at once, interleaved at every I/O, through flushes, compactions, kills
-//! and power losses; what clients saw is then judged by cycles.
+//! Tests the engine's transactions: many run concurrently, interleaved at every I/O, across flushes, compactions, process kills
+//! and power losses. The resulting history is checked for dependency cycles.
 //!
 //! ```text
-//!   plan      isolation, options, keys, clients, lives: drawn from the seed
-//!   play      life after life in the solo world: clients, upkeep, the end (closed, killed, power lost); all is read at last
-//!   client    transactions of lists or registers: get, scan, put, delete, commit, or given up while it commits
-//!   layout    how a list or a register lies in the engine: one row, one that wanders and leaves tombstones, a row a value
-//!   record    what each client saw ─▶ history ─▶ check::cycles
+//!   plan      isolation, options, keys, clients and process lifetimes, generated from the seed
+//!   play      runs each lifetime on one simulated machine: clients, flushes and compactions, then close, kill or power loss
+//!   client    transactions on lists or registers: get, scan, put, delete, and a commit that may be abandoned
+//!   layout    how a list or register is stored: one row, a moving row that leaves tombstones, or a row per value
+//!   record    client observations ─▶ history ─▶ check::cycles
 //! ```
 //!
-//! Snapshot isolation is held against strong snapshot isolation, serializable against strict serializability: a snapshot
-//! of this engine is of the present, and a commit is seen by all that begin after it. Write skew (G2-item) is allowed
-//! under snapshot isolation, and a campaign must see some: a check that sees nothing proves nothing.
+//! Snapshot isolation is checked as strong snapshot isolation, and serializable as strict serializability, because the engine's
+//! snapshots are current: every transaction sees all commits that precede it. Snapshot isolation allows write skew (G2-item),
+//! and a campaign must observe some to show that the check is not vacuous.
 
 mod client;
 mod layout;
@@ -25,47 +25,47 @@ pub use engine::Isolation as EngineIsolation;
 pub use layout::Layout;
 pub use record::Tally;
 
-/// What to choose instead of drawing it.
+/// Overrides for parameters that are otherwise random.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Settings {
     /// The isolation of every transaction.
     pub isolation: Option<EngineIsolation>,
     /// The kind of objects.
     pub model: Option<TransactionModel>,
-    /// How they lie in the engine.
+    /// The storage layout.
     pub layout: Option<Layout>,
 }
 
-/// What a seed came to.
+/// The result of running one seed.
 #[derive(Debug, Clone)]
 pub struct Trial {
     /// The seed.
     pub seed: u64,
     /// The isolation of its transactions.
     pub isolation: EngineIsolation,
-    /// Which it was held against.
+    /// The level that the history was checked against.
     pub level: Level,
     /// The kind of its objects.
     pub model: TransactionModel,
-    /// How they lay in the engine.
+    /// The storage layout.
     pub layout: Layout,
-    /// What became of its transactions.
+    /// Transaction counts by outcome.
     pub tally: Tally,
-    /// What clients saw.
+    /// The history that clients observed.
     pub history: TransactionHistory,
-    /// The verdict of the cycles.
+    /// The result of the cycle check.
     pub report: CycleReport,
-    /// What went wrong besides: an error that nothing explains, a panic, or a check that stayed undecided.
+    /// Any other failure: an unexpected error, a panic or an undecided check.
     pub failure: Option<String>,
 }
 
 impl Trial {
-    /// Whether the engine kept what it promises.
+    /// Whether the trial passed.
     pub fn holds(&self) -> bool {
         self.failure.is_none() && self.report.holds()
     }
 
-    /// The first thing that went wrong, in a sentence.
+    /// A one-sentence description of the first failure.
     pub fn complaint(&self) -> Option<String> {
         let anomaly = self.report.anomalies.iter().find(|anomaly| self.level.forbids(anomaly.kind));
         let of_cycles = || anomaly.map(|anomaly| format!("{}: {}", anomaly.kind, anomaly.explanation));
@@ -81,7 +81,7 @@ pub fn isolation_name(isolation: EngineIsolation) -> &'static str {
     }
 }
 
-/// Plays a seed and judges it. The same seed and settings give the same trial.
+/// Runs and checks one seed. The same seed and settings give the same trial.
 pub fn try_seed(seed: u64, settings: &Settings) -> Trial {
     let plan = plan::Plan::of(seed, settings);
     let played = play::play(&plan);

@@ -1,4 +1,4 @@
-//! What a seed draws: how the engine is opened, what lies in it, who works on it, and how each life ends.
+//! The plan generated from a seed: engine options, data layout, clients, and how each process lifetime (a *life*) ends.
 //!
 //! ```text
 //!   snapshot, list-append, wandering, 3 keys, tiered, memtables of 1,300 bytes
@@ -20,15 +20,15 @@ use crate::history::transactions::TransactionModel;
 /// How a life ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
-    /// All clients have done their work, and the engine is closed.
+    /// All clients finish, and the engine is closed.
     Closed,
-    /// After so many steps of clients, the process is killed; the page cache stays.
+    /// The process is killed after this many client steps. The page cache survives.
     Killed(u64),
-    /// After so many steps, power is lost.
+    /// Power is lost after this many client steps.
     PowerLost(u64),
 }
 
-/// One process, from opening to its end.
+/// One lifetime of the engine process.
 #[derive(Debug, Clone)]
 pub(super) struct Life {
     pub(super) options: Options,
@@ -38,7 +38,7 @@ pub(super) struct Life {
     pub(super) end: End,
 }
 
-/// Everything that a seed draws but for what each client does.
+/// Everything that the seed determines, except the clients' individual operations.
 #[derive(Debug, Clone)]
 pub(super) struct Plan {
     pub(super) seed: u64,
@@ -46,19 +46,19 @@ pub(super) struct Plan {
     pub(super) model: TransactionModel,
     pub(super) layout: Layout,
     pub(super) keys: u64,
-    /// Reads and writes of a transaction, at most.
+    /// The maximum number of reads and writes per transaction.
     pub(super) operations: u64,
-    /// Reads in a hundred operations.
+    /// The percentage of operations that are reads.
     pub(super) reads_percent: u64,
-    /// What a poll of a task takes.
+    /// The simulated duration of one task poll.
     pub(super) poll_nanos: u64,
-    /// How many turns of others a sync takes: where there are many, many writers are one group.
+    /// The number of scheduler turns that a sync takes. Slower syncs produce larger group commits.
     pub(super) sync_turns: u64,
     pub(super) lives: Vec<Life>,
 }
 
 impl Plan {
-    /// The plan of a seed. What the settings choose changes nothing else.
+    /// Generates the plan for a seed. Overrides in `settings` do not affect the other random choices.
     pub(super) fn of(seed: u64, settings: &Settings) -> Self {
         let mut rng = Rng::from_seed(seed).fork("transactions");
         let isolation = if rng.chance(1, 2) { Isolation::Snapshot } else { Isolation::Serializable };
@@ -120,7 +120,7 @@ fn life(options: &Options, rng: &mut Rng) -> Life {
     let steps = rng.within(1..clients * transactions * 4);
     let end = match rng.below(3) {
         0 => End::Closed,
-        // What was acknowledged may be lost with the power unless it was synced before.
+        // Power loss may discard acknowledged writes unless every write is synced.
         1 if options.durability == Durability::Always => End::PowerLost(steps),
         _ => End::Killed(steps),
     };

@@ -1,9 +1,9 @@
-//! Life after life of one seed, in the solo world; at last everything is read.
+//! Runs the process lifetimes of a plan on one simulated machine, then reads all keys.
 //!
 //! ```text
-//!   open ─▶ clients, upkeep (flush, compact) ─▶ closed │ killed, power lost: whoever commits then is unknown
+//!   open ─▶ clients, upkeep (flush, compact) ─▶ closed │ killed, power lost: commits in flight become unknown
 //!        ─▶ open (recovery) ─▶ ...
-//!        ─▶ open ─▶ every key in one transaction, every key by itself ─▶ history
+//!        ─▶ open ─▶ all keys in one transaction, then each key separately ─▶ history
 //! ```
 
 use std::path::Path;
@@ -22,14 +22,14 @@ use crate::world::{DiskSettings, SoloMachine, SoloWorld, Survival, turns};
 
 const DIRECTORY: &str = "/node";
 
-/// What was played.
+/// The result of running a plan.
 pub(super) struct Played {
     pub(super) history: TransactionHistory,
     pub(super) tally: Tally,
     pub(super) failure: Option<String>,
 }
 
-/// Plays a plan to its end, or until something goes wrong.
+/// Runs a plan to completion or to the first failure.
 pub(super) fn play(plan: &Plan) -> Played {
     let record = Record::default();
     let plan = Arc::new(plan.clone());
@@ -92,7 +92,7 @@ async fn live(world: SoloWorld, plan: Arc<Plan>, number: usize, record: Record) 
         biased;
         done = all => done?,
         () = record.enough() => {
-            // The end comes at any moment of what others are doing.
+            // Crash at a random point in the other tasks' work.
             turns(rng.fork("end").below(40)).await;
             return Ok(());
         }
@@ -107,13 +107,13 @@ async fn close<W: World>(db: &Db<W>, life: &Life) -> Result<(), String> {
     }
 }
 
-/// Flushes and compacts now and then: old versions and tombstones go as soon as they may.
+/// Flushes and compacts at random times, so that old versions and tombstones are dropped as early as possible.
 async fn keep_up<W: World>(world: W, db: Db<W>, mut rng: Rng) {
     loop {
         turns(rng.below(60)).await;
         let clock = world.clock();
         clock.sleep_until(clock.now() + std::time::Duration::from_micros(rng.below(30))).await;
-        // A failure is told to whoever works: the engine is closed, or poisoned.
+        // An error means that the engine is closed or poisoned, which the clients will report.
         let kept = match rng.below(3) {
             0 => db.flush().await,
             _ => db.compact().await,

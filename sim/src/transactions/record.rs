@@ -1,9 +1,9 @@
-//! What clients saw, written down as they see it.
+//! Records what clients observe as a transactional history.
 //!
 //! ```text
-//!   begin ─▶ place 17 ── reads, writes ── commit is asked for ─▶ committed, conflict, ...   ─▶ place 23
-//!                                         │ the process dies before: aborted
-//!                                         ╰ the process dies then:   unknown
+//!   begin ─▶ event 17 ── reads, writes ── commit requested ─▶ committed, conflict, ...   ─▶ event 23
+//!                                         │ crash before the request: aborted
+//!                                         ╰ crash after the request:  unknown
 //! ```
 
 use std::collections::BTreeMap;
@@ -14,20 +14,20 @@ use tokio::sync::Notify;
 
 use crate::history::transactions::{Step, TransactionHistory, TransactionOutcome};
 
-/// What became of transactions.
+/// Transaction counts by outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct Tally {
     /// Acknowledged.
     pub committed: u64,
-    /// Refused because somebody was faster.
+    /// Aborted by a conflict.
     pub conflicts: u64,
-    /// Refused because their snapshot was too old.
+    /// Aborted because their snapshot was too old.
     pub too_old: u64,
-    /// Under way when the process ended, before their commit was asked for.
+    /// In flight when the process ended, before requesting a commit.
     pub cut_off: u64,
     /// Committing when the process ended.
     pub unknown: u64,
-    /// Given up by their client while they were committing.
+    /// Abandoned by their client while committing.
     pub given_up: u64,
 }
 
@@ -43,14 +43,14 @@ impl Tally {
         self.given_up += given_up;
     }
 
-    /// Transactions in all.
+    /// The total number of transactions.
     pub fn transactions(&self) -> u64 {
         let Self { committed, conflicts, too_old, cut_off, unknown, given_up } = self;
         committed + conflicts + too_old + cut_off + unknown + given_up
     }
 }
 
-/// How a transaction ended, as its client knows it.
+/// The outcome of a transaction, as observed by its client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ended {
     Committed,
@@ -74,14 +74,14 @@ struct Inner {
     /// Begun transactions and events so far.
     begun: u64,
     events: u64,
-    /// Steps that clients may still take before the process is ended, and who is told then.
+    /// Client steps remaining before the crash. `enough` is notified when they run out.
     steps_left: Option<u64>,
     enough: Arc<Notify>,
     values: u64,
     processes: u64,
 }
 
-/// See the module.
+/// A shared recorder for all clients.
 #[derive(Clone, Default)]
 pub(super) struct Record {
     inner: Arc<Mutex<Inner>>,
@@ -110,10 +110,10 @@ impl Record {
         inner.values
     }
 
-    /// Allows so many steps, or any number.
+    /// Sets the number of client steps before the crash; `None` is unlimited.
     pub(super) fn allow(&self, steps: Option<u64>) {
         let mut inner = self.inner();
-        // What an earlier life was told is not for this one.
+        // Use a new `Notify`, so that a notification from an earlier lifetime is discarded.
         (inner.steps_left, inner.enough) = (steps, Arc::default());
     }
 
@@ -132,7 +132,7 @@ impl Record {
         Begun(number)
     }
 
-    /// A transaction has read or written. Values and keys are what they are spelled like.
+    /// Records a read or write. Keys and values are interned by their decimal text.
     pub(super) fn step(&self, begun: Begun, step: &Seen) {
         let mut inner = self.inner();
         let step = step.spelled(&mut inner.history);
@@ -145,7 +145,7 @@ impl Record {
         }
     }
 
-    /// From now on nobody knows whether it will have happened.
+    /// Records a commit request. From now on, a crash leaves the outcome unknown.
     pub(super) fn commits(&self, begun: Begun) {
         self.inner().open.get_mut(&begun.0).expect("only who has begun commits").is_committing = true;
     }
@@ -175,7 +175,7 @@ impl Record {
         inner.close(open, outcome);
     }
 
-    /// The process has ended: whoever was under way never hears more.
+    /// Records that the process ended, and closes all open transactions.
     pub(super) fn died(&self) {
         let mut inner = self.inner();
         for (_, open) in std::mem::take(&mut inner.open) {
@@ -189,7 +189,7 @@ impl Record {
         }
     }
 
-    /// The history so far, which ends.
+    /// Takes the finished history and the tally.
     pub(super) fn take(&self) -> (TransactionHistory, Tally) {
         let mut inner = self.inner();
         let history = std::mem::take(&mut inner.history).finish();
@@ -207,7 +207,7 @@ impl Inner {
     }
 }
 
-/// What a transaction did, in numbers of the workload.
+/// A read or write, with the workload's key and value numbers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Seen {
     /// It appended or wrote a value to a key.

@@ -1,28 +1,28 @@
-//! Which key an operation is about: each as often as the next, or some far more often than others (Zipf).
+//! Chooses the key of each operation, with a uniform or Zipf distribution.
 //!
 //! ```text
 //!   zipf 0.99 over 4 keys       k0 ████████████████████   k1 ██████████   k2 ██████▋   k3 █████
 //!   cumulative weights          0 ───────────────── w0 ────────── w0+w1 ──────── ... ── total
-//!   a number below total falls into exactly one of the gaps
+//!   a number below total falls into exactly one interval
 //! ```
 //!
-//! The k-th key's weight is k to the power of minus the exponent, as an integer of 40 fractional bits; choosing is an
-//! integer drawn below the total and a binary search, exact for any exponent and count. The power comes from `libm`, so
-//! that the table is the same on every machine; no float outlives its making. YCSB's "scrambled" zipf is left out: the
-//! ring hashes keys anyway, so that neighbours in this order are no neighbours in the cluster.
+//! The weight of the k-th key is k^-exponent, in fixed point with 40 fractional bits. A choice draws an integer below the total
+//! and does a binary search, which is exact for any exponent and key count. The power comes from `libm`, so the table is
+//! the same on every machine, and floats are used only to build it. YCSB's "scrambled" Zipf is unnecessary: the ring hashes keys,
+//! so adjacent keys are not adjacent in the cluster.
 
 use engine::world::Rng;
 
 use crate::scenario::KeyDistribution;
 
-/// Fractional bits of a weight. A million keys of weight 1 still sum up below 2^60.
+/// Fractional bits of a weight. A million keys of weight 1 still sum to less than 2^60.
 const WEIGHT_BITS: u32 = 40;
 
 /// Chooses among keys numbered from 0; the lowest numbers are the most used.
 #[derive(Debug, Clone)]
 pub struct KeyChooser {
     key_count: u32,
-    /// The sum of the weights up to and with each key; empty where all are equal.
+    /// Inclusive prefix sums of the weights; empty for the uniform distribution.
     cumulative_weights: Vec<u64>,
 }
 
@@ -36,7 +36,7 @@ impl KeyChooser {
             let mut total = 0_u64;
             cumulative_weights.extend((1..=key_count).map(|rank| {
                 let weight = libm::pow(f64::from(rank), -exponent) * (1_u64 << WEIGHT_BITS) as f64;
-                // No key is so rare that it is never used.
+                // Every key gets a nonzero weight.
                 total += (weight as u64).max(1);
                 total
             }));
@@ -44,7 +44,7 @@ impl KeyChooser {
         Self { key_count, cumulative_weights }
     }
 
-    /// The number of a key.
+    /// Returns a random key number.
     pub fn choose(&self, rng: &mut Rng) -> u32 {
         match self.cumulative_weights.last() {
             None => rng.below(u64::from(self.key_count)) as u32,

@@ -1,6 +1,5 @@
-//! What the clients do: which keys they choose, which operations they send, and when.
+//! Workload generation: the choice of keys for client operations.
 //!
-//! Everything here follows from the plan and the seed. Nothing looks at an answer in order to decide what to ask next, so
-//! that a workload is the same for a right and for a wrong database.
+//! Choices depend only on the plan and the seed, never on responses, so a correct and a faulty database receive the same workload.
 
 pub mod keys;
