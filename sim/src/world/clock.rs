@@ -1,13 +1,12 @@
-//! Simulated clocks: every machine has its own, and each is wrong in its own way.
+//! Simulated clocks: each machine has its own, with its own skew and drift.
 //!
 //! ```text
-//!   now  = anchor + (true time since the anchor) x (1,000,000 + drift) / 1,000,000       never steps
-//!   wall = anchor + (the same)                                     + skew, stepped at will
+//!   now  = anchor + (true time since the anchor) x (1,000,000 + drift) / 1,000,000       monotonic, never steps
+//!   wall = anchor + (the same)                                     + skew, can be stepped
 //! ```
 //!
-//! A change of drift sets a new anchor, so that `now` goes on from where it was. True virtual time starts at zero, which
-//! every honest wall clock calls 2026-01-01; the zero of `now` differs from machine to machine, so that code which compares
-//! two machines' `now` is wrong at once and not only some day.
+//! Changing the drift sets a new anchor, so `now` stays continuous. True virtual time starts at zero, which is 2026-01-01 on an
+//! accurate wall clock. The origin of `now` differs per machine, so code that compares `now` across machines fails immediately.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -17,7 +16,7 @@ use engine::world::{Clock, Instant, WallTime};
 use super::events::{END_OF_TIME_MICROS, Wait};
 use super::state::{Identity, SeatIndex, Shared};
 
-/// 2026-01-01T00:00:00Z: what an honest wall clock says at true time zero, in microseconds since 1970.
+/// 2026-01-01T00:00:00Z: an accurate wall clock's reading at true time zero, in microseconds since 1970.
 pub const WALL_ZERO_MICROS: u64 = 1_767_225_600_000_000;
 
 const MILLION: i128 = 1_000_000;
@@ -49,13 +48,13 @@ impl ClockState {
         }
     }
 
-    /// Nanoseconds of this machine since the anchor.
+    /// Nanoseconds elapsed on this clock since the anchor.
     fn elapsed_nanos(&self, true_micros: u64) -> u64 {
         let elapsed = true_micros - self.anchor_true_micros;
         if self.drift_ppm == 0 {
             return elapsed * 1_000;
         }
-        // Micros times parts per million, over a thousand, are nanos.
+        // Microseconds x parts per million / 1,000 = nanoseconds.
         let scaled = i128::from(elapsed) * (MILLION + i128::from(self.drift_ppm)) / 1_000;
         u64::try_from(scaled).expect("a clock never runs backwards, nor for centuries")
     }
@@ -79,7 +78,7 @@ impl ClockState {
         self.skews.push((true_micros, self.skew_micros(true_micros)));
     }
 
-    /// The first true microsecond at which `now` has reached `deadline`; `None` when no run lasts that long.
+    /// The first true microsecond at which `now` reaches `deadline`; `None` if that is beyond the end of virtual time.
     pub(super) fn due_micros(&self, deadline: Instant) -> Option<u64> {
         let nanos = deadline.as_nanos().saturating_sub(self.anchor_now_nanos);
         let rate = MILLION + i128::from(self.drift_ppm);
@@ -88,7 +87,7 @@ impl ClockState {
         (due < END_OF_TIME_MICROS).then_some(due)
     }
 
-    /// Takes out the time from `since_micros`, or from the last change of the clock, until now.
+    /// Removes the time elapsed since `since_micros`, or since the last clock change if that is later.
     fn stood_still(&mut self, since_micros: u64, now_micros: u64) {
         self.anchor_at(since_micros.max(self.anchor_true_micros));
         self.anchor_true_micros = now_micros;
@@ -133,7 +132,7 @@ impl Clock for SimulatedClock {
                 let due = {
                     let mut state = identity.shared.lock();
                     let clock = &state.seat(identity.seat).clock;
-                    // The clock may have been slowed down while this slept.
+                    // The clock may have been slowed during the sleep.
                     if state.is_alive(identity.process) && clock.now(state.now_micros()) >= deadline {
                         if waited {
                             state.counters.timers_fired += 1;
@@ -153,7 +152,7 @@ impl Clock for SimulatedClock {
     }
 }
 
-/// The laboratory's hand on one machine's clocks.
+/// Test control over one machine's clocks.
 #[derive(Debug, Clone)]
 pub struct ClockControl {
     shared: Arc<Shared>,
@@ -165,26 +164,26 @@ impl ClockControl {
         Self { shared, seat }
     }
 
-    /// Moves the wall clock by `micros`, forward or back. `now` does not notice.
+    /// Steps the wall clock forward or back by `micros`. `now` is unaffected.
     pub fn step_micros(&self, micros: i64) {
         self.change("clock step", micros, |clock| clock.anchor_wall_nanos += i128::from(micros) * 1_000);
     }
 
-    /// Lets both clocks run fast (positive) or slow from now on, by parts per million of true time; at most nine tenths.
+    /// Sets the drift of both clocks, in parts per million of true time (positive is fast). Clamped to ±90%.
     pub fn set_drift_ppm(&self, drift_ppm: i64) {
         let drift_ppm = drift_ppm.clamp(-MAX_DRIFT_PPM, MAX_DRIFT_PPM);
         self.change("clock drift", drift_ppm, |clock| clock.drift_ppm = drift_ppm);
     }
 
-    /// Lets both clocks run faster (positive) or slower than they do, by parts per million of true time.
+    /// Adds to the drift of both clocks, in parts per million of true time (positive is faster).
     pub fn add_drift_ppm(&self, drift_ppm: i64) {
         self.change("clock drift", drift_ppm, |clock| {
             clock.drift_ppm = (clock.drift_ppm + drift_ppm).clamp(-MAX_DRIFT_PPM, MAX_DRIFT_PPM);
         });
     }
 
-    /// Takes the time that has passed since true time `since_micros` from both clocks, as if they had stood still. Only
-    /// for a machine whose process has stood still as well: `now` must not be seen to go back.
+    /// Rewinds both clocks as if they had been frozen since true time `since_micros`. The process must have been paused for that
+    /// period, or it would see `now` go backwards.
     pub fn stood_still_since(&self, since_micros: u64) {
         let mut state = self.shared.lock();
         let now = state.now_micros();
@@ -196,7 +195,7 @@ impl ClockControl {
         state.record("clock stood still", peer, &[now - since_micros]);
     }
 
-    /// What the machine's clocks say now.
+    /// The current monotonic and wall clock readings.
     pub fn read(&self) -> (Instant, WallTime) {
         let state = self.shared.lock();
         let clock = &state.seat(self.seat).clock;

@@ -1,15 +1,15 @@
-//! A value of a run's one thread, behind handles that could go to others.
+//! A thread-confined cell that can sit behind `Send` handles.
 //!
-//! The handles of the sealed world are `Send`, as those of the real one must be, and never leave their thread. A mutex would
-//! take two atomic operations each time for nothing, a twentieth of a run's time. This looks whether the thread is the
-//! right one, and panics when it is not; as it does when the value is taken twice at once, where a mutex would wait for ever.
+//! The simulator's handles must be `Send`, like the production ones, but never leave their thread. A mutex would cost two atomic
+//! operations per access, about 5% of a run's time. This cell panics on access from another thread, and on re-entrant access,
+//! where a mutex would deadlock.
 
 use std::cell::{RefCell, RefMut};
 use std::fmt;
 
 use fragile::Fragile;
 
-/// See the module. Made, used and dropped on one thread.
+/// Must be created, used and dropped on one thread.
 pub(super) struct Confined<T>(Fragile<RefCell<T>>);
 
 impl<T> Confined<T> {
@@ -17,7 +17,7 @@ impl<T> Confined<T> {
         Self(Fragile::new(RefCell::new(value)))
     }
 
-    /// The value, for as long as nobody else needs it.
+    /// Borrows the value exclusively.
     #[inline]
     pub(super) fn lock(&self) -> RefMut<'_, T> {
         self.0.get().borrow_mut()

@@ -1,5 +1,5 @@
-//! What happened in a run, counted: so that a run in which nothing happened cannot pass for a proof. Counters only rise; who
-//! wants a part of a run takes the difference of two looks.
+//! Event counters, which show whether a passing run exercised anything.
+//! Counters only increase; subtract two readings to measure part of a run.
 
 /// Counts over the whole run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -12,21 +12,21 @@ pub struct Counters {
     pub messages_duplicated: u64,
     /// Frames lost by a link's loss.
     pub dropped_loss: u64,
-    /// Frames that met a partition, when sent or when they should have arrived.
+    /// Frames dropped by a partition, at send time or at delivery time.
     pub dropped_partition: u64,
-    /// Frames to someone who was not running.
+    /// Frames sent to a peer that was not running.
     pub dropped_down: u64,
-    /// Frames that were under way when either end died.
+    /// Frames in flight when either end died or the connection was reset.
     pub dropped_reset: u64,
-    /// Frames that a rule of the network took.
+    /// Frames dropped by a network rule.
     pub dropped_rule: u64,
     /// Frames whose checksum was wrong.
     pub dropped_corrupt: u64,
-    /// Waits that ended: sleeps and disk operations.
+    /// Completed waits: sleeps and disk operations.
     pub waits_over: u64,
-    /// Sleeps that were waited out.
+    /// Sleeps that ran to their deadline.
     pub timers_fired: u64,
-    /// Disk operations begun, all seats and kinds.
+    /// Disk operations started, on all machines.
     pub disk: DiskCounters,
     /// Processes started.
     pub starts: u64,
@@ -34,11 +34,11 @@ pub struct Counters {
     pub kills: u64,
     /// Machines that lost power.
     pub power_losses: u64,
-    /// Sectors whose unsynced bytes a power loss took.
+    /// Sectors whose unsynced bytes were lost in a power loss.
     pub sectors_lost: u64,
-    /// Sectors of which a power loss left a part.
+    /// Sectors torn by a power loss.
     pub sectors_torn: u64,
-    /// Changes of names that a power loss took.
+    /// Directory changes lost in a power loss.
     pub names_lost: u64,
     /// Tasks spawned.
     pub tasks_spawned: u64,
@@ -53,9 +53,9 @@ pub struct DiskCounters {
     pub appends: u64,
     /// Bytes that appends added.
     pub bytes_appended: u64,
-    /// Syncs of files and folders.
+    /// File and directory syncs.
     pub syncs: u64,
-    /// Everything else: names, truncation, lengths, space, locks.
+    /// All other operations: directory operations, truncation, length, free space, locks.
     pub metadata: u64,
     /// Operations that failed by an injected fault.
     pub faults_injected: u64,

@@ -1,19 +1,18 @@
-//! The simulated disk: an in-memory file system per machine that forgets what was never synced.
+//! The simulated disk: one in-memory file system per machine, which can lose unsynced data.
 //!
 //! ```text
-//!   call ──▶ takes effect in the page cache, in call order ──▶ its latency passes ──▶ reported done
+//!   call ──▶ takes effect in the page cache, in call order ──▶ latency elapses ──▶ completes
 //!            (first poll)                                       │
-//!                                                               ├─ killed here: an append may have happened in part
-//!                                                               └─ power lost here: all of it is unsynced
-//!   sync ──▶ marks what is there when called ──▶ its latency passes ──▶ exactly that is durable, and reported
+//!                                                               ├─ killed here: an append may be partial
+//!                                                               └─ power lost here: the whole write is unsynced
+//!   sync ──▶ captures the contents at call time ──▶ latency elapses ──▶ exactly those are durable; completes
 //! ```
 //!
-//! Writes of one file are reported in the order of their calls; everything else overlaps. Every call takes at least a
-//! microsecond, so every call is a point at which a crash, or another task, can come between. A call that fails takes its
-//! time as well. Dropping a call that was polled neither stops nor undoes it.
+//! Writes to one file complete in call order; all other calls overlap. Every call, even a failing one, takes at least a
+//! microsecond, so a crash or another task can interleave at every call. Dropping a call after its first poll neither cancels
+//! nor undoes it.
 //!
-//! What can go wrong while it runs is in `faults` and `rules`, what a power loss can leave in `image`, what becomes of a disk
-//! that is replaced in `backup`.
+//! See `faults` and `rules` for runtime faults, `image` for post-crash states, and `backup` for disk replacement.
 
 mod backup;
 pub(super) mod content;
@@ -54,7 +53,7 @@ impl SimulatedDisk {
         Self { identity }
     }
 
-    /// Performs a call that concerns names. `other` is the second path of the call, if it has one.
+    /// Performs a metadata operation. `other` is its second path, if any.
     async fn metadata<T>(
         &self,
         operation: &'static str,
@@ -138,7 +137,7 @@ pub struct SimulatedLock {
 
 impl Drop for SimulatedLock {
     fn drop(&mut self) {
-        // A lock of the dead was let go when they died; the number keeps it from freeing anyone else's.
+        // A dead process's locks were released when it died. The lock number prevents releasing another holder's lock.
         let mut state = self.identity.shared.lock();
         if state.is_alive(self.identity.process) {
             state.seat_mut(self.identity.seat).files.unlock(self.inode, self.lock);

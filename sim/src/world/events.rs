@@ -1,17 +1,16 @@
-//! The one heap of things to come, and the waits of those who wait for them.
+//! The event queue, and the futures that wait on it.
 //!
 //! ```text
 //!   sleeps, frames, disk completions ──▶ heap by (due micros, sequence)
-//!                                           │ earliest time, all its entries, in order
-//!   executor:  no task is ready ──▶ the next moment happens ──▶ whom it concerns is woken ──▶ ...
+//!                                           │ all entries with the earliest time, in order
+//!   executor:  no task is ready ──▶ advance to the next event ──▶ wake its tasks ──▶ ...
 //! ```
 //!
-//! The executor makes the next moment the present exactly when everything that could happen at this one has happened.
-//! Entries may be a microsecond or a year apart at the same cost, and a moment that wakes nobody is stepped over at once.
+//! The executor advances time only when nothing more can run at the current instant. Advancing a year costs the same as
+//! advancing a microsecond, and an instant that wakes no task is passed immediately.
 //!
-//! A wait that was dropped leaves its entry behind; it is skipped, and changes neither time nor trace. Most entries are
-//! deadlines that end so: what is not due soon waits outside the heap, in no order, and is looked at again when the heap is
-//! empty.
+//! A dropped wait leaves a stale entry, which is skipped and affects neither time nor trace. Most entries are deadlines that end
+//! this way, so entries that are not due soon stay in an unsorted list that is scanned only when the heap is empty.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -22,26 +21,26 @@ use std::task::{Context, Poll, Waker};
 
 use super::state::{ProcessIndex, Shared};
 
-/// The end of time, in microseconds: 292 years on. What would be due later is due then, so that no clock overflows.
+/// The end of virtual time, in microseconds (292 years). Later deadlines are clamped to it so that no clock overflows.
 pub(super) const END_OF_TIME_MICROS: u64 = u64::MAX / 2_000;
 
-/// How much time the heap covers each time that it is filled.
+/// The time window moved into the heap on each refill.
 const NEAR_MICROS: u64 = 200_000;
 
 /// What happens at an entry's time.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Action {
-    /// A wait is over.
+    /// Completes a wait.
     Wake { slot: u32 },
-    /// A frame arrives; the index of the network's table of frames in flight.
+    /// Delivers a frame, given by its index in the network's in-flight table.
     Deliver { flight: u32 },
-    /// A disk's sync is done; the disk's own number for it.
+    /// Completes a disk sync, given by its per-disk number.
     Synced { seat: u32, sync: u64 },
-    /// A watch has fired; its number.
+    /// Wakes the task waiting on a watch that fired.
     Watched { watch: u32 },
 }
 
-/// A thing to come.
+/// A scheduled event.
 #[derive(Debug)]
 struct Entry {
     due_micros: u64,
@@ -64,13 +63,13 @@ impl PartialOrd for Entry {
 }
 
 impl Ord for Entry {
-    /// The earliest is the greatest, which is what a `BinaryHeap` gives first.
+    /// Reversed, because `BinaryHeap` is a max-heap.
     fn cmp(&self, other: &Self) -> Ordering {
         (other.due_micros, other.sequence).cmp(&(self.due_micros, self.sequence))
     }
 }
 
-/// Someone who waits. A slot is used again after its wait is over or dropped; the sequence tells the uses apart.
+/// A waiter. Slots are reused after a wait completes or is dropped; the sequence number distinguishes the uses.
 #[derive(Debug)]
 struct WaitSlot {
     sequence: u64,
@@ -78,18 +77,18 @@ struct WaitSlot {
     waker: Option<Waker>,
 }
 
-/// The sequence of a slot that nobody uses.
+/// The sequence number of a free slot.
 const UNUSED: u64 = u64::MAX;
 
-/// Everything that is to come.
+/// All pending events.
 #[derive(Debug, Default)]
 pub(super) struct Schedule {
     now_micros: u64,
     next_sequence: u64,
-    /// What is due before `near_until_micros`.
+    /// Entries due before `near_until_micros`.
     heap: BinaryHeap<Entry>,
     near_until_micros: u64,
-    /// What is due then or later, in no order.
+    /// All later entries, unsorted.
     far: Vec<Entry>,
     slots: Vec<WaitSlot>,
     free_slots: Vec<u32>,
@@ -102,7 +101,7 @@ impl Schedule {
         self.now_micros
     }
 
-    /// Lets `action` happen at `due_micros`, after everything else already due then.
+    /// Schedules `action` at `due_micros`, after the entries already due at that time.
     pub(super) fn push(&mut self, due_micros: u64, action: Action) -> u64 {
         let sequence = self.next_sequence;
         self.next_sequence += 1;
@@ -116,7 +115,7 @@ impl Schedule {
         sequence
     }
 
-    /// Makes the next moment the present; `None` when nothing is left to come.
+    /// Advances time to the next event; `None` if there is none.
     pub(super) fn advance(&mut self) -> Option<u64> {
         loop {
             while let Some(entry) = self.heap.peek() {
@@ -132,7 +131,7 @@ impl Schedule {
         }
     }
 
-    /// Fills the empty heap with what comes next; `None` when nothing does.
+    /// Refills the empty heap from `far`; `None` if no live entry remains.
     fn look_further(&mut self) -> Option<()> {
         let mut far = std::mem::take(&mut self.far);
         far.retain(|entry| !self.is_stale(entry));
@@ -143,7 +142,7 @@ impl Schedule {
         Some(())
     }
 
-    /// The next thing that is due at the present moment.
+    /// Pops the next action due at the current time.
     pub(super) fn pop_due(&mut self) -> Option<Action> {
         while self.heap.peek().is_some_and(|entry| entry.due_micros == self.now_micros) {
             let entry = self.heap.pop().expect("an entry was seen");
@@ -161,7 +160,7 @@ impl Schedule {
         }
     }
 
-    /// Ends the wait in `slot` and hands out its waker.
+    /// Completes the wait in `slot` and returns its waker.
     pub(super) fn finish(&mut self, slot: u32) -> Option<Waker> {
         let slot = &mut self.slots[slot as usize];
         slot.done = true;
@@ -186,7 +185,7 @@ impl Schedule {
     }
 }
 
-/// Waits until true virtual time has reached `due_micros`; for ever, once its process is dead.
+/// Waits until true virtual time reaches `due_micros`. Never completes once its process is dead.
 #[must_use = "a wait does nothing until it is awaited"]
 pub(super) struct Wait {
     shared: Arc<Shared>,
@@ -196,7 +195,7 @@ pub(super) struct Wait {
 }
 
 impl Wait {
-    /// A wait of `process`, or of the laboratory itself.
+    /// A wait owned by `process`, or by the test harness for `None`.
     pub(super) fn until(shared: &Arc<Shared>, process: Option<ProcessIndex>, due_micros: u64) -> Self {
         Self { shared: Arc::clone(shared), process, due_micros, slot: None }
     }
@@ -237,7 +236,7 @@ impl Future for Wait {
 impl Drop for Wait {
     fn drop(&mut self) {
         if let Some(slot) = self.slot.take() {
-            // The waker may be the last thing that holds a task: it is dropped outside the lock.
+            // The waker may hold the last reference to a task, so drop it outside the lock.
             let waker = self.shared.lock().schedule.release(slot);
             drop(waker);
         }

@@ -1,16 +1,15 @@
-//! The executor: one thread, tasks in a drawn order, and time that moves only when no task can.
+//! The single-threaded executor. It polls tasks in a seeded random order and advances time only when all are blocked.
 //!
 //! ```text
-//!   ready   [n2's, the run itself, n1's] ── one is drawn ──▶ of a process that is  running: polled
-//!     ▲                                                                            paused:  held until it goes on
-//!     │ wake                                                                       ended:   dropped
-//!   empty?  the next moment happens (`events`), and wakes whom it concerns; no next moment: a bug, and the run ends
+//!   ready   [n2's task, main, n1's task] ── pick at random ──▶ if its process is  running: poll
+//!     ▲                                                                           paused:  hold until resumed
+//!     │ wake                                                                      ended:   drop
+//!   empty?  advance to the next event (`events`) and wake its tasks; no next event is a deadlock, and the run panics
 //! ```
 //!
-//! A task that loops without ever waiting slows the run down, but does not stop time: after ten million polls the next
-//! moment happens anyway.
+//! A task that keeps yielding without blocking slows the run but does not stop time, which advances anyway after ten million polls.
 //!
-//! madsim has an executor too; its tasks and timers cost three times as much as these.
+//! madsim's executor is not used because its tasks and timers cost three times as much.
 
 use std::cell::RefMut;
 use std::future::Future;
@@ -24,10 +23,10 @@ use engine::world::Rng;
 use super::confined::Confined;
 use super::state::{ProcessIndex, Shared};
 
-/// Polls after which a moment ends although tasks are ready.
+/// Polls after which time advances even if tasks are ready.
 const POLLS_OF_A_MOMENT_MOST: u64 = 10_000_000;
 
-/// Whose a task is: a process's, or the laboratory's own.
+/// A task's owner: a process or the test harness.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Owner(usize);
 
@@ -41,22 +40,22 @@ impl From<ProcessIndex> for Owner {
     }
 }
 
-/// What stands beside a task's future.
+/// Task metadata.
 #[derive(Debug)]
 pub(super) struct Label {
     owner: Owner,
-    /// Its place among those that exist.
+    /// Index into `existing`.
     number: usize,
     cancelled: AtomicBool,
 }
 
 type Runnable = async_task::Runnable<Label>;
 
-/// What a task does. In a box, because on its way it is moved several times, and those of a database have kilobytes; and
-/// without its type, because all that an executor is made of would be compiled again for each.
+/// A task's future. Boxed because database futures are kilobytes in size and are moved several times; type-erased so that the
+/// executor is not monomorphized for each.
 pub(super) type Work<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
-/// A spawned task, which goes on when this is dropped.
+/// A handle to a spawned task.
 pub(super) type Task<T> = async_task::Task<T, Label>;
 
 /// Whether an owner's tasks may run.
@@ -68,27 +67,27 @@ enum Fate {
     Ended,
 }
 
-/// What is known of an owner.
+/// Per-owner state.
 #[derive(Debug, Default)]
 struct Owned {
     fate: Fate,
-    /// Tasks that exist.
+    /// The number of live tasks.
     tasks: usize,
 }
 
-/// A task that exists, by its place; `None` where none is.
+/// A slot of the task table; `None` if free.
 type Existing = Option<(Owner, Waker)>;
 
 #[derive(Default)]
 struct Inner {
-    /// Who can go on; `None` is the run itself.
+    /// Runnable tasks; `None` is the main future.
     ready: Vec<Option<Runnable>>,
-    /// Tasks of paused processes that could.
+    /// Runnable tasks of paused processes.
     held: Vec<Runnable>,
     owners: Vec<Owned>,
     existing: Vec<Existing>,
     free: Vec<usize>,
-    /// Who waits for the last task of some process to be gone.
+    /// Woken when any owner's last task is dropped.
     gone_waiters: Vec<Waker>,
 }
 
@@ -114,12 +113,12 @@ impl TaskTable {
         self.inner.lock()
     }
 
-    /// How many tasks of an owner exist: those of an ended one are dropped one after the other.
+    /// The number of an owner's tasks that have not been dropped yet.
     pub(super) fn count(&self, owner: impl Into<Owner>) -> usize {
         self.lock().owned(owner.into()).tasks
     }
 
-    /// Ends every task of an owner; they are dropped when the executor meets them.
+    /// Cancels all of an owner's tasks. Each is dropped when the executor next picks it.
     pub(super) fn end(&self, owner: impl Into<Owner>) {
         let owner = owner.into();
         let (wakers, held) = {
@@ -133,7 +132,7 @@ impl TaskTable {
         wakers.iter().for_each(Waker::wake_by_ref);
     }
 
-    /// Holds every task of a process where it is, or lets it go on.
+    /// Pauses or resumes all tasks of a process.
     pub(super) fn pause(&self, process: ProcessIndex, is_paused: bool) {
         let held = {
             let mut inner = self.lock();
@@ -147,12 +146,12 @@ impl TaskTable {
         held.into_iter().for_each(Runnable::schedule);
     }
 
-    /// Has `waker` woken when an owner's last task is gone.
+    /// Wakes `waker` when any owner's last task is dropped.
     pub(super) fn wake_when_gone(&self, waker: Waker) {
         self.lock().gone_waiters.push(waker);
     }
 
-    /// Draws who goes on next; `None` when nobody can.
+    /// Picks a ready task at random; `None` if there is none.
     fn next(&self, order: &mut Rng) -> Option<Next> {
         let mut inner = self.lock();
         loop {
@@ -175,7 +174,7 @@ impl TaskTable {
 }
 
 impl Inner {
-    /// Takes out what an owner's pause has held.
+    /// Removes and returns the tasks held while the owner was paused.
     fn release(&mut self, owner: Owner) -> Vec<Runnable> {
         self.held.extract_if(.., |task| task.metadata().owner == owner).collect()
     }
@@ -247,7 +246,7 @@ pub(super) fn cancel<T>(shared: &Shared, task: &Task<T>) {
     waker.into_iter().for_each(Waker::wake);
 }
 
-/// The waker of the run itself.
+/// The waker of the main future.
 struct MainWake {
     shared: Arc<Shared>,
     is_ready: AtomicBool,
@@ -261,8 +260,7 @@ impl Wake for MainWake {
     }
 }
 
-/// Runs until `main` is done, in the order that `order` draws. Panics when every task waits for something that nothing will
-/// ever bring.
+/// Runs until `main` completes, scheduling tasks with `order`. Panics on deadlock.
 pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Output = T>) -> T {
     let mut main = pin!(main);
     let main_wake = Arc::new(MainWake { shared: Arc::clone(shared), is_ready: AtomicBool::new(false) });
@@ -291,7 +289,7 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
     }
 }
 
-/// Drops every task whose owner has ended, and whoever that wakes: of a run that is over, all.
+/// Drops all ready tasks, and those that the drops wake. Called at the end of a run, after every owner has ended.
 pub(super) fn bury(shared: &Shared) {
     loop {
         let ready = std::mem::take(&mut shared.tasks.lock().ready);

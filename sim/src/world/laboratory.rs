@@ -1,4 +1,4 @@
-//! The laboratory inside a run: whoever holds it sets up machines and clients, sees true time, and does things to them.
+//! The test harness's handle to a run: it creates machines and clients, reads true time and injects faults.
 //!
 //! ```text
 //!   Laboratory ──▶ node(n1) ──▶ start, kill, power_loss, pause, clock, disk
@@ -7,7 +7,7 @@
 //!              └─▶ now_micros, sleep_until_micros, rng, trace, counters
 //! ```
 //!
-//! Its own tasks run on no machine, so nothing that happens to a machine happens to them.
+//! The harness's own tasks run on no machine, so machine faults do not affect them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -31,11 +31,10 @@ use super::tasks::SimulatedTask;
 use super::trace::TraceHash;
 use super::watch::{Mark, Watch, WatchHandle};
 
-/// A machine has been up for at most this long when a run begins: its `now` starts anywhere below.
+/// The upper bound of a machine's random uptime, which is the initial value of its `now`.
 const UPTIME_NANOS: u64 = 3_600_000_000_000;
 
-/// The stream that all streams of the laboratory of this run are forked from, for whoever must know beforehand what a run
-/// will draw.
+/// The parent of all the harness's random streams for `seed`. Lets a caller predict a run's random choices without running it.
 pub fn laboratory_rng(seed: u64) -> Rng {
     of_laboratory(&Rng::from_seed(seed))
 }
@@ -44,7 +43,7 @@ fn of_laboratory(run: &Rng) -> Rng {
     run.fork("laboratory")
 }
 
-/// The hand that holds the sealed world. Cheap to clone.
+/// The test harness's handle to the simulation. Cheap to clone.
 #[derive(Clone)]
 pub struct Laboratory {
     shared: Arc<Shared>,
@@ -95,17 +94,17 @@ impl Laboratory {
         of_laboratory(&self.shared.lock().rng).fork(label)
     }
 
-    /// Folds an event of the laboratory's own (a client's operation, a fault) into the trace.
+    /// Adds a harness event, such as a client operation or a fault, to the trace.
     pub fn trace(&self, kind: &'static str, words: &[u64]) {
         self.shared.lock().record_laboratory(kind, words);
     }
 
-    /// Begins to keep the messages between nodes, at most so many. It changes nothing that happens.
+    /// Starts logging up to `most` messages between nodes. Does not affect the run.
     pub fn keep_messages(&self, most: usize) {
         self.shared.lock().messages.keep(most);
     }
 
-    /// Takes the messages that were kept.
+    /// Takes the message log.
     pub fn take_messages(&self) -> MessageLog {
         std::mem::take(&mut self.shared.lock().messages)
     }
@@ -129,7 +128,7 @@ impl Laboratory {
         SimulatedTask::spawn(&self.shared, Owner::LABORATORY, future)
     }
 
-    /// Sets up a machine; nothing runs on it yet. Panics when it was set up before.
+    /// Creates a machine with no process running. Panics if `id` already exists.
     pub fn node(&self, id: NodeId, settings: NodeSettings) -> SimulatedNode {
         let mut state = self.shared.lock();
         let zero_nanos = state.rng.fork("uptime").fork(&id.to_string()).below(UPTIME_NANOS);
@@ -141,8 +140,8 @@ impl Laboratory {
         SimulatedNode::new(Arc::clone(&self.shared), seat)
     }
 
-    /// Starts a client. When it sits `near` a node, the ways between the two are the network's near link. Panics when
-    /// there was a client of that name before: two runs of a client are two clients.
+    /// Starts a client. Traffic between it and the `near` node uses the near link. Panics if `id` was used before: a restarted
+    /// client needs a new id.
     pub fn client(&self, id: ClientId, near: Option<NodeId>) -> ClientWorld {
         let mut state = self.shared.lock();
         let clock = ClockState::new(0, 0, 0);
@@ -152,7 +151,7 @@ impl Laboratory {
         NodeWorld::start(&self.shared, seat)
     }
 
-    /// Ends a client: its tasks, and whatever is on its way to or from it. Nothing when there is none.
+    /// Stops a client's tasks and drops its in-flight frames. Does nothing if the client does not exist.
     pub fn end_client(&self, id: ClientId) {
         let ended = {
             let mut state = self.shared.lock();
@@ -174,7 +173,7 @@ impl Laboratory {
         WatchHandle::set(&self.shared, watch)
     }
 
-    /// Says that the laboratory did something that triggers may wait for.
+    /// Reports a harness action that triggers may be waiting for.
     pub fn mark(&self, mark: Mark) {
         self.shared.lock().mark(mark);
     }
@@ -199,7 +198,7 @@ impl Laboratory {
         sums
     }
 
-    /// What has happened so far, counted.
+    /// The run's counters so far.
     pub fn counters(&self) -> Counters {
         self.shared.lock().counters
     }

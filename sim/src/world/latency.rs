@@ -1,4 +1,4 @@
-//! How long a thing takes: a distribution with a tail, drawn by integers alone.
+//! Long-tailed latency distributions, sampled with integer arithmetic only.
 //!
 //! ```text
 //!   micros
@@ -10,8 +10,8 @@
 //!           0                 50%                 90% 99% 99.9%
 //! ```
 //!
-//! A draw picks a point of the horizontal axis evenly and interpolates between the corners. No logarithm, no float: the
-//! same seed draws the same latencies on every machine. It has the shape of a log-normal, not its formula.
+//! A sample is a uniform point on the horizontal axis, interpolated between the corners. Without logarithms or floats, a seed
+//! gives the same latencies on every machine. The shape approximates a log-normal distribution.
 
 use engine::world::Rng;
 
@@ -26,13 +26,13 @@ pub struct Latency {
 const CORNERS: [u64; 6] = [0, 500_000, 900_000, 990_000, 999_000, 1_000_000];
 
 impl Latency {
-    /// Always the same.
+    /// A constant latency.
     pub const fn fixed(micros: u64) -> Self {
         Self { corners: [micros; CORNERS.len()] }
     }
 
-    /// Half of all draws below `median_micros`, 99 of 100 below `p99_micros` (which is taken to be at least the median),
-    /// none below half the median or above four times the 99th percentile.
+    /// A distribution with the given median and p99 (raised to the median if lower). Samples range from half the median to four
+    /// times p99.
     pub const fn quantiles(median_micros: u64, p99_micros: u64) -> Self {
         let p99 = if p99_micros > median_micros { p99_micros } else { median_micros };
         let p90 = median_micros + (p99 - median_micros) / 4;
@@ -49,7 +49,7 @@ impl Latency {
         self.corners[1]
     }
 
-    /// One draw, in microseconds. A fixed latency draws nothing from the stream.
+    /// One sample, in microseconds. A fixed latency consumes no random numbers.
     #[inline]
     pub(super) fn draw(&self, rng: &mut Rng) -> u64 {
         if self.corners[0] == self.corners[CORNERS.len() - 1] {

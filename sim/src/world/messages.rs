@@ -1,13 +1,13 @@
-//! The messages of a run, for whoever wants to draw them: who sent what to whom, when it arrived, or why it did not.
+//! A message log for diagrams: sender, receiver and kind of each message, and when it arrived or why it was lost.
 //!
 //! ```text
-//!   send     n1 ─▶ n2, hash     a new message, under way
-//!   deliver  n2 ◀─ n1, hash     the oldest such one under way has arrived; a second time, it is a copy of its own
-//!   drop     n1 ─▶ n2, hash     it was lost
+//!   send     n1 ─▶ n2, hash     a new message is in flight
+//!   deliver  n2 ◀─ n1, hash     the oldest matching message arrived; a duplicate gets its own entry
+//!   drop     n1 ─▶ n2, hash     the message was lost
 //! ```
 //!
-//! It listens to the events that enter the trace, so that nothing else in the world knows of it, and it changes none. Only
-//! what nodes say to each other is kept: what clients say is their operations. Off unless asked for.
+//! The log only observes trace events and does not affect the run. It keeps node-to-node messages only, since client messages
+//! appear as operations. Off by default.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,7 +23,7 @@ pub struct SeenMessage {
     pub from: u16,
     /// The receiver's number.
     pub to: u16,
-    /// What it was, in words.
+    /// The message kind, for display.
     pub what: &'static str,
     /// When it was sent, in microseconds since the run began.
     pub sent_micros: u64,
@@ -33,34 +33,33 @@ pub struct SeenMessage {
     pub lost: Option<&'static str>,
 }
 
-/// What was seen of the messages of a run.
+/// The logged messages of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MessageLog {
-    /// At most as many as asked for, in the order in which they were sent.
+    /// Messages in send order, up to the requested limit.
     pub messages: Vec<SeenMessage>,
-    /// How many there were.
+    /// The number of messages sent, including those over the limit.
     pub total: u64,
     most: usize,
     /// The name of the frame that is being sent.
     naming: &'static str,
     under_way: BTreeMap<(u64, u64, u64), VecDeque<usize>>,
-    /// The last one of each, for copies.
+    /// The latest message per sender, receiver and hash, for duplicates.
     last: BTreeMap<(u64, u64, u64), usize>,
 }
 
 impl MessageLog {
-    /// Begins to keep messages, at most so many.
+    /// Starts logging up to `most` messages.
     pub(super) fn keep(&mut self, most: usize) {
         self.most = most;
     }
 
-    /// Whether anything is kept.
     #[inline]
     pub(super) fn is_on(&self) -> bool {
         self.most > 0
     }
 
-    /// Notes what the frame that is about to be sent says.
+    /// Records the kind of the frame that is about to be sent.
     pub(super) fn name(&mut self, frame: &Bytes) {
         self.naming = match wire::decode(frame.clone()) {
             Ok(message) => name(&message.body),
@@ -68,7 +67,7 @@ impl MessageLog {
         };
     }
 
-    /// Hears an event of the trace.
+    /// Processes a trace event.
     pub(super) fn hear(&mut self, micros: u64, kind: &str, who: u64, words: &[u64]) {
         let (Some(&other), Some(&hash)) = (words.first(), words.get(1)) else { return };
         if (who | other) & WHO_CLIENT != 0 || who == other {
@@ -108,7 +107,7 @@ impl MessageLog {
 
     fn was_lost(&mut self, way: (u64, u64, u64), micros: u64, reason: u64) {
         let Some(waiting) = self.under_way.get_mut(&way) else { return };
-        // Lost as it was sent, it is the last one; lost on its way, the first one.
+        // A drop at send time refers to the newest message, a drop in flight to the oldest.
         let at_once = waiting.back().is_some_and(|place| self.messages[*place].sent_micros == micros);
         let place = if at_once { waiting.pop_back() } else { waiting.pop_front() };
         if let Some(place) = place {

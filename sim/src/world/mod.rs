@@ -1,22 +1,22 @@
-//! The sealed world: every side of the seam, simulated, on one thread and in virtual time, all of it drawn from one seed.
+//! The deterministic simulator: implements the I/O abstraction on one thread, in virtual time, with all randomness from one seed.
 //!
 //! ```text
-//!   run_sealed(seed, body)                       a fresh thread, above a fresh safety net
-//!     body(Laboratory)                           sets up nodes and clients, does things to them, returns a value
+//!   run_sealed(seed, body)                       a fresh thread, with its own safety net
+//!     body(Laboratory)                           creates nodes and clients, injects faults, returns a value
 //!       SimulatedNode ── start ──▶ NodeWorld     what the database sees: clock, disk, tasks, network, rng
 //!                                     │
 //!     State, one lock:  schedule │ clocks │ file systems │ network │ counters │ trace
-//!                          ╰── executor: the earliest moment happens, all woken tasks run, the next moment happens
-//!   ──▶ Sealed { value, trace, events, ... }     the same seed and body give the same trace, on every machine
+//!                          ╰── executor: advances to the earliest event, runs all woken tasks, repeats
+//!   ──▶ Sealed { value, trace, events, ... }     the same seed and body give the same trace on every machine
 //! ```
 //!
-//! Tasks, time, network and disk are our own; see each file for what it models and what not. The files mirror `engine::world`
-//! and `cluster::world` by name. Around it all, madsim draws libc's time and entropy from the seed too: see `safety_net`.
+//! Tasks, time, network and disk are implemented here; each file says what it models. The file names mirror `engine::world` and
+//! `cluster::world`. In addition, madsim derives libc's time and entropy from the seed: see `safety_net`.
 //!
-//! `solo` is a second, smaller world over the same disk: one machine, no network, no latencies, no madsim, a hundred times
-//! cheaper to make. It is where a hundred thousand recoveries are tried.
+//! `solo` is a smaller simulator over the same disk model: one machine, with no network, latencies or madsim. It is a hundred
+//! times cheaper to create, which suits tests that run a hundred thousand recoveries.
 //!
-//! When the body has returned, every process is killed and every task dropped: a run leaves no memory behind.
+//! When the body returns, every process is killed and every task is dropped, so a run leaks no memory.
 
 mod clock;
 mod confined;
@@ -68,27 +68,27 @@ pub use self::tasks::{SimulatedTask, SimulatedTasks};
 pub use self::trace::{Event, EventSink, Recording, TraceHash};
 pub use self::watch::{Mark, Watch, WatchHandle, Watched};
 
-/// What remains of a run.
+/// The result of a simulation run.
 #[derive(Debug, Clone)]
 pub struct Sealed<T> {
     /// What the body returned.
     pub value: T,
-    /// The hash of everything that happened.
+    /// The hash of all events.
     pub trace: TraceHash,
-    /// How many events that was.
+    /// The number of events.
     pub events: u64,
     /// True virtual time at the end, in microseconds.
     pub virtual_micros: u64,
-    /// What happened, counted.
+    /// Counters for the whole run.
     pub counters: Counters,
-    /// The last events as text, if they were to be kept.
+    /// The last events as text, if recording was requested.
     pub trace_tail: Vec<String>,
-    /// Processor time of the run's own thread, in microseconds. Not a fact of the seed.
+    /// CPU time of the run's thread, in microseconds. Not deterministic.
     pub cpu_micros: u64,
 }
 
 impl<T> Sealed<T> {
-    /// What remains of a run of which nothing is known but `value`: its trace is that of no event.
+    /// A result that holds only `value`, with an empty trace.
     pub fn of(value: T) -> Self {
         let counters = Counters::default();
         let trace = TraceHash(0);
@@ -96,8 +96,7 @@ impl<T> Sealed<T> {
     }
 }
 
-/// Runs `body` in a world of its own, drawn from `seed`, on a thread of its own. A panic inside comes out with its
-/// message.
+/// Runs `body` in a new simulation seeded by `seed`, on its own thread. A panic propagates to the caller.
 pub fn run_sealed<T, F>(seed: u64, body: impl FnOnce(Laboratory) -> F + Send + 'static) -> Sealed<T>
 where
     F: Future<Output = T>,
@@ -106,8 +105,7 @@ where
     run_sealed_recording(Recording::default(), seed, body)
 }
 
-/// Like [`run_sealed`]; also records events. The last ones, where they are kept, are written to standard error when the
-/// run panics.
+/// Like [`run_sealed`], but also records events. If the run panics, the retained events are written to standard error.
 pub fn run_sealed_recording<T, F>(
     recording: Recording,
     seed: u64,
@@ -146,7 +144,7 @@ where
     run.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
-/// Tells the last events of a run that panics, where they are kept.
+/// Prints the retained events if the run panics.
 struct TailOfPanic(Arc<Shared>);
 
 impl Drop for TailOfPanic {
@@ -157,7 +155,7 @@ impl Drop for TailOfPanic {
     }
 }
 
-/// Processor time of this thread so far. Asked of the kernel without libc, whose clock the world intercepts.
+/// CPU time of this thread so far. Bypasses libc, whose clock the simulator intercepts.
 pub fn thread_cpu_micros() -> u64 {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     let (seconds, nanos) = (time.tv_sec.unsigned_abs(), time.tv_nsec.unsigned_abs());

@@ -1,16 +1,16 @@
-//! The simulated network: frames that are lost, delayed, doubled, overtaken and cut off, each by its link's own settings.
+//! The simulated network: frames can be lost, delayed, duplicated, reordered or partitioned, according to per-link settings.
 //!
 //! ```text
-//!   send ──▶ loss? ──▶ partition? ──▶ anyone there? ──▶ copies, each with its own latency ──▶ heap
+//!   send ──▶ loss? ──▶ partition? ──▶ receiver running? ──▶ copies, each with its own latency ──▶ heap
 //!   due  ──▶ both ends still the same incarnations? ──▶ partition? ──▶ inbox ──▶ recv
 //! ```
 //!
-//! Frames overtake each other because every one draws its own latency. A frame belongs to the two incarnations it was
-//! sent between, as on a connection: when either dies, it is gone. A partition is judged twice, when the frame is sent and
-//! when it should arrive. What a node sends to itself always arrives, soon. Nobody is ever told.
+//! Frames are reordered because each has its own random latency. As on a connection, a frame is tied to the incarnations of its
+//! sender and receiver, and is lost if either dies. Partitions are checked both at send time and at delivery. Loopback frames
+//! always arrive quickly. Neither end is notified of a loss.
 //!
-//! What else can become of a frame (damage, delay, a clogged or narrow way, and which frames it becomes of) is in `rules`;
-//! while none is up, none is asked. Not modelled: bounded queues.
+//! Targeted faults (corruption, delay, clogging, bandwidth limits) are in `rules`, which is skipped while no rule is active.
+//! Bounded queues are not modelled.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::{Future, poll_fn};
@@ -35,7 +35,7 @@ const LOOPBACK_MICROS: u64 = 5;
 /// How one direction between two processes behaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LinkSettings {
-    /// How long a frame takes, each drawn anew.
+    /// The latency distribution, sampled per frame.
     pub latency: Latency,
     /// Frames lost, in parts per million.
     pub loss_ppm: u32,
@@ -44,7 +44,7 @@ pub struct LinkSettings {
 }
 
 impl LinkSettings {
-    /// A link that loses and doubles nothing.
+    /// A link without loss or duplication.
     pub const fn reliable(latency: Latency) -> Self {
         Self { latency, loss_ppm: 0, duplicate_ppm: 0 }
     }
@@ -56,11 +56,11 @@ impl Default for LinkSettings {
     }
 }
 
-/// A partition in force, or once in force.
+/// Identifies an active or healed partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PartitionId(u64);
 
-/// Directions in which frames do not arrive: from anyone of the first set to anyone of the second.
+/// Blocked directions, each from any peer in the first set to any peer in the second.
 #[derive(Debug)]
 struct Partition {
     ways: Vec<(BTreeSet<Peer>, BTreeSet<Peer>)>,
@@ -74,7 +74,7 @@ impl Partition {
     }
 }
 
-/// Settings of one direction between two, and how many frames were sent under them.
+/// Settings for one direction of a link, and the number of frames sent with them.
 #[derive(Debug)]
 struct LinkOverride {
     settings: LinkSettings,
@@ -94,7 +94,7 @@ struct Flight {
     number: u64,
     /// The receiver's checksum will refuse it.
     damaged: bool,
-    /// Its connection broke under way.
+    /// Its connection was reset in flight.
     reset: bool,
 }
 
@@ -129,7 +129,7 @@ impl NetworkState {
         }
     }
 
-    /// Whether a partition stands between the two; every one that does counts the frame.
+    /// Whether a partition blocks this direction. Increments the hit count of each one that does.
     fn meets_partition(&mut self, from: Peer, to: Peer) -> bool {
         if self.partitions_active == 0 {
             return false;
@@ -163,7 +163,7 @@ impl NetworkState {
         ppm > 0 && self.rng.chance(u64::from(ppm), MILLION)
     }
 
-    /// The connection breaks at a damaged frame: what its sender sent on the same way behind it is lost as well.
+    /// A corrupt frame resets the connection, so later in-flight frames in the same direction are lost too.
     fn reset_behind(&mut self, damaged: &Flight) {
         for flight in self.flights.iter_mut().flatten() {
             let is_same_way = (flight.sender, flight.receiver) == (damaged.sender, damaged.receiver);
@@ -172,7 +172,7 @@ impl NetworkState {
     }
 }
 
-/// Why a frame did not arrive, as it stands in the trace.
+/// Drop reasons, as recorded in the trace.
 pub(super) const DROP_LOSS: u64 = 1;
 pub(super) const DROP_PARTITION: u64 = 2;
 pub(super) const DROP_DOWN: u64 = 3;
@@ -251,7 +251,7 @@ impl State {
         }
     }
 
-    /// What the rules in force make of a frame.
+    /// Applies the active rules to a frame.
     fn fate(&mut self, sender: (Peer, ProcessIndex), receiver: (Peer, Option<ProcessIndex>), frame: &Bytes) -> Fate {
         if self.network.rules.is_empty() {
             return Fate::default();
@@ -273,7 +273,7 @@ impl State {
         self.record("drop", from, &[who(to), frame_hash, reason]);
     }
 
-    /// Lets a frame arrive, if it may; hands out the waker of whoever waits for it.
+    /// Delivers or drops a frame. Returns the receiver's waker on delivery.
     pub(super) fn deliver(&mut self, flight: u32) -> Option<Waker> {
         let flight = self.network.land(flight);
         if !self.is_alive(flight.sender) || !self.is_alive(flight.receiver) {
@@ -307,11 +307,11 @@ impl State {
 #[derive(Debug, Clone)]
 pub struct SimulatedNetwork {
     identity: Arc<Identity>,
-    /// Whether its frames are as a newer build would write them.
+    /// Whether to send frames as a newer build would.
     is_newer: bool,
 }
 
-/// What a newer build adds to every envelope: its version, which comes last and so counts, and a field that nobody knows yet.
+/// What a newer build appends to every envelope: a higher version (the last occurrence wins) and an unknown field.
 const NEWER: [u8; 6] = [1 << 3, 2, 0xc2, 0x3e, 1, b'?'];
 
 impl SimulatedNetwork {
@@ -322,7 +322,7 @@ impl SimulatedNetwork {
 
 impl Network for SimulatedNetwork {
     fn know(&self, _: NodeId, _: &str) {
-        // Everybody finds everybody by name.
+        // Simulated peers are addressed by id.
     }
 
     fn identity(&self) -> Peer {
@@ -357,7 +357,7 @@ impl Network for SimulatedNetwork {
     }
 }
 
-/// The laboratory's hand on the network. Changes hold for frames sent from now on; partitions also for frames under way.
+/// Test control over the network. Changes apply to subsequent frames; partitions also apply to frames in flight.
 #[derive(Debug, Clone)]
 pub struct NetworkControl {
     pub(super) shared: Arc<Shared>,
@@ -373,18 +373,17 @@ impl NetworkControl {
         self.shared.lock().network.default_link
     }
 
-    /// Sets what links without settings of their own do.
+    /// Sets the settings of links without an override.
     pub fn set_default_link(&self, settings: LinkSettings) {
         self.shared.lock().network.default_link = settings;
     }
 
-    /// Sets what the ways between a client and the node it sits at do, in both directions. Reliable and 50 microseconds
-    /// unless set.
+    /// Sets the link between a client and its near node, in both directions. The default is reliable with 50 microseconds of latency.
     pub fn set_near_link(&self, settings: LinkSettings) {
         self.shared.lock().network.near_link = settings;
     }
 
-    /// Gives one direction between two its own settings; returns those it had of its own.
+    /// Overrides the settings of one direction. Returns the previous override.
     pub fn set_link(&self, from: Peer, to: Peer, settings: LinkSettings) -> Option<LinkSettings> {
         let mut state = self.shared.lock();
         let met = state.network.overrides.get(&(from, to)).map_or(0, |special| special.met);
@@ -392,18 +391,18 @@ impl NetworkControl {
         earlier.map(|special| special.settings)
     }
 
-    /// Lets one direction between two follow the default again. Returns how many frames were sent under its own settings.
+    /// Removes the override of one direction. Returns the number of frames sent with it.
     pub fn clear_link(&self, from: Peer, to: Peer) -> u64 {
         self.shared.lock().network.overrides.remove(&(from, to)).map_or(0, |special| special.met)
     }
 
-    /// Stops every frame from one of `from` to one of `to`, until [`NetworkControl::unblock`]. Blocks may overlap: a frame
-    /// passes when none of them stands in its way.
+    /// Drops every frame from a peer in `from` to a peer in `to`, until [`NetworkControl::unblock`]. Partitions may overlap; a
+    /// frame passes only if none blocks it.
     pub fn block(&self, from: &[Peer], to: &[Peer]) -> PartitionId {
         self.add_partition(vec![(from.iter().copied().collect(), to.iter().copied().collect())])
     }
 
-    /// Stops every frame between two different groups, both ways. Who is in no group is cut off from nobody.
+    /// Drops every frame between different groups, in both directions. Peers in no group are unaffected.
     pub fn split(&self, groups: &[Vec<Peer>]) -> PartitionId {
         let groups: Vec<BTreeSet<Peer>> = groups.iter().map(|group| group.iter().copied().collect()).collect();
         let mut ways = Vec::new();
@@ -428,7 +427,7 @@ impl NetworkControl {
         id
     }
 
-    /// Ends a block. Returns how many frames met it.
+    /// Heals a partition. Returns the number of frames it dropped.
     pub fn unblock(&self, id: PartitionId) -> u64 {
         let mut state = self.shared.lock();
         let partition = &mut state.network.partitions[id.0 as usize];
@@ -440,7 +439,7 @@ impl NetworkControl {
         met
     }
 
-    /// How many frames have met a block so far, also after it ended.
+    /// The number of frames a partition has dropped. Also available after it has healed.
     pub fn frames_blocked(&self, id: PartitionId) -> u64 {
         self.shared.lock().network.partitions[id.0 as usize].met
     }

@@ -1,13 +1,12 @@
-//! A simulated machine, and the world that a process on it sees. One of the two roots that wire a world together.
+//! A simulated machine and the `World` that its processes see. One of the two places that assemble a `World`.
 //!
 //! ```text
 //!   machine n1   ── start ──▶ process 1 ── kill ─────────▶ page cache stays ── start ──▶ process 2 ...
 //!   clock, disk            ╰─ power_loss ─▶ unsynced bytes and names: kept, lost, torn
 //! ```
 //!
-//! A start makes a new process. Its first task waits until every task of the machine's earlier processes has been dropped
-//! (a kill only marks them), so two processes of a machine never run at once. Kills are the laboratory's: a process cannot
-//! end itself.
+//! Each start creates a new process. A kill only marks tasks for dropping, so the new process's first task waits until all tasks
+//! of earlier processes are gone; two processes never run on one machine at once. Only the test harness can end a process.
 
 use std::future::{Future, poll_fn};
 use std::sync::Arc;
@@ -23,7 +22,7 @@ use super::network::SimulatedNetwork;
 use super::state::{Identity, ProcessIndex, SeatIndex, Shared};
 use super::tasks::{SimulatedTask, SimulatedTasks};
 
-/// What a machine is like when it is set up.
+/// A machine's initial settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct NodeSettings {
     /// How far its wall clock is ahead of true time, in microseconds.
@@ -32,18 +31,18 @@ pub struct NodeSettings {
     pub drift_ppm: i64,
     /// Its disk.
     pub disk: DiskSettings,
-    /// Whether its processes do what is legal but unusual: see `engine::world::buggify`. Which sites are active is drawn
-    /// for the run, at which visits they fire for each process.
+    /// Whether buggify is enabled: see `engine::world::buggify`. Active sites are chosen per run, and the visits at which they
+    /// fire per process.
     pub buggify: bool,
 }
 
-/// What a process sees of everything outside it.
+/// A simulated process's I/O environment.
 #[derive(Debug, Clone)]
 pub struct NodeWorld {
     sides: Arc<Sides>,
 }
 
-/// The world of a simulated client: a node's, with a clock in step and a disk that nobody expects it to use.
+/// A simulated client's environment: the same as a node's, with an accurate clock and an unused disk.
 pub type ClientWorld = NodeWorld;
 
 #[derive(Debug)]
@@ -57,7 +56,7 @@ struct Sides {
 }
 
 impl NodeWorld {
-    /// Starts a process at a seat where none runs.
+    /// Starts a process on an idle machine.
     pub(super) fn start(shared: &Arc<Shared>, seat: SeatIndex) -> Self {
         let peer = shared.lock().seat(seat).peer;
         let mut state = shared.lock();
@@ -74,7 +73,7 @@ impl NodeWorld {
         Self { sides: Arc::new(Sides { identity, clock, disk, tasks, network, buggify }) }
     }
 
-    /// Waits until no task of an earlier process at the same seat exists.
+    /// Waits until all tasks of the machine's earlier processes have been dropped.
     async fn predecessors_gone(&self) {
         let Identity { shared, seat, process, .. } = &*self.sides.identity;
         wait_until_gone(shared, *seat, |earlier| earlier < *process).await;
@@ -115,7 +114,7 @@ impl ClusterWorld for NodeWorld {
     }
 }
 
-/// A machine, in the laboratory's hand. Cheap to clone; clones are the same machine.
+/// Test control over a machine. Cheap to clone; clones refer to the same machine.
 #[derive(Debug, Clone)]
 pub struct SimulatedNode {
     shared: Arc<Shared>,
@@ -127,14 +126,13 @@ impl SimulatedNode {
         Self { shared, seat }
     }
 
-    /// Who it is.
+    /// The machine's peer id.
     pub fn identity(&self) -> Peer {
         self.shared.lock().seat(self.seat).peer
     }
 
-    /// Starts a process, whose first task is what `main` makes of its world. It may be called as soon as the earlier
-    /// process was killed: the new one begins when the last task of the old one is gone. That the first task ends does not
-    /// end the process. Panics when a process runs here.
+    /// Starts a process with `main` as its first task. May be called right after a kill: `main` runs once the old process's
+    /// tasks have been dropped. The process keeps running after `main` returns. Panics if a process is already running.
     pub fn start<F, T>(&self, main: impl FnOnce(NodeWorld) -> F + Send + 'static) -> SimulatedTask<T>
     where
         F: Future<Output = T> + Send + 'static,
@@ -148,8 +146,8 @@ impl SimulatedNode {
         })
     }
 
-    /// Ends the process between two awaits (kill -9). The machine goes on: what was written, synced or not, is there for
-    /// the next process; of an append under way any part may have happened. Nothing when no process runs.
+    /// Kills the process between two awaits (kill -9). The page cache survives, so the next process sees all writes, synced or
+    /// not; a pending append may be partial. Does nothing if no process is running.
     pub fn kill(&self) -> Casualties {
         let mut state = self.shared.lock();
         let ended = state.end_process(self.seat, &self.shared.tasks);
@@ -163,8 +161,8 @@ impl SimulatedNode {
         ended.map(|ended| ended.bury(&self.shared.tasks)).unwrap_or_default()
     }
 
-    /// Ends the process and takes the machine's power: what was not synced survives as `survival` says. Works on a machine
-    /// without a process too, whose page cache may still hold unsynced bytes.
+    /// Kills the process and cuts the power; `survival` decides what happens to unsynced data. Also works without a running
+    /// process, since the page cache may still hold unsynced bytes.
     pub fn power_loss(&self, survival: Survival) -> PowerLoss {
         let mut state = self.shared.lock();
         let ended = state.end_process(self.seat, &self.shared.tasks);
@@ -208,15 +206,15 @@ impl SimulatedNode {
         self.shared.lock().seat(self.seat).process.is_some()
     }
 
-    /// Stops every task of the process between two awaits, until [`SimulatedNode::resume`]. Its clocks, its disk and the
-    /// network go on. Nothing when no process runs.
+    /// Pauses every task of the process between two awaits, until [`SimulatedNode::resume`]. Its clocks, disk and network keep
+    /// running. Does nothing if no process is running.
     pub fn pause(&self) {
         if let Some(process) = self.note("pause") {
             self.shared.tasks.pause(process, true);
         }
     }
 
-    /// Lets a paused process go on. Nothing when it was not paused, or was killed meanwhile.
+    /// Resumes a paused process. Does nothing if it was not paused or has since been killed.
     pub fn resume(&self) {
         if let Some(process) = self.note("resume") {
             self.shared.tasks.pause(process, false);
@@ -241,13 +239,13 @@ impl SimulatedNode {
         DiskControl::new(Arc::clone(&self.shared), self.seat)
     }
 
-    /// What it has done so far, over all its processes.
+    /// Counters summed over all of the machine's processes.
     pub fn counters(&self) -> SeatCounters {
         self.shared.lock().seat(self.seat).counters
     }
 }
 
-/// Waits until a seat has no task of any process that `dead` accepts.
+/// Waits until all tasks of the machine's processes that match `dead` have been dropped.
 async fn wait_until_gone(shared: &Shared, seat: SeatIndex, dead: impl Fn(ProcessIndex) -> bool) {
     poll_fn(|context| {
         let processes = shared.lock().processes_of(seat);

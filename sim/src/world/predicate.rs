@@ -1,14 +1,14 @@
-//! What a fault or a trigger can be about: which kind of file, which call, which message, and how often of those.
+//! Predicates for faults and triggers: file kind, operation, message kind, and which matches to hit.
 //!
 //! ```text
 //!   file       wal-….log = wal │ table-….sst = table │ manifest-….log = manifest │ CURRENT, CURRENT.tmp = current
 //!   operation  read │ append │ sync │ sync_dir │ create │ rename │ remove
 //!   message    the kind that the frame decodes to; a put of a repair or of a read is a write_back
-//!   hit        all │ a share of them │ the n-th │ the first n          counted from when the predicate was put up
+//!   hit        all │ a share of them │ the n-th │ the first n          counted from when the predicate was installed
 //! ```
 //!
-//! Frames are decoded here, by whoever watches, and never in the code under test. A predicate draws from a stream of its
-//! own: what it is asked changes nobody else's draws.
+//! The simulator decodes frames here, outside the code under test. Each predicate has its own random stream, so it does not
+//! perturb other random choices.
 
 use std::fmt;
 use std::path::Path;
@@ -19,10 +19,10 @@ use engine::world::Rng;
 
 const MILLION: u64 = 1_000_000;
 
-/// What a replica's put says when it repairs (see `cluster::wire::ReplicaPut`).
+/// The `origin` of a repair write (see `cluster::wire::ReplicaPut`).
 const ORIGIN_REPAIR: u32 = 2;
 
-/// A kind of file of the engine's.
+/// A kind of storage engine file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
     /// A segment of the write-ahead log, or a tail that was cut off one.
@@ -39,7 +39,7 @@ impl FileKind {
     /// Every kind.
     pub const ALL: [Self; 4] = [Self::Wal, Self::Table, Self::Manifest, Self::Current];
 
-    /// As a scenario names it.
+    /// The name used in scenario files.
     pub fn name(self) -> &'static str {
         match self {
             Self::Wal => "wal",
@@ -49,7 +49,7 @@ impl FileKind {
         }
     }
 
-    /// The kind of the file with this name; `None` for the marker, the lock and what is not the engine's.
+    /// The kind of the file with this name; `None` for the marker, the lock file and non-engine files.
     pub fn of_name(name: &str) -> Option<Self> {
         match name {
             "CURRENT" | "CURRENT.tmp" => Some(Self::Current),
@@ -86,11 +86,11 @@ pub enum FileOperation {
 }
 
 impl FileOperation {
-    /// Every one.
+    /// All operations.
     pub const ALL: [Self; 7] =
         [Self::Read, Self::Append, Self::Sync, Self::SyncDir, Self::Create, Self::Rename, Self::Remove];
 
-    /// As the disk and a scenario name it.
+    /// The name used by the disk and in scenario files.
     pub fn name(self) -> &'static str {
         match self {
             Self::Read => "read",
@@ -144,7 +144,7 @@ pub enum MessageKind {
 }
 
 impl MessageKind {
-    /// Every one.
+    /// All message kinds.
     pub const ALL: [Self; 23] = [
         Self::ClientGet,
         Self::ClientPut,
@@ -171,7 +171,7 @@ impl MessageKind {
         Self::GroupOther,
     ];
 
-    /// As a scenario names it.
+    /// The name used in scenario files.
     pub fn name(self) -> &'static str {
         match self {
             Self::ClientGet => "client_get",
@@ -200,7 +200,7 @@ impl MessageKind {
         }
     }
 
-    /// The kind of the message in a frame; `None` where it is none.
+    /// The kind of the message in a frame; `None` if it does not decode.
     pub(super) fn of_frame(frame: &Bytes) -> Option<Self> {
         let message = wire::decode(frame.clone()).ok()?;
         Some(match message.body {
@@ -245,35 +245,35 @@ impl fmt::Display for MessageKind {
     }
 }
 
-/// Which of those that a predicate is about are struck.
+/// Selects which matches of a predicate are affected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Hit {
-    /// Each.
+    /// Every match.
     All,
-    /// Each with this chance, in parts per million.
+    /// Each match with this probability, in parts per million.
     Share {
         /// Above 0.
         ppm: u32,
     },
-    /// This one alone, counted from 1.
+    /// Only the n-th match, counted from 1.
     Nth {
         /// At least 1.
         number: u64,
     },
-    /// So many, from the first on.
+    /// The first `count` matches.
     First {
         /// At least 1.
         count: u64,
     },
 }
 
-/// A [`Hit`] at work.
+/// The runtime state of a [`Hit`].
 #[derive(Debug, Clone)]
 pub(super) struct Aim {
     hit: Hit,
     rng: Rng,
     seen: u64,
-    /// How many were struck.
+    /// The hit count.
     pub(super) struck: u64,
 }
 
@@ -282,7 +282,7 @@ impl Aim {
         Self { hit, rng, seen: 0, struck: 0 }
     }
 
-    /// Whether the next of those that it is about is struck.
+    /// Counts a match and returns whether it is affected.
     pub(super) fn strikes(&mut self) -> bool {
         self.seen += 1;
         let strikes = match self.hit {
@@ -295,7 +295,7 @@ impl Aim {
         strikes
     }
 
-    /// The stream from which to draw whatever a strike leaves open.
+    /// The random stream for the details of a fault.
     pub(super) fn stream(&mut self) -> &mut Rng {
         &mut self.rng
     }

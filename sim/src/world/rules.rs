@@ -1,19 +1,19 @@
-//! What the network does to certain frames while a rule is up: predicate (who, to whom, which message, how often) plus verdict.
+//! Targeted network faults. A rule is a predicate (sender, receiver, message kind, how often) plus a verdict.
 //!
 //! ```text
-//!   drop       the frame is lost                     corrupt    the receiver's checksum refuses it: see below
-//!   delay      it takes so much longer               clog       it waits until the rule is taken down, then it goes
-//!   duplicate  it is sent once more                  pace       each way passes so many bytes a second, or one frame
-//!   slow       its latency times a factor                       in so much time: the others wait in order
-//!   half-open  it is lost, until either end restarts
+//!   drop       the frame is lost                     corrupt    the frame fails its checksum: see below
+//!   delay      extra latency                         clog       held until the rule is removed, then delivered
+//!   duplicate  sent once more                        pace       each direction is limited in bytes or frames
+//!   slow       latency times a factor                           per second; frames queue in order
+//!   half-open  lost until either end restarts
 //! ```
 //!
-//! A real frame carries a checksum, and a receiver that finds it wrong hangs up, for it no longer knows where the next frame
-//! begins (`cluster::world::real::frame`). So damage never reaches a decoder here either: the frame is lost, and with it
-//! what its sender put on the same way behind it. That a checksum misses one damage in four billion is not modelled; what
-//! damaged bytes do to the decoder is tried in `cluster/tests/strange_messages.rs`.
+//! A real frame carries a checksum. On a mismatch the receiver closes the connection, because it has lost the frame boundary
+//! (`cluster::world::real::frame`). Corrupt data therefore never reaches a decoder here either: the frame is lost, with all
+//! in-flight frames behind it on that connection. Checksum collisions (one in four billion) are not modelled;
+//! `cluster/tests/strange_messages.rs` tests the decoder on corrupt bytes.
 //!
-//! Rules draw from streams of their own. A frame meets every rule that is about it; those of one kind add up.
+//! Each rule has its own random stream. Every matching rule applies to a frame, and their effects accumulate.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,11 +27,11 @@ use super::network::NetworkControl;
 use super::predicate::{Aim, Hit, MessageKind};
 use super::state::{ProcessIndex, State};
 
-/// A rule's number; never used twice in a run.
+/// Identifies a rule. Never reused in a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RuleId(u64);
 
-/// Which frames a rule is about, and what becomes of them.
+/// Selects frames and the fault to inject into them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetworkRule {
     /// Senders; `None` for anyone.
@@ -40,66 +40,64 @@ pub struct NetworkRule {
     pub to: Option<BTreeSet<Peer>>,
     /// Only this kind of message; `None` for every frame.
     pub message: Option<MessageKind>,
-    /// How many of these.
+    /// Which matching frames are affected.
     pub hit: Hit,
-    /// What becomes of them.
+    /// The fault to inject.
     pub verdict: NetworkVerdict,
 }
 
-/// What becomes of a frame.
+/// A fault injected into a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NetworkVerdict {
     /// Lost.
     Drop,
-    /// So much later.
+    /// Delayed by this extra latency.
     Delay(Latency),
-    /// Twice.
+    /// Delivered twice.
     Duplicate,
-    /// Damaged: the connection breaks at it.
+    /// Corrupted, which resets the connection.
     Corrupt,
-    /// Held until the rule is taken down.
+    /// Held until the rule is removed.
     Clog,
-    /// Sent when what was sent before it on the same way has passed at this speed.
+    /// Queued behind earlier frames in the same direction, at this bandwidth.
     BytesPerSecond(u64),
-    /// Sent at least this long after the frame before it on the same way, in microseconds.
+    /// Sent at least this many microseconds after the previous frame in the same direction.
     EveryMicros(u64),
-    /// So many times as long under way.
+    /// Latency is multiplied by this factor.
     Slow(u32),
-    /// Lost while both ends are the processes that they were when the rule was put up.
+    /// Lost until either end restarts.
     HalfOpen,
 }
 
-/// A rule in force.
+/// An active rule.
 #[derive(Debug)]
 struct InForce {
     id: RuleId,
     rule: NetworkRule,
     aim: Aim,
-    /// For each way, when it is free again.
+    /// When each direction's queue drains.
     free_micros: BTreeMap<(Peer, Peer), u64>,
-    /// Frames that wait for the rule's end: in the network's table of flights.
+    /// In-flight index and latency of each frame held until the rule is removed.
     held: Vec<(u32, u64)>,
-    /// Who ran when it was put up.
+    /// The processes that were running when the rule was installed.
     incarnations: BTreeMap<Peer, Option<ProcessIndex>>,
 }
 
-/// Every rule in force.
+/// The active rules.
 #[derive(Debug, Default)]
 pub(super) struct Rules {
     in_force: Vec<InForce>,
     next: u64,
 }
 
-/// What the rules make of one frame.
+/// The combined effect of the rules on one frame.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Fate {
-    /// It is lost.
     pub(super) lost: bool,
-    /// It arrives damaged.
     pub(super) damaged: bool,
-    /// How many times more it is sent.
+    /// The number of extra copies.
     pub(super) copies: u32,
-    /// How much later it leaves.
+    /// Extra delay before sending.
     pub(super) later_micros: u64,
     /// Its latency is multiplied by this, if not 0.
     pub(super) slow_factor: u64,
@@ -112,7 +110,7 @@ impl Rules {
         self.in_force.is_empty()
     }
 
-    /// What becomes of a frame that is sent now.
+    /// Applies the rules to a frame that is being sent.
     pub(super) fn judge(
         &mut self,
         (from, sender): (Peer, ProcessIndex),
@@ -150,7 +148,7 @@ impl Rules {
         fate
     }
 
-    /// Lets a frame wait for a rule's end; it then takes `latency_micros`.
+    /// Holds a frame until the rule is removed; it arrives `latency_micros` after that.
     pub(super) fn hold(&mut self, id: RuleId, flight: u32, latency_micros: u64) {
         let rule = self.in_force.iter_mut().find(|one| one.id == id).expect("a rule that holds a frame is in force");
         rule.held.push((flight, latency_micros));
@@ -158,7 +156,7 @@ impl Rules {
 }
 
 impl InForce {
-    /// False for a frame of a connection that a half-open link has never had.
+    /// False if this is a half-open rule and the connection is not the one that existed when it was installed.
     fn is_same_connection(
         &self,
         (from, sender): (Peer, ProcessIndex),
@@ -171,7 +169,7 @@ impl InForce {
         was(from) == Some(sender) && receiver.is_some() && was(to) == receiver
     }
 
-    /// Puts a frame behind those before it on its way; returns how long it waits until it has passed.
+    /// Queues a frame behind earlier ones in its direction. Returns the time until it has been transmitted.
     fn queue(&mut self, way: (Peer, Peer), now_micros: u64, takes_micros: u64) -> u64 {
         let free = self.free_micros.entry(way).or_insert(0);
         *free = (*free).max(now_micros).saturating_add(takes_micros);
@@ -211,12 +209,12 @@ impl State {
 }
 
 impl NetworkControl {
-    /// Puts up a rule for frames sent from now on; `rng` is what it draws from.
+    /// Installs a rule for subsequent frames, with `rng` as its random stream.
     pub fn put_up(&self, rule: NetworkRule, rng: Rng) -> RuleId {
         self.shared.lock().put_up(rule, rng)
     }
 
-    /// Takes a rule down, and lets go what it held. Returns how many frames it struck.
+    /// Removes a rule and releases the frames it held. Returns its hit count.
     pub fn take_down(&self, id: RuleId) -> u64 {
         self.shared.lock().take_down(id)
     }

@@ -1,23 +1,22 @@
-//! What stands below a run and catches what reaches past the world: madsim's runtime, which puts a clock and entropy drawn
-//! from the seed in the place of libc's.
+//! A safety net for code that bypasses the I/O abstraction: madsim's runtime replaces libc's clock and entropy with seeded ones.
 //!
 //! ```text
-//!   cfg(madsim)    body ─ calls the machine's clock? ─▶ madsim's: the same time at every run of the seed
-//!   otherwise      body ─ calls the machine's clock? ─▶ the machine's: two runs would part
+//!   cfg(madsim)    body calls the system clock ─▶ madsim's clock: the same time in every run of the seed
+//!   otherwise      body calls the system clock ─▶ the real clock: two runs would diverge
 //! ```
 //!
-//! The checkout's `.cargo/config.toml` sets the flag, so every test and campaign runs above the net. `cargo replay`, a program
-//! that is installed, and one that depends on this crate from elsewhere run without it and do not need it: tasks, time, disk,
-//! network and entropy of a run come from the world itself, and the traces are the same.
+//! The repository's `.cargo/config.toml` sets the flag, so every test and campaign runs under madsim. `cargo replay`, installed
+//! binaries and dependent crates run without it and produce the same traces, because the simulator itself supplies tasks, time,
+//! disk, network and entropy.
 
-/// Runs `body` above the net.
+/// Runs `body` inside madsim's runtime.
 #[cfg(all(madsim, feature = "tools"))]
 pub(super) fn above<T>(seed: u64, body: impl FnOnce() -> T) -> T {
     let runtime = madsim::runtime::Runtime::with_seed_and_config(seed, madsim::Config::default());
     runtime.block_on(async move { body() })
 }
 
-/// Runs `body`; there is no net.
+/// Runs `body` without madsim.
 #[cfg(not(all(madsim, feature = "tools")))]
 pub(super) fn above<T>(_seed: u64, body: impl FnOnce() -> T) -> T {
     body()

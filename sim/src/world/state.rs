@@ -1,12 +1,12 @@
-//! Everything the sealed world knows, in one place that only the run's thread may enter, and nobody across an await.
+//! All simulator state. Only the run's thread may access it, and never across an await.
 //!
 //! ```text
-//!   seat      a machine (or a client's): identity, clock, disk; survives crashes
-//!   process   one incarnation running at a seat: inbox, tasks; a start makes a new one, a crash ends it for good
+//!   seat      a node's or client's machine: identity, clock, disk; survives crashes
+//!   process   one incarnation on a seat: inbox, tasks; created by a start, ended permanently by a crash
 //! ```
 //!
-//! Every handle that code in the world holds names its process. A process that is dead stays dead: what it calls has no
-//! effect and never completes, however late madsim drops its tasks.
+//! Every handle given to simulated code identifies its process. A dead process's calls have no effect and never complete,
+//! however late the executor drops its tasks.
 
 use std::cell::RefMut;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -29,14 +29,14 @@ use super::network::NetworkState;
 use super::trace::{Recording, Trace, WHO_CLIENT, WHO_LABORATORY};
 use super::watch::Watches;
 
-/// The streams from which the unusual is drawn, one of the run and one of each process.
+/// The label of buggify's random streams: one per run and one per process.
 pub(super) const BUGGIFY: &str = "buggify";
 
-/// A seat's place in the state's table.
+/// An index into `State::seats`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct SeatIndex(pub(super) u32);
 
-/// A process's place in the state's table. Never used twice in a run.
+/// An index into `State::processes`. Never reused in a run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ProcessIndex(pub(super) u32);
 
@@ -44,11 +44,10 @@ pub(super) struct ProcessIndex(pub(super) u32);
 #[derive(Debug)]
 pub(super) struct Seat {
     pub(super) peer: Peer,
-    /// Where a client sits: its way to that node is short and sure.
+    /// The node to which a client has a fast, reliable link.
     pub(super) near: Option<NodeId>,
     pub(super) clock: ClockState,
     pub(super) files: FileSystem,
-    /// Whether its processes do what is legal but unusual.
     pub(super) buggify: bool,
     pub(super) counters: SeatCounters,
     /// The process that runs here now.
@@ -66,22 +65,22 @@ pub(super) struct Process {
     pub(super) receiver: Option<Waker>,
 }
 
-/// Everything there is in one run.
+/// The complete state of one run.
 #[derive(Debug)]
 pub(super) struct State {
     pub(super) schedule: Schedule,
     pub(super) trace: Trace,
     pub(super) counters: Counters,
     pub(super) network: NetworkState,
-    /// Off unless somebody wants to draw them.
+    /// Off unless requested for diagrams.
     pub(super) messages: MessageLog,
     pub(super) seats: Vec<Seat>,
     pub(super) peers: BTreeMap<Peer, SeatIndex>,
     pub(super) processes: Vec<Process>,
     pub(super) watches: Watches,
-    /// What decides over the unusual in each process that does it.
+    /// The buggify state of each process that has it enabled.
     pub(super) buggified: Vec<Buggify>,
-    /// The active sites, unless the seed draws them.
+    /// The active sites; `None` if the seed selects them.
     pub(super) buggify_sites: Option<BTreeSet<String>>,
     /// The stream that every other stream of the run is forked from.
     pub(super) rng: Rng,
@@ -138,7 +137,7 @@ impl State {
         self.trace.record(self.schedule.now_micros(), kind, who(peer), words);
     }
 
-    /// Folds an event of the laboratory itself into the trace.
+    /// Folds a test harness event into the trace.
     pub(super) fn record_laboratory(&mut self, kind: &'static str, words: &[u64]) {
         self.trace.record(self.schedule.now_micros(), kind, WHO_LABORATORY, words);
     }
@@ -167,7 +166,7 @@ impl State {
         index
     }
 
-    /// Starts a process at a seat where none runs. Returns it, and how many were started there, this one included.
+    /// Starts a process on an idle machine. Returns it and its incarnation number, counted from 1.
     pub(super) fn start_process(&mut self, seat: SeatIndex) -> (ProcessIndex, u64) {
         let index = ProcessIndex(u32::try_from(self.processes.len()).expect("fewer than four billion processes"));
         self.processes.push(Process { seat, alive: true, inbox: VecDeque::new(), receiver: None });
@@ -181,7 +180,7 @@ impl State {
         (index, starts)
     }
 
-    /// Decides over the unusual in a new process, whose stream is `process`.
+    /// Creates the buggify state for a new process whose random stream is `process`.
     pub(super) fn buggify(&mut self, seat: SeatIndex, process: &Rng) -> Buggify {
         if !self.seat(seat).buggify {
             return Buggify::off().clone();
@@ -194,8 +193,7 @@ impl State {
         buggify
     }
 
-    /// Ends the process at a seat, if one runs: from now on it has no effect on anything. The caller buries it outside
-    /// the lock.
+    /// Ends the machine's process, if any, so that its calls have no further effect. The caller must call `bury` outside the lock.
     pub(super) fn end_process(&mut self, seat: SeatIndex, tasks: &TaskTable) -> Option<EndedProcess> {
         let now = self.now_micros();
         let place = self.seat_mut(seat);
@@ -211,7 +209,7 @@ impl State {
         Some(EndedProcess { casualties, process: index, _inbox: inbox, _receiver: receiver })
     }
 
-    /// Makes the next moment happen, and puts what it wakes into `wakers`. False when there is no next moment.
+    /// Advances to the next instant, runs its events and collects their wakers. Returns false if no event is pending.
     pub(super) fn fire_next_moment(&mut self, wakers: &mut Vec<Waker>) -> bool {
         if self.schedule.advance().is_none() {
             return false;
@@ -231,7 +229,7 @@ impl State {
     }
 }
 
-/// A process that has just ended, and what it leaves behind.
+/// A process that has just ended, with the resources to drop outside the lock.
 #[must_use = "an ended process is buried outside the lock"]
 pub(super) struct EndedProcess {
     pub(super) casualties: Casualties,
@@ -241,14 +239,14 @@ pub(super) struct EndedProcess {
 }
 
 impl EndedProcess {
-    /// Ends its tasks; they are dropped when the executor next meets them.
+    /// Cancels its tasks. Each is dropped when the executor next picks it.
     pub(super) fn bury(self, tasks: &TaskTable) -> Casualties {
         tasks.end(self.process);
         self.casualties
     }
 }
 
-/// The word that stands for someone in the trace.
+/// A peer's representation in the trace.
 pub(super) fn who(peer: Peer) -> u64 {
     match peer {
         Peer::Node(node) => u64::from(node.0),
@@ -256,7 +254,7 @@ pub(super) fn who(peer: Peer) -> u64 {
     }
 }
 
-/// The state, and beside it the tasks.
+/// The simulator state and the task table.
 #[derive(Debug)]
 pub(super) struct Shared {
     state: Confined<State>,

@@ -1,10 +1,10 @@
-//! Simulated tasks: those of a process end with it, and a restart waits until the last one is gone.
+//! Simulated tasks. They end with their process, and a restart waits until the last one has been dropped.
 //!
 //! ```text
-//!   kill ──▶ the process's tasks are marked ──▶ each is dropped when the executor next meets it ──▶ none is left: gone
+//!   kill ──▶ the process's tasks are marked ──▶ the executor drops each when it next picks it ──▶ none left
 //! ```
 //!
-//! A panic in any task ends the run with its message: it is a bug, and no joiner may swallow it.
+//! A panic in any task is a bug and ends the run; joining the task cannot swallow it.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -42,16 +42,16 @@ impl Tasks for SimulatedTasks {
         F: Future + Send + 'static,
         F::Output: Send + 'static,
     {
-        // There is one thread, and time stands still while it works: nothing is ever held up.
+        // Virtual time does not advance during computation, so background work never delays other tasks.
         self.spawn(name, future)
     }
 }
 
-/// A spawned task. It goes on when this is dropped.
+/// A spawned task. Dropping the handle detaches it.
 #[derive(Debug)]
 pub struct SimulatedTask<T> {
     shared: Arc<Shared>,
-    /// There until it is joined or dropped.
+    /// `None` once joined or dropped.
     task: Option<Task<T>>,
 }
 

@@ -1,16 +1,14 @@
-//! The trace: one number that says whether two runs were the same run.
+//! The trace hash, which shows whether two runs were identical.
 //!
-//! Every event of the sealed world (message, disk operation, timer, crash, client operation) is folded, in order, into a
-//! 64-bit hash:
+//! Every simulator event (message, disk operation, timer, crash, client operation) is folded, in order, into a 64-bit hash:
 //!
 //! ```text
-//!   virtual micros │ kind (its letters) │ who │ words...        each as a 64-bit little-endian word
+//!   virtual micros │ kind (its bytes) │ who │ words...        each as a 64-bit little-endian word
 //! ```
 //!
-//! Two runs whose hashes agree did the same things at the same times; the first event that differs changes everything
-//! after it. For debugging, the last events can also be kept and read as text, and each can be handed to an [`EventSink`]
-//! as it happens. As FoundationDB's "unseed" and s2's meta-test. Not cryptographic: it guards against accidents, not
-//! against enemies.
+//! Equal hashes mean the same events at the same times; the first differing event changes every later hash. For debugging, the
+//! last events can be kept as text, and each event can be passed to an [`EventSink`]. Modelled on FoundationDB's "unseed" and
+//! s2's meta-test. The hash is not cryptographic.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -25,24 +23,24 @@ impl fmt::Display for TraceHash {
     }
 }
 
-/// One event, as it happens.
+/// One trace event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Event<'e> {
     /// True virtual time.
     pub micros: u64,
     /// What happened, in one word.
     pub kind: &'static str,
-    /// Whose event it is.
+    /// The node, client or harness that the event belongs to.
     who: u64,
     /// The rest of what enters the hash; what it means depends on the kind.
     pub words: &'e [u64],
 }
 
-/// Takes every event of a run, as it happens, inside the world: it must not look at what differs between runs.
+/// Receives every event. It runs inside the simulation, so it must not observe anything nondeterministic.
 pub type EventSink = Box<dyn FnMut(&Event<'_>) + Send>;
 
 impl Event<'_> {
-    /// Whose event it is: `n1`, `c0` or `lab`.
+    /// The event's owner: `n1`, `c0` or `lab`.
     pub fn who(&self) -> String {
         Who(self.who).to_string()
     }
@@ -55,12 +53,12 @@ impl fmt::Display for Event<'_> {
     }
 }
 
-/// What becomes of the events of a run, beside their place in its hash.
+/// How events are recorded in addition to being hashed.
 #[derive(Default)]
 pub struct Recording {
-    /// So many of the last are kept as text.
+    /// The number of most recent events to keep as text.
     pub last: usize,
-    /// Who is told of each.
+    /// A callback for every event.
     pub each: Option<EventSink>,
 }
 
@@ -97,13 +95,13 @@ impl fmt::Display for TraceEvent {
     }
 }
 
-/// The word that stands for the laboratory itself, where nodes and clients have their own.
+/// The test harness's id in the trace.
 pub(super) const WHO_LABORATORY: u64 = u64::MAX;
 
-/// The bit that tells a client's word from a node's.
+/// The bit that distinguishes client ids from node ids.
 pub(super) const WHO_CLIENT: u64 = 1 << 63;
 
-/// Writes the word that stands for someone as people know them.
+/// Displays a trace id as `n1`, `c0` or `lab`.
 struct Who(u64);
 
 impl fmt::Display for Who {
@@ -165,7 +163,7 @@ impl Trace {
         self.tail.iter().map(TraceEvent::to_string).collect()
     }
 
-    /// A step that is one-to-one in the hash for each word, so that no event forgets what came before it.
+    /// For a given word this is a bijection on the hash, so no event erases earlier differences.
     #[inline]
     fn mix(&mut self, word: u64) {
         let mixed = (self.hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);

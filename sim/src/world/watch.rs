@@ -1,14 +1,13 @@
-//! Triggers: moments that are named by what happens rather than by when, and whoever waits for them.
+//! Triggers, which fire on an event instead of at a fixed time.
 //!
 //! ```text
-//!   watch(n2's third sync of a log, after a heal)
-//!      ... heal ... sync 1 ... sync 2 ... sync 3 ─▶ fired, at this very moment ─▶ the laboratory's task runs before time goes on
-//!                                            ╰ has taken effect in the page cache, is not reported done: every call takes
-//!                                              at least a microsecond
+//!   watch(n2's third WAL sync after a heal)
+//!      ... heal ... sync 1 ... sync 2 ... sync 3 ─▶ fires at this instant ─▶ the harness task runs before time advances
+//!                                            ╰ has started but not completed: every call takes at least a microsecond
 //! ```
 //!
-//! A call is seen when it takes effect, a message when it is handed to the network. Watching draws nothing and changes
-//! nothing; with nobody watching, no frame is decoded.
+//! A disk call is observed when it takes effect, and a message when it is sent. Watching consumes no random numbers and does not
+//! affect the simulated processes. Frames are decoded only while a message watch is active.
 
 use std::future::{Future, poll_fn};
 use std::path::Path;
@@ -27,7 +26,7 @@ use super::state::{Shared, State};
 pub enum Watched {
     /// A call of a node's disk.
     Operation {
-        /// Whose; `None` for any node's.
+        /// The node; `None` for any node.
         node: Option<NodeId>,
         /// Which call.
         operation: FileOperation,
@@ -43,34 +42,34 @@ pub enum Watched {
         /// Its receiver; `None` for anyone.
         to: Option<Peer>,
     },
-    /// Something that the laboratory itself did.
+    /// An action of the test harness.
     Mark(Mark),
 }
 
-/// Something that the laboratory did, and says so.
+/// An action that the test harness reports to triggers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mark {
     /// A fault of the network ended.
     Heal,
-    /// A process was started again after a crash: of this node, or, asked for as `None`, of any.
+    /// This node restarted after a crash. In a watch, `None` matches any node.
     Restart(Option<NodeId>),
 }
 
 impl Mark {
-    /// Whether what happened is what was asked for.
+    /// Whether this mark matches the pattern `asked`.
     fn answers(self, asked: Self) -> bool {
         self == asked || matches!((self, asked), (Self::Restart(_), Self::Restart(None)))
     }
 }
 
-/// A trigger: the `count`-th of what is watched, after the first of a mark if one is given.
+/// A trigger that fires on the `count`-th matching event, optionally counting only after a mark.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Watch {
     /// What is counted.
     pub what: Watched,
     /// Which of them fires; at least 1.
     pub count: u64,
-    /// Nothing is counted before this has happened, since the watch was set.
+    /// Counting starts only once this mark occurs after the watch was set.
     pub after: Option<Mark>,
 }
 
@@ -89,7 +88,7 @@ struct Waiting {
 #[derive(Debug, Default)]
 pub(super) struct Watches {
     waiting: Vec<Waiting>,
-    /// Watches of calls and of messages that have not fired.
+    /// The numbers of active operation watches and message watches.
     operations: usize,
     messages: usize,
 }
@@ -105,7 +104,7 @@ impl Watches {
     fn counter(&mut self, what: Watched) -> &mut usize {
         match what {
             Watched::Message { .. } => &mut self.messages,
-            // A mark's watch counts as one of calls: nothing is decoded for it.
+            // Mark watches count as operation watches because they need no frame decoding.
             Watched::Operation { .. } | Watched::Mark(_) => &mut self.operations,
         }
     }
@@ -122,7 +121,7 @@ impl Watches {
 }
 
 impl State {
-    /// Counts what has happened for every watch that `is_about` it; those whose turn it is fire now.
+    /// Counts an event for every watch that matches it, and fires those that reach their count.
     fn seen(&mut self, is_about: impl Fn(Watched) -> bool) {
         let now = self.now_micros();
         let mut fired = Vec::new();
@@ -177,7 +176,7 @@ impl State {
         });
     }
 
-    /// The laboratory did something. Watches that wait for it count from now on, or fire.
+    /// Fires or arms the watches that wait for `mark`.
     pub(super) fn mark(&mut self, mark: Mark) {
         if self.watches.waiting.is_empty() {
             return;
@@ -188,7 +187,7 @@ impl State {
         }
     }
 
-    /// The waker of whoever waits for a watch that has fired.
+    /// Takes the waker of the task waiting on a watch that fired.
     pub(super) fn watch_fired(&mut self, watch: u32) -> Option<Waker> {
         self.watches.waiting[watch as usize].waker.take()
     }
@@ -208,7 +207,7 @@ impl WatchHandle {
         Self { shared: Arc::clone(shared), place }
     }
 
-    /// Waits until it fires; returns the moment at which it did.
+    /// Waits until the watch fires and returns the firing time.
     pub fn fired(&self) -> impl Future<Output = u64> + Send {
         poll_fn(|context| {
             let mut state = self.shared.lock();

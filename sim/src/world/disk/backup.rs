@@ -1,12 +1,12 @@
-//! A disk replaced as a whole while its machine is down: wiped, or an old copy of it put back.
+//! Whole-disk replacement while a machine is down: a wipe, or a restore of an older copy.
 //!
 //! ```text
-//!   copy      names and bytes as a process sees them at one moment, as a snapshot of a volume has them
-//!   wipe      nothing is left, not a name
-//!   restore   the copy, all of it durable
+//!   copy      a volume snapshot: names and contents as a process sees them at one instant
+//!   wipe      removes every file and directory
+//!   restore   installs the copy, fully durable
 //! ```
 //!
-//! The numbers of files go on, so that no handle or sync of before can mean a file of after.
+//! Inode numbers keep increasing, so an old handle or sync never refers to a file created later.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 use super::content::Content;
 use super::file_system::{FileSystem, Inode, Names, ROOT, Thing};
 
-/// A disk as it was.
+/// A snapshot of a disk.
 #[derive(Debug, Clone)]
 pub struct DiskCopy {
     files: BTreeMap<Inode, Arc<Vec<u8>>>,
@@ -22,7 +22,7 @@ pub struct DiskCopy {
 }
 
 impl FileSystem {
-    /// What a process sees now.
+    /// Takes a snapshot that includes unsynced data.
     pub(in crate::world) fn copy(&self) -> DiskCopy {
         let (mut files, mut folders) = (BTreeMap::new(), BTreeMap::new());
         for (inode, thing) in &self.things {
@@ -34,7 +34,7 @@ impl FileSystem {
         DiskCopy { files, folders }
     }
 
-    /// Replaces everything by a copy. No process may be there. Returns how many files are gone or other than before.
+    /// Replaces the contents with `copy`. No process may be running. Returns the number of files removed or changed.
     pub(in crate::world) fn restore(&mut self, copy: &DiskCopy) -> u64 {
         let before = self.copy();
         let differs = |&(inode, bytes): &(&Inode, &Arc<Vec<u8>>)| copy.files.get(inode) != Some(bytes);
@@ -53,7 +53,7 @@ impl FileSystem {
         lost
     }
 
-    /// Replaces everything by nothing. No process may be there. Returns how many files are gone.
+    /// Empties the disk. No process may be running. Returns the number of files removed.
     pub(in crate::world) fn wipe(&mut self) -> u64 {
         self.restore(&DiskCopy { files: BTreeMap::new(), folders: BTreeMap::from([(ROOT, Names::new())]) })
     }

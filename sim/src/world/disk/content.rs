@@ -1,19 +1,19 @@
-//! The bytes of one file: what the process sees, what would survive, and what a power loss makes of the difference.
+//! The contents of one file: the cached bytes, the durable bytes, and what a power loss does to the difference.
 //!
 //! ```text
-//!   bytes      ████████████████████████████████         what everyone reads (the page cache)
+//!   bytes      ████████████████████████████████         what readers see (the page cache)
 //!              ├─ common ──────────┤
-//!   durable    █████████████████████ + tail              what the medium certainly holds
-//!                                   ╰──▶ the unsynced range: sector by sector kept, lost or torn
+//!   durable    █████████████████████ + tail              what is guaranteed to be on the medium
+//!                                   ╰──▶ the unsynced range: each sector is kept, lost or torn
 //! ```
 //!
-//! A file is only ever appended to and cut, so every earlier state of it is a prefix of the present bytes plus a tail that
-//! was cut off since: a [`View`]. The durable state is one; each sync under way holds another, of the moment it was called.
+//! Files are only appended to and truncated, so any earlier state is a prefix of the current bytes plus a tail that has since
+//! been truncated: a [`View`]. The durable state is a view, and each pending sync holds a view taken when it was called.
 //!
-//! A failed sync *dooms* the range it should have written: the page stays readable and counts as clean, so later syncs
+//! A failed sync *dooms* the range it should have written: the page stays readable and is marked clean, so later syncs
 //! report success without ever writing it (Rebello et al., ATC 2020).
 //!
-//! The bytes are shared with images of the disk (see `image`): who changes them copies them first, if anyone looks.
+//! The bytes are shared copy-on-write with disk images (see `image`).
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -23,20 +23,20 @@ use engine::world::Rng;
 
 use super::settings::{PowerLoss, Survival};
 
-/// What a disk writes in one piece, if at all.
+/// The disk's unit of writing.
 pub(super) const SECTOR_BYTES: usize = 512;
 
-/// An earlier state of a file, told by its difference from the present one.
+/// An earlier state of a file, stored as a difference from the current state.
 #[derive(Debug, Clone, Default)]
 pub(super) struct View {
-    /// How many bytes from the start are still the same.
+    /// Length of the prefix shared with the current bytes.
     common: usize,
-    /// What followed them.
+    /// The bytes that followed that prefix.
     tail: Vec<u8>,
 }
 
 impl View {
-    /// Keeps this view as it is while the file is cut to `length`.
+    /// Preserves this view before the file is truncated to `length`.
     fn before_cut(&mut self, bytes: &[u8], length: usize) {
         if length < self.common {
             self.tail.splice(0..0, bytes[length..self.common].iter().copied());
@@ -54,52 +54,51 @@ impl View {
 pub(in crate::world) struct Content {
     bytes: Arc<Vec<u8>>,
     durable: View,
-    /// The number of the latest sync that made `durable`: an older one that ends later must not undo it.
+    /// The number of the sync that set `durable`. An older sync that completes later must not undo it.
     durable_sync: u64,
     /// Ranges that no sync will ever write.
     doomed: Vec<Range<usize>>,
-    /// Appends that were not yet reported done: when they will be, and where they began.
+    /// Completion time and start offset of each pending append.
     unreported: VecDeque<(u64, usize)>,
-    /// Writes of this file are done one after the other; the last one is done then.
+    /// Completion time of the last write. Writes to one file are serialized.
     pub(super) busy_until_micros: u64,
 }
 
 impl Content {
-    /// What everyone reads.
+    /// The contents of the page cache.
     pub(in crate::world) fn bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// Bytes that a power loss now may take.
+    /// The number of bytes that a power loss could lose.
     pub(super) fn unsynced_bytes(&self) -> usize {
         self.bytes.len() - self.durable.common
     }
 
-    /// A file of which every byte is durable.
+    /// A fully durable file.
     pub(super) fn all_durable(bytes: Arc<Vec<u8>>) -> Self {
         let durable = View { common: bytes.len(), tail: Vec::new() };
         Self { bytes, durable, ..Self::default() }
     }
 
-    /// What of it is durable and what is not, as it is now.
+    /// A snapshot of the cached and the durable state.
     pub(super) fn image(&self) -> FileImage {
         let (bytes, durable) = (Arc::clone(&self.bytes), self.durable.clone());
         FileImage { bytes, durable, doomed: self.doomed.clone() }
     }
 
-    /// Adds a chunk at the end.
     pub(super) fn extend(&mut self, chunk: &[u8]) {
         Arc::make_mut(&mut self.bytes).extend_from_slice(chunk);
     }
 
-    /// Changes bytes in place, as no process can: both what is read and what is durable. Returns how many there were.
+    /// Corrupts bytes in place, both cached and durable. Returns the number of cached bytes affected.
     pub(super) fn change(&mut self, offset: u64, length: usize, change: impl Fn(usize, u8) -> u8) -> usize {
         let start = usize::try_from(offset).unwrap_or(usize::MAX).min(self.bytes.len());
         let end = start.saturating_add(length).min(self.bytes.len());
         for (index, byte) in Arc::make_mut(&mut self.bytes)[start..end].iter_mut().enumerate() {
             *byte = change(index, *byte);
         }
-        // What was cut off since is only on the medium.
+        // The truncated tail exists only on the medium.
         let tail = self.durable.common;
         for (index, byte) in self.durable.tail.iter_mut().enumerate() {
             let at = tail + index;
@@ -110,7 +109,7 @@ impl Content {
         end - start
     }
 
-    /// Notes that what was appended from `start` on is reported done at `due_micros`.
+    /// Records that the append at offset `start` completes at `due_micros`.
     pub(super) fn reported_at(&mut self, now_micros: u64, due_micros: u64, start: usize) {
         while self.unreported.front().is_some_and(|(due, _)| *due <= now_micros) {
             self.unreported.pop_front();
@@ -118,7 +117,7 @@ impl Content {
         self.unreported.push_back((due_micros, start));
     }
 
-    /// How much of the file a reader sees now: of an append that is under way, the first half.
+    /// The length visible to readers, which includes the first half of the oldest pending append.
     pub(super) fn visible_bytes(&self, now_micros: u64) -> usize {
         let mut under_way = self.unreported.iter().skip_while(|(due, _)| *due <= now_micros);
         let Some((_, start)) = under_way.next() else { return self.bytes.len() };
@@ -126,7 +125,7 @@ impl Content {
         start + (end - start) / 2
     }
 
-    /// Cuts the file; `views` are the syncs of it that are under way.
+    /// Truncates the file. `views` belong to its pending syncs.
     pub(super) fn truncate<'a>(&mut self, length: usize, views: impl Iterator<Item = &'a mut View>) {
         assert!(length <= self.bytes.len(), "a file was cut to more than it holds");
         self.durable.before_cut(&self.bytes, length);
@@ -146,7 +145,7 @@ impl Content {
         View { common: self.bytes.len(), tail: Vec::new() }
     }
 
-    /// Makes a view durable, unless a sync that was called later has ended before.
+    /// Makes a view durable, unless a later sync has already completed.
     pub(super) fn make_durable(&mut self, view: View, sync: u64) {
         if sync >= self.durable_sync {
             self.durable_sync = sync;
@@ -154,19 +153,19 @@ impl Content {
         }
     }
 
-    /// What a sync now has to write.
+    /// The range that a sync would have to write.
     pub(super) fn unsynced(&self) -> Range<usize> {
         self.durable.common..self.bytes.len()
     }
 
-    /// Lets a range never be written, while it counts as clean. What is written there later shares its fate.
+    /// Marks a range clean without ever writing it. Later writes to the range are lost too.
     pub(super) fn doom(&mut self, range: Range<usize>) {
         if !range.is_empty() {
             self.doomed.push(range);
         }
     }
 
-    /// The process was killed: of an append that was still under way any prefix may have happened.
+    /// Handles a process kill: any prefix of a pending append may remain.
     pub(super) fn process_died(&mut self, now_micros: u64, rng: &mut Rng) {
         let unreported = std::mem::take(&mut self.unreported);
         self.busy_until_micros = 0;
@@ -177,7 +176,7 @@ impl Content {
         }
     }
 
-    /// The power went: what is not durable survives as `survival` says, and what is left is durable.
+    /// Applies `survival` to the unsynced bytes. The result is durable.
     pub(super) fn power_loss(&mut self, survival: Survival, rng: &mut Rng, report: &mut PowerLoss) {
         let before = self.bytes.len();
         let image = self.image();
@@ -197,7 +196,7 @@ impl Content {
     }
 }
 
-/// One file at one moment: what a process would read, and what is durable of it.
+/// A snapshot of one file: its cached and its durable state.
 #[derive(Debug, Clone)]
 pub(super) struct FileImage {
     bytes: Arc<Vec<u8>>,
@@ -211,12 +210,12 @@ impl FileImage {
         self.durable.tail.is_empty() && self.durable.common == self.bytes.len() && self.doomed.is_empty()
     }
 
-    /// The whole of what a process would read, for a file of which a power loss takes nothing.
+    /// The cached contents, shared without copying.
     pub(super) fn shared(&self) -> Arc<Vec<u8>> {
         Arc::clone(&self.bytes)
     }
 
-    /// The bytes that a power loss may take: from where old and new begin to differ, to the end of the longer.
+    /// The range at risk in a power loss: from the end of the common prefix to the end of the longer version.
     pub(super) fn unsynced(&self) -> Range<usize> {
         self.durable.common..self.bytes.len().max(self.durable.len())
     }
@@ -226,7 +225,7 @@ impl FileImage {
         &self.bytes
     }
 
-    /// What the medium certainly holds.
+    /// The durable contents.
     pub(super) fn old(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(self.durable.len());
         bytes.extend_from_slice(&self.bytes[..self.durable.common]);
@@ -234,12 +233,12 @@ impl FileImage {
         bytes
     }
 
-    /// One of the many things that a power loss can leave.
+    /// A random post-crash state of the file.
     pub(super) fn survive(&self, rng: &mut Rng, report: &mut PowerLoss) -> Vec<u8> {
         survive(self.durable.common, &self.old(), &self.bytes, rng, report)
     }
 
-    /// Takes out what no sync ever wrote.
+    /// Zeroes the doomed ranges.
     pub(super) fn doom(&self, mut bytes: Vec<u8>) -> Arc<Vec<u8>> {
         for range in &self.doomed {
             let end = range.end.min(bytes.len());
@@ -249,7 +248,7 @@ impl FileImage {
     }
 }
 
-/// What is left of a file that was `old` on the medium and `new` in the page cache, equal up to `common`.
+/// A random post-crash state of a file that was `old` on the medium and `new` in the page cache, equal up to `common`.
 fn survive(common: usize, old: &[u8], new: &[u8], rng: &mut Rng, report: &mut PowerLoss) -> Vec<u8> {
     let longest = old.len().max(new.len());
     let length = match rng.below(4) {
@@ -257,7 +256,7 @@ fn survive(common: usize, old: &[u8], new: &[u8], rng: &mut Rng, report: &mut Po
         1 => rng.within(common as u64..longest as u64 + 1) as usize,
         _ => new.len(),
     };
-    // A sector's fate leans the same way over a whole file, so that "all kept" and "all lost" are seen as well.
+    // One survival probability per file, so that "all kept" and "all lost" also occur.
     let kept_in_four = rng.below(5);
     let mut result = Vec::with_capacity(length);
     result.extend_from_slice(&new[..common.min(length)]);

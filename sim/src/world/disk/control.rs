@@ -1,7 +1,7 @@
-//! The laboratory's hand on one machine's disk: its speed, its faults, and a look at what it holds.
+//! Test control over one machine's disk: speed, fault injection and inspection.
 //!
-//! Faults that strike at a rate are settings; those that strike once are asked for here (see `faults`). What a power loss
-//! does is asked for at the power loss itself (`SimulatedNode::power_loss`).
+//! Probabilistic faults are settings; one-shot faults are requested here (see `faults`). The effect of a power loss is an
+//! argument of `SimulatedNode::power_loss`.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::settings::DiskSettings;
 use crate::world::predicate::FileKind;
 use crate::world::state::{SeatIndex, Shared};
 
-/// The laboratory's hand on one machine's disk.
+/// Test control over one machine's disk.
 #[derive(Debug, Clone)]
 pub struct DiskControl {
     shared: Arc<Shared>,
@@ -29,55 +29,55 @@ impl DiskControl {
         Self { shared, seat }
     }
 
-    /// How the disk behaves now.
+    /// The current settings.
     pub fn settings(&self) -> DiskSettings {
         self.shared.lock().seat(self.seat).files.settings
     }
 
-    /// Lets operations called from now on behave otherwise. A quota below what the files take up makes the disk full.
+    /// Replaces the settings for subsequent operations. A quota below the current usage makes the disk full.
     pub fn set(&self, settings: DiskSettings) {
         self.shared.lock().seat_mut(self.seat).files.settings = settings;
     }
 
-    /// Makes the next `count` syncs of files fail. What they should have written counts as clean: it is gone at the next
-    /// power loss, whatever later syncs say.
+    /// Makes the next `count` file syncs fail. Their data is marked clean and is lost at the next power loss, even if later
+    /// syncs succeed.
     pub fn fail_next_syncs(&self, count: u32) {
         self.shared.lock().seat_mut(self.seat).files.faults.syncs_to_fail = count;
     }
 
-    /// Makes the append that comes after `count` further ones fail. Any part of its bytes has landed.
+    /// After `count` more appends, makes one append fail, having written a random prefix.
     pub fn fail_append_after(&self, count: u64) {
         self.shared.lock().seat_mut(self.seat).files.fail_append_after(count);
     }
 
-    /// Makes the sync of a file that comes after `count` further ones fail, as [`DiskControl::fail_next_syncs`] does.
+    /// After `count` more file syncs, makes one sync fail as [`DiskControl::fail_next_syncs`] does.
     pub fn fail_sync_after(&self, count: u64) {
         self.shared.lock().seat_mut(self.seat).files.fail_sync_after(count);
     }
 
-    /// Lets the next append, whatever the file, land at `offset` of the file at `path`, as far as that reaches; where it
-    /// should be are zeros. False when there is no such file.
+    /// Redirects the next append to any file to `offset` of the file at `path`, without extending that file. The intended
+    /// location is filled with zeros. Returns false if the file does not exist.
     pub fn misdirect_next_append(&self, path: &Path, offset: u64) -> bool {
         self.shared.lock().seat_mut(self.seat).files.misdirect_next_append(path, offset)
     }
 
-    /// Flips the bits of `mask` in one byte of a file, on the medium. False when there is no such byte.
+    /// Flips the bits of `mask` in one stored byte of a file. Returns false if the byte does not exist.
     pub fn rot(&self, path: &Path, offset: u64, mask: u8) -> bool {
         self.shared.lock().seat_mut(self.seat).files.rot(path, offset, mask)
     }
 
-    /// Puts up a rule for calls from now on; `rng` is what it draws from.
+    /// Installs a rule for subsequent calls, with `rng` as its random stream.
     pub fn put_up(&self, rule: DiskRule, rng: Rng) -> DiskRuleId {
         self.shared.lock().seat_mut(self.seat).files.put_up(rule, rng)
     }
 
-    /// Takes a rule down. Returns how many calls it struck.
+    /// Removes a rule and returns its hit count.
     pub fn take_down(&self, id: DiskRuleId) -> u64 {
         self.shared.lock().seat_mut(self.seat).files.take_down(id)
     }
 
-    /// Flips one bit in each of `bytes` bytes, drawn from `rng`, of the files of a kind; of any of the engine's for
-    /// `None`. Returns how many there were.
+    /// Flips one bit in each of `bytes` random bytes in files of the given kind (`None`: any engine file). Returns the number
+    /// of bits flipped.
     pub fn rot_kind(&self, kind: Option<FileKind>, bytes: u64, rng: &mut Rng) -> u64 {
         let mut state = self.shared.lock();
         let flipped = state.seat_mut(self.seat).files.rot_kind(kind, bytes, rng);
@@ -86,13 +86,13 @@ impl DiskControl {
         flipped
     }
 
-    /// A copy of the whole disk as a process sees it now. Not an event: nobody notices.
+    /// A snapshot of the disk, including unsynced data. Does not affect the run or its trace.
     pub fn copy(&self) -> DiskCopy {
         self.shared.lock().seat(self.seat).files.copy()
     }
 
-    /// Puts a copy in the place of everything, or nothing for `None`. Returns how many files are gone or changed. Panics
-    /// while a process runs here: nobody pulls a disk from under one.
+    /// Replaces the disk's contents with `copy`, or wipes it for `None`. Returns the number of files removed or changed. Panics
+    /// if a process is running on the machine.
     pub fn replace(&self, copy: Option<&DiskCopy>) -> u64 {
         let mut state = self.shared.lock();
         let seat = state.seat_mut(self.seat);
@@ -106,37 +106,36 @@ impl DiskControl {
         lost
     }
 
-    /// Holds up every call that is made before `micros` of true time have passed from now until then.
+    /// Stalls the disk: no new call completes until `micros` of true time from now.
     pub fn stall_micros(&self, micros: u64) {
         let mut state = self.shared.lock();
         let until = state.now_micros().saturating_add(micros);
         state.seat_mut(self.seat).files.faults.stall_until(until);
     }
 
-    /// Leaves `bytes` of room, as if something else had filled the rest.
+    /// Sets the quota so that `bytes` of free space remain.
     pub fn leave_room(&self, bytes: u64) {
         let mut state = self.shared.lock();
         let files = &mut state.seat_mut(self.seat).files;
         files.settings.quota_bytes = files.used_bytes().saturating_add(bytes);
     }
 
-    /// Takes an image of the disk at every boundary from now on: see [`Boundary`]. Returns the number of boundaries so
-    /// far, which goes on counting.
+    /// Starts taking a disk image at every [`Boundary`]. Returns a live count of the boundaries recorded.
     pub fn record(&self) -> Arc<AtomicU64> {
         self.shared.lock().seat_mut(self.seat).files.record()
     }
 
-    /// The boundaries since recording began, which ends.
+    /// Stops recording and returns the recorded boundaries.
     pub fn take_recording(&self) -> Vec<Boundary> {
         self.shared.lock().seat_mut(self.seat).files.take_recording()
     }
 
-    /// The disk as it is now. Not an event: nobody notices.
+    /// An image of the current disk state. Does not affect the run or its trace.
     pub fn image(&self) -> DiskImage {
         self.shared.lock().seat(self.seat).files.image()
     }
 
-    /// What a process would read from the file at `path`; `None` when there is no such file. Not an event: nobody notices.
+    /// The contents of the file at `path`; `None` if it does not exist. Does not affect the run or its trace.
     pub fn content(&self, path: &Path) -> Option<Bytes> {
         let state = self.shared.lock();
         let files = &state.seat(self.seat).files;

@@ -1,14 +1,13 @@
-//! What of a file system is durable, and what a death of the process or of the machine leaves of it.
+//! File system durability: what survives a process kill or a power loss.
 //!
 //! ```text
 //!   changes  [ link x ] [ rename x ▶ y ] [ unlink z ] ...
-//!                 each is kept or lost at a power loss, independently; a rename is one change: old or new, never neither
+//!                 a power loss keeps or loses each independently; a rename is atomic: old name or new, never neither
 //!   bytes    see `content`
 //! ```
 //!
-//! `sync_dir` makes the changes of its folder durable that were made before it was called, in order. A rename from one
-//! folder into another ties the two together: syncing either syncs both, as the one transaction of a journalling file
-//! system would. A sync of a process that died before it was reported has no effect.
+//! `sync_dir` makes the directory's earlier changes durable, in order. A rename across directories couples them: syncing either
+//! syncs both, like one transaction of a journalling file system. A sync has no effect if its process dies before it completes.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -21,7 +20,7 @@ use super::rules::Synced;
 use super::settings::{PowerLoss, Survival};
 use crate::world::predicate::FileOperation;
 
-/// A change of names that was not synced yet.
+/// An unsynced directory change.
 #[derive(Debug, Clone)]
 pub(super) struct Change {
     pub(super) sequence: u64,
@@ -43,7 +42,7 @@ impl ChangeKind {
         }
     }
 
-    /// The name that this removes, if it is one of `inode`.
+    /// The directory entry that this change removes, if it refers to `inode`.
     pub(super) fn unlinked(&self, inode: Inode) -> Option<(Inode, &str)> {
         match self {
             Self::Unlink { folder, name, inode: of } if *of == inode => Some((*folder, name)),
@@ -65,17 +64,17 @@ pub(super) enum PendingSync {
         inode: Inode,
         view: View,
     },
-    /// Changes of the folder numbered below `before`.
+    /// Covers the directory's changes with sequence numbers below `before`.
     Folder {
         folder: Inode,
         before: u64,
     },
-    /// The disk says Ok and does nothing.
+    /// Reports success without making anything durable.
     Lie,
 }
 
 impl FileSystem {
-    /// Begins a sync of a file as it is now; returns its number for [`FileSystem::complete_sync`].
+    /// Starts a sync of the file's current contents. Returns its number for [`FileSystem::complete_sync`].
     pub(in crate::world) fn begin_sync(&mut self, inode: Inode) -> Result<u64, DiskErrorKind> {
         let view = self.content(inode)?.view();
         let unsynced = self.content(inode)?.unsynced();
@@ -97,7 +96,7 @@ impl FileSystem {
         Ok(sync)
     }
 
-    /// Begins a sync of a folder's names as they are now.
+    /// Starts a sync of the directory's current entries.
     pub(in crate::world) fn begin_sync_dir(&mut self, path: &Path) -> Result<u64, DiskErrorKind> {
         let folder = self.find(path)?;
         self.names(folder)?;
@@ -107,7 +106,7 @@ impl FileSystem {
         Ok(sync)
     }
 
-    /// A sync is done: what it covers is durable. False, and nothing, when its process has died meanwhile.
+    /// Makes the data covered by a sync durable. Does nothing and returns false if its process has died.
     pub(in crate::world) fn complete_sync(&mut self, sync: u64) -> bool {
         match self.syncs.remove(&sync) {
             Some(PendingSync::File { inode, view }) => {
@@ -127,7 +126,7 @@ impl FileSystem {
     }
 
     fn make_names_durable(&mut self, folder: Inode, before: u64) {
-        // Folders tied to this one by a rename between them, and those tied to these.
+        // The transitive closure of directories coupled to this one by renames.
         let mut folders = BTreeSet::from([folder]);
         loop {
             let known = folders.len();
@@ -160,7 +159,7 @@ impl FileSystem {
         }
     }
 
-    /// Makes a change of names durable.
+    /// Makes a directory change durable.
     pub(super) fn apply(&mut self, change: &ChangeKind) {
         let (removed, added) = match change {
             ChangeKind::Link { folder, name, inode } => (None, Some((*folder, name, *inode))),
@@ -182,7 +181,7 @@ impl FileSystem {
         }
     }
 
-    /// The process is gone; the page cache stays. What it had under way may have happened or not.
+    /// Handles a process kill. The page cache survives; pending appends may be partial.
     pub(in crate::world) fn process_died(&mut self, now_micros: u64) {
         self.syncs.clear();
         self.locks.clear();
@@ -196,7 +195,7 @@ impl FileSystem {
         self.boundary("kill", None, 0..0);
     }
 
-    /// The machine lost power: files and names are what the medium holds.
+    /// Handles a power loss: files and directories revert to what reached the medium.
     pub(in crate::world) fn power_loss(&mut self, survival: Survival) -> PowerLoss {
         let mut report = PowerLoss::default();
         for change in std::mem::take(&mut self.changes) {
@@ -222,7 +221,7 @@ impl FileSystem {
         report
     }
 
-    /// Bytes that a power loss now may take.
+    /// The number of bytes that a power loss could lose.
     pub(in crate::world) fn bytes_unsynced(&self) -> u64 {
         let contents = self.things.values().filter_map(|thing| match thing {
             Thing::File(content) => Some(content.unsynced_bytes() as u64),
@@ -231,8 +230,8 @@ impl FileSystem {
         contents.sum()
     }
 
-    /// Does the same as [`FileSystem::collect_garbage`] where no file can have gone but one that has lost a name, as happens
-    /// with every log and table that an engine removes.
+    /// A cheaper [`FileSystem::collect_garbage`] that considers only unlinked files. It runs for every WAL segment and table that
+    /// the engine removes.
     pub(super) fn drop_forsaken(&mut self) {
         let mut gone = self.forsaken.clone();
         gone.retain(|inode| !self.open.contains_key(inode));
@@ -255,7 +254,7 @@ impl FileSystem {
         }
     }
 
-    /// Drops every file that neither a name, nor a change of names, nor an open handle holds.
+    /// Drops every file not referenced by a directory entry, an unsynced change or an open handle.
     pub(super) fn collect_garbage(&mut self) {
         let mut reached = BTreeSet::from([ROOT]);
         let mut to_visit = vec![ROOT];

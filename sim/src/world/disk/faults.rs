@@ -1,15 +1,15 @@
-//! What a running disk does wrong, one struct of it: calls that fail, bytes that land or are read elsewhere, bits that flip,
-//! a device that is slow.
+//! Runtime disk faults: I/O errors, misdirected reads and writes, bit flips and a slow device.
 //!
 //! ```text
-//!   append   fails: any prefix has landed │ finds no room: what there was room for has landed │ misdirected: the bytes land elsewhere, zeros where they should be
-//!   sync     fails: what it covers is doomed (see `content`) │ lies: says Ok and does nothing
-//!   read     fails │ returns fewer bytes than there are │ returns those of another place of the file
-//!   at rest  a bit flips, a range is overwritten: both what is read and what is durable
-//!   device   one queue: transfers at so many bytes a second wait for each other; a stall holds up everything
+//!   append   fails after any prefix │ out of space: writes what fits │ misdirected: writes elsewhere, leaves zeros in place
+//!   sync     fails: its range is doomed (see `content`) │ lies: reports success and does nothing
+//!   read     fails │ short read │ returns bytes from another offset
+//!   at rest  a bit flips or a range is overwritten, both cached and durable
+//!   device   one queue with limited bandwidth; a stall delays every call
 //! ```
 //!
-//! Faults of certain files or certain calls are in `rules`. A fault that is off draws nothing from the stream, so that runs without it stay as they were.
+//! Faults aimed at specific files or calls are in `rules`. A disabled fault consumes no random numbers, so it does not change
+//! runs that do not use it.
 
 use std::path::Path;
 
@@ -23,30 +23,29 @@ use crate::world::predicate::FileOperation;
 
 const MILLION: u64 = 1_000_000;
 
-/// Faults that wait for their call, and the state of the device.
+/// Pending one-shot faults and device state.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
-    /// Syncs of files that fail, from the next on.
+    /// The number of upcoming file syncs that fail.
     pub(super) syncs_to_fail: u32,
-    /// Appends that go well before one fails.
+    /// Successful appends left before one fails.
     append_fails_after: Option<u64>,
-    /// Appends that go well before one finds no room.
+    /// Successful appends left before one runs out of space.
     room_ends_after: Option<u64>,
-    /// Syncs of files that go well before one fails.
+    /// Successful file syncs left before one fails.
     sync_fails_after: Option<u64>,
-    /// Where the next append lands instead of where it should.
+    /// The file and offset to which the next append is redirected.
     pub(super) misdirected_append: Option<(Inode, u64)>,
-    /// Operations failed or spoilt since somebody counted.
+    /// Faults injected since the last call of `faults_struck`.
     pub(super) injected: u64,
-    /// What is wrong with certain calls.
     pub(super) rules: Rules,
-    /// When the device has transferred all that it was given.
+    /// When the device queue drains.
     free_micros: u64,
-    /// Nothing is reported before.
+    /// No call completes before this time.
     stalled_until_micros: u64,
 }
 
-/// Whether the call that a countdown waits for has come.
+/// Decrements a countdown; returns true once, when it expires.
 fn has_come(countdown: &mut Option<u64>) -> bool {
     match countdown {
         None => false,
@@ -59,7 +58,7 @@ fn has_come(countdown: &mut Option<u64>) -> bool {
 }
 
 impl Faults {
-    /// The earliest moment at which a call that transfers `bytes` may be reported, before its own latency.
+    /// Queues a transfer of `bytes` and returns when it finishes, excluding the call's own latency.
     pub(super) fn transfer(&mut self, now_micros: u64, bytes: u64, bytes_per_second: u64) -> u64 {
         if let Some(micros) = bytes.saturating_mul(MILLION).checked_div(bytes_per_second) {
             self.free_micros = self.free_micros.max(now_micros).saturating_add(micros);
@@ -67,12 +66,12 @@ impl Faults {
         now_micros.max(self.free_micros)
     }
 
-    /// Holds up every report until then.
+    /// Delays completions until `micros`.
     pub(super) fn stall_until(&mut self, micros: u64) {
         self.stalled_until_micros = self.stalled_until_micros.max(micros);
     }
 
-    /// When a call that would be reported at `due_micros` is.
+    /// Postpones `due_micros` to the end of any stall.
     pub(super) fn not_while_stalled(&self, due_micros: u64) -> u64 {
         due_micros.max(self.stalled_until_micros)
     }
@@ -84,7 +83,7 @@ impl FileSystem {
         self.faults.append_fails_after = Some(count);
     }
 
-    /// Lets the append that comes after `count` further ones find too little room. The next one finds enough.
+    /// After `count` more appends, makes one append run out of space.
     pub(in crate::world) fn end_room_after(&mut self, count: u64) {
         self.faults.room_ends_after = Some(count);
     }
@@ -94,7 +93,7 @@ impl FileSystem {
         self.faults.sync_fails_after = Some(count);
     }
 
-    /// Faults that have struck since this was asked.
+    /// The number of faults injected since the previous call.
     pub(in crate::world) fn faults_struck(&mut self) -> u64 {
         std::mem::take(&mut self.faults.injected)
     }
@@ -103,7 +102,7 @@ impl FileSystem {
         ppm > 0 && self.rng.chance(u64::from(ppm), MILLION)
     }
 
-    /// Reads, in the way of this disk.
+    /// Reads from a file, applying any read faults.
     pub(in crate::world) fn read(&mut self, inode: Inode, offset: u64, length: usize) -> Result<Bytes, DiskErrorKind> {
         let DiskSettings { read_error_ppm, short_read_ppm, misdirected_read_ppm, .. } = self.settings;
         if self.strikes(read_error_ppm) {
@@ -131,7 +130,7 @@ impl FileSystem {
         Ok(Bytes::copy_from_slice(&self.content(inode)?.bytes()[start..start + length]))
     }
 
-    /// How many of the bytes of an append there is room for.
+    /// How many bytes of an append fit on the disk.
     pub(super) fn room_for(&mut self, length: u64) -> u64 {
         let mut room = self.available_bytes().min(length);
         if length > 0 && has_come(&mut self.faults.room_ends_after) {
@@ -158,7 +157,7 @@ impl FileSystem {
         fails
     }
 
-    /// Refuses what would change a disk that is mounted for reading only.
+    /// Fails if the disk is mounted read-only.
     pub(super) fn check_mounted_for_writing(&mut self) -> Result<(), DiskErrorKind> {
         if self.settings.read_only {
             self.faults.injected += 1;
@@ -174,8 +173,8 @@ impl FileSystem {
         self.content_mut(inode).is_ok_and(|content| content.change(offset, 1, |_, byte| byte ^ mask) == 1)
     }
 
-    /// Writes `bytes` over those at `offset` of a file, as far as it reaches, on the medium and in the page cache.
-    /// Returns how many were.
+    /// Overwrites bytes at `offset`, on the medium and in the page cache, without extending the file. Returns the number of
+    /// bytes overwritten.
     pub(in crate::world) fn overwrite(&mut self, path: &Path, offset: u64, bytes: &[u8]) -> usize {
         let Ok(inode) = self.find(path) else { return 0 };
         self.overwrite_inode(inode, offset, bytes)
@@ -186,7 +185,7 @@ impl FileSystem {
         self.content_mut(inode).map_or(0, |content| content.change(offset, bytes.len(), change))
     }
 
-    /// Lets the next append land at `offset` of the file at `path`. False when there is no such file.
+    /// Redirects the next append to `offset` of the file at `path`. Returns false if the file does not exist.
     pub(in crate::world) fn misdirect_next_append(&mut self, path: &Path, offset: u64) -> bool {
         let Ok(inode) = self.find(path) else { return false };
         self.faults.misdirected_append = Some((inode, offset));

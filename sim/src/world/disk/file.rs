@@ -1,14 +1,14 @@
-//! Open files of the simulated disk, and the poison that a failed or abandoned write leaves in a handle.
+//! File handles of the simulated disk. A failed or abandoned write poisons its handle.
 //!
 //! ```text
 //!   append ─┐
-//!   truncate├─▶ Ok: go on
-//!   sync   ─┘   error, or dropped while pending ──▶ poisoned: every later write and sync of this handle is refused
+//!   truncate├─▶ Ok: the handle stays usable
+//!   sync   ─┘   error, or dropped while pending ──▶ poisoned: the handle rejects all later writes and syncs
 //! ```
 //!
-//! Bytes arrive one after the other: whoever reads a file while somebody appends to it sees the first half of that append.
+//! Appends are not atomic: a concurrent reader sees the first half of a pending append.
 //!
-//! A refusal (read only, poisoned, a cut beyond the end) touches nothing, and poisons nothing.
+//! A rejected call (read-only or poisoned handle, truncation beyond the end) changes nothing and does not poison the handle.
 
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -54,7 +54,7 @@ impl SimulatedFile {
         Ok(())
     }
 
-    /// Performs a write to its end; poisons the handle unless it ends well.
+    /// Performs a write and poisons the handle unless it succeeds.
     async fn write<T>(
         &self,
         operation: &'static str,
@@ -82,7 +82,7 @@ impl SimulatedFile {
     fn begin_read(&self, call: &Call<'_>, state: &mut State, offset: u64, length: usize) -> Begun<Bytes> {
         let now = state.now_micros();
         let files = call.files(state);
-        // An error is the read's to tell.
+        // `read` below reports any error.
         let visible = files.content(self.inode).map_or(u64::MAX, |content| content.visible_bytes(now) as u64);
         let seen = usize::try_from(visible.saturating_sub(offset)).unwrap_or(usize::MAX).min(length);
         let result = files.read(self.inode, offset, seen);
@@ -91,7 +91,7 @@ impl SimulatedFile {
     }
 }
 
-/// The hash of chunks as if they were one.
+/// The hash of the concatenated chunks.
 fn hash_of(chunks: &[Bytes]) -> u64 {
     match chunks {
         [] => 0,
@@ -140,7 +140,7 @@ impl File for SimulatedFile {
             let result = call.files(state).truncate(self.inode, length);
             call.begun(state, Class::Metadata, Some(self.inode), result, [length, 0])
         });
-        // A refusal has touched nothing, and leaves no poison.
+        // A rejected truncation changes nothing and does not poison the handle.
         match cut.await? {
             true => Ok(()),
             false => Err(DiskError::new(DiskErrorKind::InputOutput, "truncate", &self.path)),

@@ -1,13 +1,13 @@
-//! One machine's file system: files, folders, names, handles and locks, as the living see them.
+//! One machine's file system as running processes see it: files, directories, handles and locks.
 //!
 //! ```text
 //!   folder   now      name ─▶ inode       what every call sees
-//!            durable  name ─▶ inode       what the medium certainly holds
+//!            durable  name ─▶ inode       what is guaranteed to be on the medium
 //!   changes  [ link x ] [ rename x ▶ y ] [ unlink z ] ...      in call order, not yet synced: see `durability`
 //! ```
 //!
-//! An inode lives while any name, durable or not, or any open handle of a living process holds it. Folders cannot be
-//! renamed or removed: no storage engine here does.
+//! An inode exists while any directory entry, durable or not, or any open handle of a live process refers to it. Directories
+//! cannot be renamed or removed, because the storage engine never does either.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
@@ -23,16 +23,16 @@ use super::rules::{DiskFault, Landing, Struck};
 use super::settings::DiskSettings;
 use crate::world::predicate::FileOperation;
 
-/// A file or a folder, whatever its names are.
+/// Identifies a file or directory independently of its names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::world) struct Inode(pub(super) u64);
 
-/// The folder that has no name.
+/// The root directory.
 pub(super) const ROOT: Inode = Inode(0);
 
 pub(super) type Names = BTreeMap<String, Inode>;
 
-/// What an inode is.
+/// The contents of an inode.
 #[derive(Debug)]
 pub(super) enum Thing {
     File(Content),
@@ -49,7 +49,7 @@ pub(in crate::world) struct FileSystem {
     pub(super) changes: Vec<Change>,
     pub(super) syncs: BTreeMap<u64, PendingSync>,
     pub(super) open: BTreeMap<Inode, u64>,
-    /// Files that have lost a name: no other goes when its last handle does.
+    /// Files that have been unlinked at least once. Only these can be freed when their last handle closes.
     pub(super) forsaken: BTreeSet<Inode>,
     pub(super) locks: BTreeMap<Inode, u64>,
     pub(super) used_bytes: u64,
@@ -76,7 +76,7 @@ impl FileSystem {
         }
     }
 
-    /// A number never given before: inodes, changes, syncs and locks share the sequence.
+    /// Allocates a unique number. Inodes, changes, syncs and locks share the sequence.
     pub(super) fn number(&mut self) -> u64 {
         self.next_number += 1;
         self.next_number - 1
@@ -96,7 +96,7 @@ impl FileSystem {
         }
     }
 
-    /// What stands at `path`.
+    /// Resolves `path` to an inode.
     pub(in crate::world) fn find(&self, path: &Path) -> Result<Inode, DiskErrorKind> {
         let mut at = ROOT;
         for component in path.components() {
@@ -107,7 +107,7 @@ impl FileSystem {
         Ok(at)
     }
 
-    /// The folder that holds the last name of `path`, and that name; `None` for the root.
+    /// The parent directory and last component of `path`; `None` for the root.
     fn find_parent<'a>(&self, path: &'a Path) -> Result<Option<(Inode, &'a str)>, DiskErrorKind> {
         let Some(last) = path.components().next_back() else { return Ok(None) };
         let Some(name) = name_of(last)? else { return Ok(None) };
@@ -172,7 +172,7 @@ impl FileSystem {
         *self.open.entry(inode).or_insert(0) += 1;
     }
 
-    /// A handle of a living process was closed.
+    /// Closes a handle of a live process.
     pub(in crate::world) fn close(&mut self, inode: Inode) {
         let Some(count) = self.open.get_mut(&inode) else { return };
         *count -= 1;
@@ -191,7 +191,7 @@ impl FileSystem {
         let (from_folder, from_name) = self.find_parent(from)?.expect("a file has a name");
         let Some((to_folder, to_name)) = self.find_parent(to)? else { return Err(DiskErrorKind::IsADirectory) };
         match self.names(to_folder)?.get(to_name) {
-            // Two names of one file: a rename does nothing.
+            // Renaming between two hard links to the same file is a no-op.
             Some(target) if *target == inode => return Ok(()),
             Some(target) => {
                 self.content(*target)?;
@@ -234,7 +234,7 @@ impl FileSystem {
         Ok(())
     }
 
-    /// What is in a folder, ordered by name.
+    /// The entries of a directory, sorted by name.
     pub(in crate::world) fn list(&self, path: &Path) -> Result<Directory, DiskErrorKind> {
         let entries = self.names(self.find(path)?)?.iter().map(|(name, inode)| match self.content(*inode) {
             Ok(content) => (name, EntryKind::File, content.bytes().len() as u64),
@@ -245,7 +245,7 @@ impl FileSystem {
         Ok(entries.map(entry).collect())
     }
 
-    /// Takes the lock of the file at `path`, which is created when missing. Returns file and lock.
+    /// Locks the file at `path`, creating it if needed. Returns the inode and the lock number.
     pub(in crate::world) fn lock(&mut self, path: &Path) -> Result<(Inode, u64), DiskErrorKind> {
         let inode = match self.find(path) {
             Ok(inode) => inode,
@@ -262,7 +262,7 @@ impl FileSystem {
         Ok((inode, lock))
     }
 
-    /// Lets go of a lock, if it is still held.
+    /// Releases a lock if it is still held.
     pub(in crate::world) fn unlock(&mut self, inode: Inode, lock: u64) {
         if self.locks.get(&inode) == Some(&lock) {
             self.locks.remove(&inode);
@@ -270,7 +270,7 @@ impl FileSystem {
         }
     }
 
-    /// Room within the quota.
+    /// Free space within the quota.
     pub(in crate::world) fn available_bytes(&self) -> u64 {
         self.settings.quota_bytes.saturating_sub(self.used_bytes)
     }
@@ -289,7 +289,7 @@ impl FileSystem {
         let struck = if room < length { None } else { self.struck(FileOperation::Append, inode) };
         let fault = struck.as_ref().map(|struck| struck.fault);
         let fails = room == length && (self.append_fails() || fault == Some(DiskFault::AppendError));
-        // What there is room for is written before anybody notices that there is too little.
+        // The part that fits is written before the append fails with `NoSpace`.
         let mut left = match &struck {
             Some(struck) if fails => struck.below(length + 1),
             _ if fails => self.rng.below(length + 1),
@@ -332,7 +332,7 @@ impl FileSystem {
         }
     }
 
-    /// Cuts a file. False, and nothing, when it is shorter than that.
+    /// Truncates a file. Does nothing and returns false if the file is shorter than `length`.
     pub(in crate::world) fn truncate(&mut self, inode: Inode, length: u64) -> Result<bool, DiskErrorKind> {
         self.check_mounted_for_writing()?;
         let before = self.content(inode)?.bytes().len() as u64;
@@ -351,8 +351,7 @@ impl FileSystem {
     }
 }
 
-/// The name a component of a path stands for; `None` for the root and for `.`. What leads upwards, or is not UTF-8, cannot
-/// be ours.
+/// The name of a path component; `None` for the root and `.`. Rejects `..` and names that are not UTF-8.
 fn name_of(component: Component<'_>) -> Result<Option<&str>, DiskErrorKind> {
     match component {
         Component::Normal(name) => name.to_str().map(Some).ok_or(DiskErrorKind::InputOutput),

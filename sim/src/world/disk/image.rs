@@ -1,15 +1,15 @@
-//! What a power loss can leave of a disk: an image of one moment, and every state that may survive it.
+//! Disk images, and the post-crash states that a power loss can produce from one.
 //!
 //! ```text
 //!   recording   boundary 0 ── create ── 1 ── append ── 2 ── sync done ── 3 ── rename ── 4 ...
-//!                  image       image         image          image           each shares the bytes that did not change
-//!   survivors   names changed, not synced:   each kept or lost
-//!               files with unsynced bytes:   each lost │ kept │ zeros │ cut at a sector │ one sector missing │ torn
+//!                  image       image         image          image           images share unchanged bytes
+//!   survivors   unsynced directory changes:  each kept or lost
+//!               files with unsynced bytes:   each lost │ kept │ zeros │ truncated │ one sector missing │ torn
 //! ```
 //!
-//! Boundaries are taken where a call changes what is on the disk or what of it is durable: at the effect of an append, a
-//! truncation or a change of names, and at the completion of a sync. Between two boundaries the disk does not change, so
-//! that other moments (a read, an append that is reported, a sync that begins) give no further states.
+//! A boundary is recorded whenever the disk's contents or durable state change: when an append, truncation or directory change
+//! takes effect, and when a sync completes. Other events (a read, an append's completion, a sync's start) do not change the
+//! disk, so they add no crash states.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -25,7 +25,7 @@ use super::durability::Change;
 use super::file_system::{FileSystem, Inode, Names, ROOT, Thing};
 use super::settings::{DiskSettings, PowerLoss};
 
-/// Places in one file at which the explorer cuts it, beside those it draws.
+/// The maximum number of sector-aligned truncation points tried per file, in addition to the random ones.
 const CUTS_MOST: usize = 4;
 
 /// Boundaries, from when recording began.
@@ -40,11 +40,11 @@ pub(super) struct Recording {
 pub struct Boundary {
     /// The call whose effect or completion it is.
     pub operation: &'static str,
-    /// The number of the file, if it concerns one; it is never used twice on a disk.
+    /// The inode number, if the operation concerns a file. Never reused on a disk.
     pub file: Option<u64>,
-    /// The name of that file, or of the folder that was synced, from the root on; the name it had, if it was removed.
+    /// The absolute path of the file or synced directory. For a removed file, its former path.
     pub path: String,
-    /// The bytes that an append added or a truncation took.
+    /// The byte range appended or truncated.
     pub bytes: Range<u64>,
     /// The disk after it.
     pub image: DiskImage,
@@ -59,55 +59,55 @@ pub struct DiskImage {
     next_number: u64,
 }
 
-/// What becomes of one file's unsynced bytes.
+/// What a power loss does to one file's unsynced bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
     /// None reached the medium.
     Lost,
-    /// All did.
+    /// All reached the medium.
     Kept,
-    /// The length did, the bytes did not.
+    /// The new length reached the medium, but the data did not.
     Zeros,
-    /// Those before this offset did, and the file ends there.
+    /// The bytes before this offset survive, and the file ends there.
     Cut(u64),
-    /// All did but those of the sector with this number.
+    /// All survive except those in this sector.
     Hole(u64),
-    /// Each sector for itself: kept, lost or torn with garbage, drawn from this seed.
+    /// Each sector is independently kept, lost or torn, using this seed.
     Torn(u64),
 }
 
-/// One way in which a power loss can end: an answer for each unsynced change of names and each unsynced file.
+/// One post-crash state: an outcome for each unsynced directory change and each unsynced file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Survivor {
-    /// Whether each change of names was kept, in the order of the changes.
+    /// Whether each directory change survived, in order.
     pub names: Vec<bool>,
-    /// What became of each file with unsynced bytes, in the order of their numbers.
+    /// The outcome for each file with unsynced bytes, in inode order.
     pub files: Vec<Fate>,
 }
 
 impl DiskImage {
-    /// Changes of names that are not durable.
+    /// The number of unsynced directory changes.
     pub fn unsynced_names(&self) -> usize {
         self.changes.len()
     }
 
-    /// Files with bytes that are not durable.
+    /// The number of files with unsynced bytes.
     pub fn unsynced_files(&self) -> usize {
         self.files.values().filter(|file| !file.is_durable()).count()
     }
 
-    /// What a process sees: a power loss that everything survived.
+    /// The post-crash state in which all unsynced data survives.
     pub fn everything(&self) -> Survivor {
         Survivor { names: vec![true; self.unsynced_names()], files: vec![Fate::Kept; self.unsynced_files()] }
     }
 
-    /// For each of these files, by number, the fates to try: the first two are `Lost` and `Kept`; `draws` of them are
-    /// cuts and `draws` are tears at random.
+    /// The outcomes to try for each unsynced file, in inode order. The first two are `Lost` and `Kept`; the rest include up to
+    /// `draws` random truncations and `draws` random tears.
     pub fn fates(&self, draws: usize, rng: &mut Rng) -> Vec<Vec<Fate>> {
         self.files.values().filter(|file| !file.is_durable()).map(|file| fates(file, draws, rng)).collect()
     }
 
-    /// The disk that is found after a power loss that ended like this. All of it is durable.
+    /// Builds the fully durable file system for the post-crash state `survivor`.
     pub(in crate::world) fn found(&self, survivor: &Survivor, settings: DiskSettings, rng: Rng) -> FileSystem {
         let mut files = FileSystem::new(settings, rng);
         files.next_number = self.next_number;
@@ -172,7 +172,7 @@ fn meet(file: &FileImage, fate: Fate) -> Arc<Vec<u8>> {
     file.doom(bytes)
 }
 
-/// The new bytes, but for a range that was not written.
+/// The cached bytes, with `range` reverted to its durable contents.
 fn with_old(file: &FileImage, range: Range<usize>) -> Vec<u8> {
     let (old, mut bytes) = (file.old(), file.written().to_vec());
     let end = range.end.min(bytes.len());
@@ -183,7 +183,7 @@ fn with_old(file: &FileImage, range: Range<usize>) -> Vec<u8> {
 }
 
 impl FileSystem {
-    /// Takes an image at every boundary from now on. Returns the number of boundaries so far, which goes on counting.
+    /// Starts taking an image at every boundary. Returns a live count of the boundaries recorded.
     pub(in crate::world) fn record(&mut self) -> Arc<AtomicU64> {
         let recording = Recording::default();
         let count = Arc::clone(&recording.count);
@@ -192,12 +192,12 @@ impl FileSystem {
         count
     }
 
-    /// The boundaries since recording began; it ends.
+    /// Stops recording and returns the recorded boundaries.
     pub(in crate::world) fn take_recording(&mut self) -> Vec<Boundary> {
         self.recording.take().map(|recording| recording.boundaries).unwrap_or_default()
     }
 
-    /// The disk has changed.
+    /// Records a boundary if recording is on.
     pub(super) fn boundary(&mut self, operation: &'static str, concerned: Option<Inode>, bytes: Range<u64>) {
         if self.recording.is_none() {
             return;
@@ -211,13 +211,13 @@ impl FileSystem {
         }
     }
 
-    /// The path under which an inode stands; the one that it lost last, if that `was_removed`, or it has no other.
+    /// The inode's current path, or its most recently unlinked path if `was_removed` is set or it has no current path.
     pub(super) fn path_of(&self, inode: Inode, was_removed: bool) -> String {
         let folders = self.things.iter().filter_map(|(folder, thing)| match thing {
             Thing::Folder { now, .. } => Some((folder, now)),
             Thing::File(_) => None,
         });
-        // The last of several names is the one that was made last: that of a copy by links.
+        // With several hard links, prefer the newest directory: that of a hard-linked copy.
         let standing = folders.flat_map(|(folder, now)| now.iter().map(move |(name, of)| (*folder, name, *of)));
         let standing = standing.filter(|(_, _, of)| *of == inode).max_by_key(|(folder, _, _)| *folder);
         let gone = || self.changes.iter().rev().find_map(|change| change.kind.unlinked(inode));
@@ -255,7 +255,7 @@ impl FileSystem {
         hasher.digest128()
     }
 
-    /// Every name and the length of its file, for people.
+    /// Every directory entry, indented by depth, with its length if it is a file.
     pub(in crate::world) fn listing(&self) -> Vec<(String, Option<u64>)> {
         let mut listing = Vec::new();
         self.visit(ROOT, 0, &mut |depth, name, content| {
@@ -265,7 +265,7 @@ impl FileSystem {
         listing
     }
 
-    /// Shows every name below a folder, in order, with its depth and its content if it is a file's.
+    /// Visits every entry below a directory in order, with its depth and, for a file, its content.
     fn visit(&self, folder: Inode, depth: u8, see: &mut impl FnMut(u8, &str, Option<&Content>)) {
         let Some(Thing::Folder { now, .. }) = self.things.get(&folder) else { return };
         for (name, inode) in now {
@@ -277,7 +277,7 @@ impl FileSystem {
         }
     }
 
-    /// The file that stands at `path`, by its number.
+    /// The inode number of `path`.
     pub(in crate::world) fn number_of(&self, path: &Path) -> Option<u64> {
         self.find(path).ok().map(|inode| inode.0)
     }

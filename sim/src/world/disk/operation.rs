@@ -1,9 +1,9 @@
-//! One call of the disk, from its effect to its report.
+//! The life cycle of one disk call, from taking effect to completing.
 //!
 //! ```text
-//!   first poll:  alive? ──▶ effect ──▶ count, trace ──▶ done at: the device's turn + latency x slowness,
-//!                                                       not before the file's last write, nor while the disk is stalled
-//!   that time:   alive? ──▶ result to the caller; a call of the dead is pending for ever
+//!   first poll:  alive? ──▶ effect ──▶ count, trace ──▶ due at: device queue + latency x slow factor,
+//!                                                       not before the file's last write or the end of a stall
+//!   when due:    alive? ──▶ result to the caller; a dead process's call never completes
 //! ```
 
 use std::future::pending;
@@ -20,7 +20,7 @@ use crate::world::events::{Action, Wait};
 use crate::world::latency::Latency;
 use crate::world::state::{Identity, SeatIndex, State};
 
-/// An operation's family: what it costs and where it is counted.
+/// An operation's class, which selects its latency and counter.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Class {
     Read { bytes: u64 },
@@ -39,12 +39,12 @@ impl Class {
         }
     }
 
-    /// Bytes that go through the device, and how many of them do in a second.
+    /// The transfer size in bytes and the bandwidth in bytes per second.
     fn transfer(self, settings: &DiskSettings) -> (u64, u64) {
         match self {
             Self::Read { bytes } => (bytes, settings.read_bytes_per_second),
             Self::Append { bytes } => (bytes, settings.append_bytes_per_second),
-            // Waits for what is in the queue, and adds nothing to it.
+            // A sync waits for the queue to drain but adds nothing to it.
             Self::Sync => (0, settings.append_bytes_per_second),
             Self::Metadata => (0, 0),
         }
@@ -63,7 +63,7 @@ impl Class {
     }
 }
 
-/// A call that has taken effect and is reported later.
+/// A call that has taken effect but not yet completed.
 pub(super) struct Begun<T> {
     pub(super) result: Result<T, DiskErrorKind>,
     pub(super) due_micros: u64,
@@ -79,7 +79,7 @@ pub(super) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Lets the call take effect now if its process lives, and waits until it is to be reported.
+    /// Applies the call if its process is alive, then waits for its completion time.
     pub(super) async fn perform<T>(self, begin: impl FnOnce(&Self, &mut State) -> Begun<T>) -> Result<T, DiskError> {
         let begun = {
             let mut state = self.identity.shared.lock();
@@ -90,8 +90,7 @@ impl Call<'_> {
         result.map_err(|kind| DiskError::new(kind, self.operation, self.path))
     }
 
-    /// Counts and traces the call, and draws the moment of its report. Writes of one `file` are reported one after the
-    /// other.
+    /// Counts and traces the call and picks its completion time. Writes to one `file` complete in order.
     pub(super) fn begun<T>(
         &self,
         state: &mut State,
@@ -123,7 +122,7 @@ impl Call<'_> {
         Begun { result, due_micros }
     }
 
-    /// Begins a sync: what `begin` numbers becomes durable when it is reported.
+    /// Starts a sync with `begin` and schedules it to become durable on completion.
     pub(super) fn begin_sync(
         &self,
         state: &mut State,
@@ -155,12 +154,12 @@ impl State {
     }
 }
 
-/// The word that stands for a path in the trace.
+/// A path's representation in the trace.
 pub(super) fn path_hash(path: &Path) -> u64 {
     xxh3_64(path.as_os_str().as_encoded_bytes())
 }
 
-/// The longest that slowness makes of an operation. Slow spells that meet multiply, and what began in them must end when all has healed.
+/// Caps a slowed operation's latency. Overlapping slowdowns multiply, and their operations must finish after the faults heal.
 const SLOWED_MICROS_MAX: u64 = 10_000_000;
 
 fn slowed(latency_micros: u64, factor: u64) -> u64 {

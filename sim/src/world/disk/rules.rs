@@ -1,68 +1,68 @@
-//! What a running disk does wrong to certain calls while a rule is up: predicate (which file, how often) plus verdict.
+//! Targeted disk faults. A rule is a predicate (which files, how often) plus the fault to inject.
 //!
 //! ```text
-//!   read     error │ fewer bytes than there are │ the bytes of another place of the file
-//!   append   error, any prefix has landed │ lost: Ok, and zeros where it should be │ misdirected: lost, and over another file
-//!   sync     error, and the page counts as clean: gone for good │ lies: Ok, and nothing is durable
-//!            │ stale block: Ok, and all is durable but one block, whose older version a power loss brings back
+//!   read     error │ short read │ bytes from another offset
+//!   append   error after any prefix │ lost: Ok, but leaves zeros │ misdirected: lost, and overwrites another file
+//!   sync     error: the page is marked clean and never written │ lies: Ok, but nothing is durable
+//!            │ stale block: Ok, but one block reverts to its older version at a power loss
 //!   sync_dir lies
 //! ```
 //!
-//! A lost append is what a disk does that acknowledges a write and drops it: what is read there later is stale, in a file
-//! that is only appended to that is zeros. Rules draw from streams of their own, so that what they are asked changes nobody
-//! else's draws. Of several rules about one call the first that strikes counts.
+//! A lost append models a disk that acknowledges a write and drops it. Later reads return stale data, which in an append-only
+//! file is zeros. Each rule has its own random stream, so it does not perturb other random choices. If several rules match a
+//! call, the first that fires applies.
 
 use engine::world::Rng;
 
 use super::file_system::{FileSystem, Inode};
 use crate::world::predicate::{Aim, FileKind, FileOperation, Hit};
 
-/// What a disk keeps or loses as one, where it keeps track of what it has written.
+/// The granularity of `StaleBlock` faults.
 const BLOCK_BYTES: usize = 4096;
 
-/// A rule's number; never used twice on a disk.
+/// Identifies a rule. Never reused on a disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DiskRuleId(u64);
 
-/// Which calls a rule is about, and what becomes of them.
+/// Selects disk calls and the fault to inject into them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiskRule {
-    /// What becomes of them; it also says which call is meant.
+    /// The fault, which also determines the operation to match.
     pub fault: DiskFault,
-    /// Only of files of this kind; `None` for every file.
+    /// The kind of file to match; `None` matches every file.
     pub file: Option<FileKind>,
-    /// How many of these.
+    /// Which matching calls are affected.
     pub hit: Hit,
 }
 
-/// What becomes of a call.
+/// A fault injected into a disk call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DiskFault {
     /// A read fails.
     ReadError,
-    /// A read returns fewer bytes than there are.
+    /// A read returns fewer bytes than are available.
     ShortRead,
-    /// A read returns the bytes of another place of the file.
+    /// A read returns bytes from another offset of the file.
     MisdirectedRead,
-    /// An append fails; any prefix of it has landed.
+    /// An append fails after writing a random prefix.
     AppendError,
-    /// An append says Ok, and zeros are where its bytes should be.
+    /// An append reports success but writes zeros.
     LostWrite,
-    /// An append says Ok, and its bytes land over those of another file of the kind; zeros are where they should be.
+    /// An append reports success but overwrites another file of the same kind, leaving zeros at the intended location.
     MisdirectedWrite,
-    /// A sync fails, and what it should have written counts as clean.
+    /// A sync fails, and its data is marked clean.
     SyncError,
-    /// A sync says Ok and does nothing.
+    /// A sync reports success and does nothing.
     LyingSync,
-    /// A sync says Ok and leaves out one block of 4 KiB. Whatever is written to that block stays in the disk's own memory: it is read
-    /// until the power goes, and then the block is what it was before, while those behind it are kept.
+    /// A sync reports success but skips one 4 KiB block. Writes to that block stay in the disk's cache and are readable until a power
+    /// loss, when the block reverts while later blocks survive.
     StaleBlock,
-    /// A sync of a folder says Ok and does nothing.
+    /// A directory sync reports success and does nothing.
     LyingSyncDir,
 }
 
 impl DiskFault {
-    /// The call that it is about.
+    /// The operation that this fault applies to.
     pub fn operation(self) -> FileOperation {
         match self {
             Self::ReadError | Self::ShortRead | Self::MisdirectedRead => FileOperation::Read,
@@ -73,21 +73,21 @@ impl DiskFault {
     }
 }
 
-/// Every rule in force.
+/// The active rules.
 #[derive(Debug, Default)]
 pub(super) struct Rules {
     in_force: Vec<(DiskRuleId, DiskRule, Aim)>,
     next: u64,
 }
 
-/// A call that a rule struck, and a number that decides what its fault leaves open.
+/// A fault that fired, with a random number for its details, such as offset or length.
 pub(super) struct Struck {
     pub(super) fault: DiskFault,
     pub(super) draw: u64,
 }
 
 impl Struck {
-    /// A number below `bound`; 0 where there is none.
+    /// A number below `bound`, or 0 if `bound` is 0.
     pub(super) fn below(&self, bound: u64) -> u64 {
         self.draw.checked_rem(bound).unwrap_or(0)
     }
@@ -95,7 +95,7 @@ impl Struck {
 
 /// Where the bytes of an append land.
 pub(super) enum Landing {
-    /// Where they should.
+    /// At the end of the intended file.
     Here,
     /// Nowhere.
     Nowhere,
@@ -103,19 +103,19 @@ pub(super) enum Landing {
     Over(Inode, u64),
 }
 
-/// What a sync of a file has done, whatever it says.
+/// The actual effect of a file sync.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Synced {
-    /// What was asked.
+    /// Succeeds.
     All,
-    /// Nothing, and it says so; what it should have written is gone for good.
+    /// Fails, and its data is never written.
     Failed,
-    /// Nothing, and it says Ok.
+    /// Reports success and does nothing.
     Nothing,
 }
 
 impl FileSystem {
-    /// Puts up a rule for calls from now on.
+    /// Installs a rule for subsequent calls.
     pub(in crate::world) fn put_up(&mut self, rule: DiskRule, rng: Rng) -> DiskRuleId {
         let rules = &mut self.faults.rules;
         let id = DiskRuleId(rules.next);
@@ -124,14 +124,14 @@ impl FileSystem {
         id
     }
 
-    /// Takes a rule down. Returns how many calls it struck.
+    /// Removes a rule and returns its hit count.
     pub(in crate::world) fn take_down(&mut self, id: DiskRuleId) -> u64 {
         let rules = &mut self.faults.rules.in_force;
         let place = rules.iter().position(|(other, ..)| *other == id);
         place.map_or(0, |place| rules.remove(place).2.struck)
     }
 
-    /// What a rule makes of a call on this file or folder.
+    /// The fault, if any, that the rules inject into this call.
     pub(super) fn struck(&mut self, operation: FileOperation, inode: Inode) -> Option<Struck> {
         if self.faults.rules.in_force.is_empty() {
             return None;
@@ -145,7 +145,7 @@ impl FileSystem {
         Some(Struck { fault, draw })
     }
 
-    /// What the rules make of a sync of this file that is about to begin.
+    /// Applies the rules to a file sync that is about to start.
     pub(super) fn sync_under_rules(&mut self, inode: Inode) -> Synced {
         match self.struck(FileOperation::Sync, inode) {
             None => Synced::All,
@@ -158,7 +158,7 @@ impl FileSystem {
         }
     }
 
-    /// Lets one of the blocks that a sync has to write never be written.
+    /// Dooms one random block of the unsynced range.
     fn leave_out_a_block(&mut self, inode: Inode, struck: &Struck) {
         let Ok(content) = self.content_mut(inode) else { return };
         let unsynced = content.unsynced();
@@ -169,12 +169,11 @@ impl FileSystem {
         }
     }
 
-    /// The kind of the file that has this number.
     fn kind_of(&self, inode: Inode) -> Option<FileKind> {
         self.path_of(inode, false).rsplit('/').next().and_then(FileKind::of_name)
     }
 
-    /// A place in another file of the same kind; `None` when there is none with any bytes.
+    /// A random offset in another non-empty file of the same kind, if there is one.
     pub(super) fn elsewhere(&self, inode: Inode, struck: &Struck) -> Option<(Inode, u64)> {
         let kind = self.kind_of(inode);
         let others: Vec<(Inode, u64)> = self
@@ -186,7 +185,7 @@ impl FileSystem {
         Some((victim, (struck.draw >> 32) % length_bytes))
     }
 
-    /// Every file of a kind, with its length, in the order of their numbers.
+    /// Every file of a kind with its length, in inode order.
     pub(super) fn files_of(&self, kind: Option<FileKind>) -> Vec<(Inode, u64)> {
         let mut files: Vec<(Inode, u64)> = self
             .things
@@ -198,8 +197,8 @@ impl FileSystem {
         files
     }
 
-    /// Flips one bit in each of `bytes` places of files of a kind (of any of the engine's for `None`). Returns how many
-    /// there were.
+    /// Flips one bit in each of `bytes` random bytes in files of the given kind (`None`: any engine file). Returns the number
+    /// of bits flipped.
     pub(in crate::world) fn rot_kind(&mut self, kind: Option<FileKind>, bytes: u64, rng: &mut Rng) -> u64 {
         let kinds: Vec<FileKind> = kind.map_or(FileKind::ALL.to_vec(), |kind| vec![kind]);
         let mut files: Vec<(Inode, u64)> = kinds.into_iter().flat_map(|kind| self.files_of(Some(kind))).collect();
@@ -207,7 +206,7 @@ impl FileSystem {
         let whole: u64 = files.iter().map(|(_, length_bytes)| length_bytes).sum();
         let mut flipped = 0;
         for _ in 0..if whole == 0 { 0 } else { bytes } {
-            // Each byte of the kind is as likely as the next, whichever file it is in.
+            // Uniform over all bytes of all matching files.
             let mut offset = rng.below(whole);
             let mask = 1_u8 << rng.below(8);
             for (inode, length_bytes) in &files {

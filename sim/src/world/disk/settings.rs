@@ -1,10 +1,10 @@
-//! What a simulated disk can be told to do, and what it reports of a power loss.
+//! Settings of a simulated disk, and the reports of a kill or power loss.
 //!
 //! ```text
-//!   latencies      read 10 us │ append 5 us (into the page cache) │ sync median 80 us, p99 2 ms │ names 5 us
-//!   slow           all of them times a factor; transfers at so many bytes a second
-//!   faults         reads, appends, syncs fail at a rate │ reads come short or from elsewhere │ syncs lie │ a quota
-//!   power loss     what was not synced: drawn at random │ all gone │ all kept
+//!   latencies      read 10 us │ append 5 us (into the page cache) │ sync median 80 us, p99 2 ms │ metadata 5 us
+//!   slow           a factor on all latencies; bandwidth limits
+//!   faults         read, append and sync error rates │ short or misdirected reads │ lying syncs │ a quota
+//!   power loss     unsynced data: random outcome │ all lost │ all kept
 //! ```
 
 use crate::world::latency::Latency;
@@ -18,15 +18,15 @@ pub struct DiskSettings {
     pub append: Latency,
     /// How long a sync of a file or a folder takes.
     pub sync: Latency,
-    /// How long everything that concerns names, lengths and locks takes.
+    /// How long a directory, length or lock operation takes.
     pub metadata: Latency,
-    /// All of these are multiplied by this; 1 is the disk's own speed.
+    /// Multiplies all latencies; 1 is normal speed.
     pub slow_factor: u64,
-    /// Bytes that files may take up in all.
+    /// Disk capacity in bytes.
     pub quota_bytes: u64,
-    /// Bytes a second that appends bring to the device; 0: as many as there are.
+    /// Write bandwidth; 0 is unlimited.
     pub append_bytes_per_second: u64,
-    /// Bytes a second that reads get from the device; 0: as many as there are. Reads, appends and syncs wait in one queue.
+    /// Read bandwidth; 0 is unlimited. Reads, appends and syncs share one queue.
     pub read_bytes_per_second: u64,
     /// Reads that fail with `InputOutput`, in parts per million.
     pub read_error_ppm: u32,
@@ -34,17 +34,17 @@ pub struct DiskSettings {
     pub append_error_ppm: u32,
     /// Syncs of files that fail with `InputOutput` and lose what they should have written, in parts per million.
     pub sync_error_ppm: u32,
-    /// Reads that return fewer bytes than the file has there, in parts per million. The seam promises that none does.
+    /// Short reads, in parts per million. These violate the contract of the I/O abstraction.
     pub short_read_ppm: u32,
-    /// Reads that return the bytes of another place of the file, in parts per million.
+    /// Reads that return bytes from another offset of the file, in parts per million.
     pub misdirected_read_ppm: u32,
-    /// Syncs of files say Ok and do nothing.
+    /// File syncs report success and do nothing.
     pub sync_lies: bool,
-    /// Syncs of files whose name begins like this say Ok and do nothing.
+    /// Syncs of files with this name prefix report success and do nothing.
     pub sync_lies_of: Option<&'static str>,
-    /// Syncs of folders say Ok and do nothing.
+    /// Directory syncs report success and do nothing.
     pub sync_dir_lies: bool,
-    /// Mounted for reading only: whatever would change anything is refused.
+    /// Mounted read-only: every modification fails.
     pub read_only: bool,
 }
 
@@ -72,19 +72,19 @@ impl Default for DiskSettings {
     }
 }
 
-/// What a power loss does to what was not synced.
+/// What a power loss does to unsynced data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Survival {
-    /// Each sector and each name for itself: kept, lost or torn.
+    /// Each sector is independently kept, lost or torn, and each directory change is kept or lost.
     #[default]
     Random,
-    /// All of it is gone: files and names are as they were when last synced.
+    /// Files and directories revert to their last synced state.
     Nothing,
-    /// All of it had reached the medium.
+    /// All unsynced data survives.
     Everything,
 }
 
-/// What a power loss found unsynced, and what became of it.
+/// The unsynced data at a power loss, and its outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct PowerLoss {
     /// Files with bytes or lengths that were not synced.
@@ -93,22 +93,22 @@ pub struct PowerLoss {
     pub sectors_kept: u64,
     /// Sectors whose unsynced bytes are gone.
     pub sectors_lost: u64,
-    /// Sectors of which a part was written, perhaps with garbage.
+    /// Partially written sectors, possibly with garbage.
     pub sectors_torn: u64,
     /// Files that ended shorter or longer than the process had left them.
     pub lengths_changed: u64,
     /// Unsynced creations, renames, links and removals that survived.
     pub names_kept: u64,
-    /// Those that did not.
+    /// Unsynced directory changes that were lost.
     pub names_lost: u64,
 }
 
-/// What a kill found under way.
+/// The work in progress when a process was killed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Casualties {
     /// Tasks that existed.
     pub tasks: u64,
-    /// Frames in the inbox that nobody had received.
+    /// Unread frames in the inbox.
     pub frames_unread: u64,
     /// Bytes in files that were not synced.
     pub bytes_unsynced: u64,

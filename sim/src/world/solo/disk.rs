@@ -1,11 +1,11 @@
-//! A solo process's disk: the simulated file system, without latencies, counters and trace.
+//! A solo process's disk: the simulated file system without latencies, counters or trace.
 //!
 //! ```text
-//!   first poll: the call takes effect      next turn of the task: it is reported
-//!   first poll: the sync begins            so many turns later, as the machine says: it is durable, and reported
+//!   first poll: the call takes effect      next poll: it completes
+//!   first poll: the sync starts            `sync_turns` polls later: it is durable and completes
 //! ```
 //!
-//! Between the two, other tasks run and power may go. A call that is dropped in between has happened.
+//! In between, other tasks run and power may fail. A call that is dropped in between has still taken effect.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,14 +17,14 @@ use engine::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File, Spa
 use super::{Files, lock, turns};
 use crate::world::disk::file_system::{FileSystem, Inode};
 
-/// See the module.
+/// The disk of a solo process.
 #[derive(Debug, Clone)]
 pub struct SoloDisk {
     files: Files,
     sync_turns: u64,
 }
 
-/// Performs a call: its effect now, its report at the next turn.
+/// Applies a call immediately and yields once before completing.
 async fn call<T>(
     files: &Files,
     operation: &'static str,
@@ -36,7 +36,7 @@ async fn call<T>(
     result.map_err(|kind| DiskError::new(kind, operation, path))
 }
 
-/// A sync that has begun. It is done when this is dropped, whoever drops it.
+/// A pending sync, which completes when dropped.
 struct Sync<'a> {
     files: &'a Files,
     number: u64,
@@ -151,7 +151,7 @@ pub struct SoloFile {
 }
 
 impl SoloFile {
-    /// Performs a write; the handle is poisoned until it has ended well.
+    /// Performs a write and poisons the handle unless it succeeds.
     async fn write<T>(
         &self,
         operation: &'static str,
@@ -199,7 +199,7 @@ impl File for SoloFile {
 
     async fn truncate(&self, length: u64) -> Result<(), DiskError> {
         let cut = call(&self.files, "truncate", &self.path, |files| files.truncate(self.inode, length));
-        // A refusal has touched nothing, and leaves no poison.
+        // A rejected truncation changes nothing and does not poison the handle.
         match self.write("truncate", cut).await? {
             true => Ok(()),
             false => Err(DiskError::new(DiskErrorKind::InputOutput, "truncate", &self.path)),

@@ -1,11 +1,11 @@
-//! A plain executor: one thread, tasks in a drawn order, a clock that moves only when no task can.
+//! A minimal single-threaded executor. It polls tasks in a seeded random order and advances time when all are blocked.
 //!
 //! ```text
-//!   ready   [3, 0, 7] ── one is drawn, polled ──▶ spawns, wakes ──▶ ready ...
-//!   empty?  the earliest timer becomes the present; no timer: nothing will ever happen again, which is a bug
+//!   ready   [3, 0, 7] ── pick at random, poll ──▶ spawns, wakes ──▶ ready ...
+//!   empty?  advance to the earliest timer; no timer is a deadlock, and the run panics
 //! ```
 //!
-//! Where polls take time of their own, the clock also moves by so much before each, and wakes whom that makes late.
+//! If polls have a configured cost, the clock also advances by it before each poll and fires any timers that become due.
 //!
 //! Task 0 is the process's main future. A panic in any task is a panic of the run.
 
@@ -24,7 +24,7 @@ pub(super) type Work = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 const MAIN: usize = 0;
 
-/// What wakers and handles reach.
+/// State shared with wakers and handles.
 #[derive(Default)]
 pub(super) struct Queue {
     inner: Mutex<Inner>,
@@ -39,7 +39,7 @@ struct Inner {
     now_nanos: u64,
 }
 
-/// Someone who sleeps; ordered by when, then by who came first.
+/// A pending sleep, ordered by deadline and then by creation order.
 struct Timer {
     due_nanos: u64,
     number: u64,
@@ -76,12 +76,12 @@ impl Queue {
         self.lock().spawned.push(work);
     }
 
-    /// Nanoseconds since the machine was new.
+    /// Nanoseconds since the machine was created.
     pub(super) fn now_nanos(&self) -> u64 {
         self.lock().now_nanos
     }
 
-    /// Wakes `waker` once that time has come.
+    /// Wakes `waker` at `due_nanos`.
     pub(super) fn wake_at(&self, due_nanos: u64, waker: &Waker) {
         let mut inner = self.lock();
         let number = inner.timers_made;
@@ -89,7 +89,7 @@ impl Queue {
         inner.timers.push(Reverse(Timer { due_nanos, number, waker: waker.clone() }));
     }
 
-    /// Moves the clock, and wakes whose time has come.
+    /// Advances the clock and fires due timers.
     fn pass(&self, nanos: u64) {
         if nanos == 0 {
             return;
@@ -107,7 +107,7 @@ impl Queue {
         if is_due { inner.timers.pop().map(|Reverse(timer)| timer) } else { None }
     }
 
-    /// Makes the earliest timer's time the present.
+    /// Advances to the earliest timer and fires it.
     fn advance(&self) {
         let timer = {
             let mut inner = self.lock();
@@ -134,22 +134,21 @@ impl Wake for TaskWake {
     }
 }
 
-/// See the module.
 pub(super) struct Executor {
     queue: Arc<Queue>,
     order: Rng,
-    /// What a poll takes.
+    /// Virtual time per poll.
     poll_nanos: u64,
 }
 
 impl Executor {
-    /// An executor whose clock goes on from `now_nanos`.
+    /// An executor whose clock starts at `now_nanos`.
     pub(super) fn new(order: Rng, poll_nanos: u64, now_nanos: u64) -> Self {
         let inner = Inner { now_nanos, ..Inner::default() };
         Self { queue: Arc::new(Queue { inner: Mutex::new(inner) }), order, poll_nanos }
     }
 
-    /// What the world's sides hold.
+    /// The handle used by the clock and the task spawner.
     pub(super) fn handle(&self) -> Arc<Queue> {
         Arc::clone(&self.queue)
     }
@@ -208,7 +207,7 @@ impl Executor {
         }
     }
 
-    /// Drops everything that still waits: a task may hold the queue, which holds its waker.
+    /// Drops all pending tasks and timers, breaking the reference cycles between the queue and its wakers.
     fn end(&self, tasks: Vec<Option<(Work, Arc<TaskWake>)>>) {
         drop(tasks);
         let now_nanos = self.queue.now_nanos();

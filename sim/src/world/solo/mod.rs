@@ -1,14 +1,14 @@
-//! A machine by itself: the simulated disk under a plain executor, for code that is run a hundred thousand times.
+//! A single-machine simulator: the simulated disk under a minimal executor, for code that runs a hundred thousand times.
 //!
 //! ```text
-//!   SoloMachine ── run(seed, main) ──▶ one process: main and its tasks, on this thread, in an order drawn from the seed
-//!        │                             SoloWorld: clock (moves when nothing else can), disk, tasks, rng
-//!        ╰─ disk: what the process left; record, damage, power loss ──▶ run again
+//!   SoloMachine ── run(seed, main) ──▶ one process: main and its tasks, on this thread, in a seeded random order
+//!        │                             SoloWorld: clock (advances when all tasks are blocked), disk, tasks, rng
+//!        ╰─ disk: outlives the process; record, corrupt, power loss ──▶ run again
 //! ```
 //!
-//! It has no network, no latencies and no trace. A disk call takes effect when it is first polled and is reported at the
-//! task's next turn; a sync is durable then, or so many turns later. When `main` returns, every other task of the process
-//! is dropped, as by a kill. The same seed and disk give the same run.
+//! There is no network, latency or trace. A disk call takes effect on its first poll and completes on the task's next poll. A
+//! sync becomes durable then, or after a configured number of polls. When `main` returns, all other tasks are dropped, as in a
+//! kill. The same seed and disk give the same run.
 
 mod disk;
 mod executor;
@@ -33,18 +33,18 @@ pub use self::world::SoloWorld;
 use super::disk::file_system::FileSystem;
 use super::disk::{Boundary, DiskImage, DiskSettings, PowerLoss, Survival, Survivor};
 
-/// How long a machine is without power: whatever was to expire while it ran has, when it is found.
+/// The duration of a power outage: long enough for every pending expiry to pass.
 pub const OUTAGE: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The file system that the processes of one machine share.
 type Files = Arc<Mutex<FileSystem>>;
 
 fn lock(files: &Files) -> MutexGuard<'_, FileSystem> {
-    // Every change under it is made by one call, and a panic ends the run.
+    // Each change is a single call, and a panic ends the run, so poisoning can be ignored.
     files.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Lets others go first, so many times.
+/// Yields to other tasks `count` times.
 pub(crate) async fn turns(count: u64) {
     let mut left = count;
     poll_fn(|context| {
@@ -64,7 +64,7 @@ pub struct SoloMachine {
     files: Files,
     poll_nanos: u64,
     sync_turns: u64,
-    /// What the clock says while no process runs: the next one's goes on from there.
+    /// The clock reading between processes. The next process continues from it.
     now_nanos: AtomicU64,
 }
 
@@ -74,7 +74,7 @@ impl SoloMachine {
         Self::of(FileSystem::new(settings, Rng::from_seed(seed).fork("disk")))
     }
 
-    /// The machine that is found after a power loss.
+    /// The machine after a power loss that left `image` in the state `survivor`.
     pub fn found(image: &DiskImage, survivor: &Survivor, settings: DiskSettings, seed: u64) -> Self {
         let machine = Self::of(image.found(survivor, settings, Rng::from_seed(seed).fork("disk")));
         machine.rest(OUTAGE);
@@ -85,25 +85,25 @@ impl SoloMachine {
         Self { files: Arc::new(Mutex::new(files)), poll_nanos: 0, sync_turns: 1, now_nanos: AtomicU64::new(0) }
     }
 
-    /// Lets time pass while no process runs.
+    /// Advances the clock while no process runs.
     pub fn rest(&self, duration: Duration) {
         let nanos = u64::try_from(duration.as_nanos()).expect("nobody rests for centuries");
         self.now_nanos.fetch_add(nanos, Ordering::Relaxed);
     }
 
-    /// Lets every poll of a task take so long, where it takes no time otherwise.
+    /// Makes every task poll take `nanos` of virtual time. The default is zero.
     #[must_use]
     pub fn with_polls_of(self, nanos: u64) -> Self {
         Self { poll_nanos: nanos, ..self }
     }
 
-    /// Lets every sync take so many turns of the tasks, and not one: meanwhile writers queue up.
+    /// Makes every sync yield `turns` times instead of once, so that writers queue up behind it.
     #[must_use]
     pub fn with_syncs_of(self, turns: u64) -> Self {
         Self { sync_turns: turns, ..self }
     }
 
-    /// Runs a process to the end of `main`. Panics when every task waits for something that nothing will bring.
+    /// Runs a process until `main` returns. Panics on deadlock.
     pub fn run<T, F: Future<Output = T>>(&self, seed: u64, main: impl FnOnce(SoloWorld) -> F) -> T {
         let rng = Rng::from_seed(seed);
         let executor = Executor::new(rng.fork("order"), self.poll_nanos, self.now_nanos.load(Ordering::Relaxed));
@@ -118,69 +118,68 @@ impl SoloMachine {
         value
     }
 
-    /// How the disk behaves from now on.
+    /// Replaces the disk settings.
     pub fn set(&self, settings: DiskSettings) {
         lock(&self.files).settings = settings;
     }
 
-    /// Leaves `bytes` of room, as if something else had filled the rest.
+    /// Sets the quota so that `bytes` of free space remain.
     pub fn leave_room(&self, bytes: u64) {
         let mut files = lock(&self.files);
         files.settings.quota_bytes = files.used_bytes().saturating_add(bytes);
     }
 
-    /// Lets the append that comes after `count` further ones find too little room, and the next one enough.
+    /// After `count` more appends, makes one append run out of space.
     pub fn end_room_after(&self, count: u64) {
         lock(&self.files).end_room_after(count);
     }
 
-    /// Makes the append that comes after `count` further ones fail: see `DiskControl`.
+    /// After `count` more appends, makes one append fail. See `DiskControl`.
     pub fn fail_append_after(&self, count: u64) {
         lock(&self.files).fail_append_after(count);
     }
 
-    /// Makes the sync of a file that comes after `count` further ones fail: see `DiskControl`.
+    /// After `count` more file syncs, makes one sync fail. See `DiskControl`.
     pub fn fail_sync_after(&self, count: u64) {
         lock(&self.files).fail_sync_after(count);
     }
 
-    /// Lets the next append land at `offset` of the file at `path`. False when there is no such file.
+    /// Redirects the next append to `offset` of the file at `path`. Returns false if the file does not exist.
     pub fn misdirect_next_append(&self, path: &Path, offset: u64) -> bool {
         lock(&self.files).misdirect_next_append(path, offset)
     }
 
-    /// Flips the bits of `mask` in one byte of a file, on the medium. False when there is no such byte.
+    /// Flips the bits of `mask` in one stored byte of a file. Returns false if the byte does not exist.
     pub fn rot(&self, path: &Path, offset: u64, mask: u8) -> bool {
         lock(&self.files).rot(path, offset, mask)
     }
 
-    /// Writes `bytes` over those at `offset` of a file, as far as it reaches, on the medium. Returns how many were.
+    /// Overwrites stored bytes at `offset` without extending the file. Returns the number of bytes overwritten.
     pub fn overwrite(&self, path: &Path, offset: u64, bytes: &[u8]) -> usize {
         lock(&self.files).overwrite(path, offset, bytes)
     }
 
-    /// Faults that have struck since somebody asked.
+    /// The number of faults injected since the previous call.
     pub fn faults_struck(&self) -> u64 {
         lock(&self.files).faults_struck()
     }
 
-    /// Takes the power: what was not synced survives as `survival` says.
+    /// Simulates a power loss. `survival` decides what happens to unsynced data.
     pub fn power_loss(&self, survival: Survival) -> PowerLoss {
         lock(&self.files).power_loss(survival)
     }
 
-    /// Takes an image of the disk at every boundary from now on. Returns the number of boundaries so far, which goes on
-    /// counting.
+    /// Starts taking a disk image at every boundary. Returns a live count of the boundaries recorded.
     pub fn record(&self) -> Arc<AtomicU64> {
         lock(&self.files).record()
     }
 
-    /// The boundaries since recording began, which ends.
+    /// Stops recording and returns the recorded boundaries.
     pub fn take_recording(&self) -> Vec<Boundary> {
         lock(&self.files).take_recording()
     }
 
-    /// The disk as it is now.
+    /// An image of the current disk state.
     pub fn image(&self) -> DiskImage {
         lock(&self.files).image()
     }
@@ -190,7 +189,7 @@ impl SoloMachine {
         lock(&self.files).hash()
     }
 
-    /// Every name on the disk, indented below its folder, with the length of its file.
+    /// Every directory entry, indented by depth, with its length if it is a file.
     pub fn listing(&self) -> Vec<(String, Option<u64>)> {
         lock(&self.files).listing()
     }
@@ -202,8 +201,7 @@ impl SoloMachine {
         Some(Bytes::copy_from_slice(content.bytes()))
     }
 
-    /// Every file in a folder: its path, the number by which boundaries name it, and its length. None when there is no
-    /// such folder.
+    /// The path, inode number (as used by boundaries) and length of every file in a directory. Empty if the directory does not exist.
     pub fn files_in(&self, folder: &Path) -> Vec<(PathBuf, u64, u64)> {
         let files = lock(&self.files);
         let entries = files.list(folder).unwrap_or_default().into_iter();

@@ -1,7 +1,7 @@
-//! The sides of a solo process's world but for its disk: clock, tasks, randomness.
+//! A solo process's clock, tasks and randomness.
 //!
 //! ```text
-//!   SoloWorld ─┬─ clock   now: moves when nobody else can go on;  wall = 2026-01-01 + now
+//!   SoloWorld ─┬─ clock   now: advances when all tasks are blocked;  wall = 2026-01-01 + now
 //!              ├─ tasks   cancelled between two polls
 //!              ╰─ rng     forks of the run's seed
 //! ```
@@ -17,7 +17,7 @@ use super::disk::SoloDisk;
 use super::executor::Queue;
 use crate::world::clock::WALL_ZERO_MICROS;
 
-/// What a solo process sees of everything outside it.
+/// A solo process's I/O environment.
 #[derive(Debug, Clone)]
 pub struct SoloWorld {
     clock: SoloClock,
@@ -87,7 +87,7 @@ impl Clock for SoloClock {
             if clock.now() >= deadline {
                 return Poll::Ready(());
             }
-            // A timer whose sleeper is gone, or was polled before, wakes somebody for nothing.
+            // A timer is never removed, so an abandoned sleep causes a spurious wake-up.
             if !is_set {
                 clock.queue.wake_at(deadline.as_nanos(), context.waker());
                 is_set = true;
