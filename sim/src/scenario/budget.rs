@@ -1,24 +1,24 @@
-//! The fault budget: which copies of the data a plan's faults may destroy, and what may still be demanded of the rest.
+//! The fault budget: which replicas a plan's faults may damage, and which guarantees still hold.
 //!
 //! ```text
-//!   a copy  forgets   wiped, an old backup, a sync that lied and then no power, a lost or rotten end of a log:
-//!                     it answers, and its answer may be older than what it acknowledged
-//!           refuses   a rotten table: its checksum says so, and the copy answers with an error
-//!           is gone   wiped, where a metadata group says who holds what: it is filled before it answers, and forgets nothing while
-//!                     the others have all of it
+//!   a replica  forgets   wiped, restored from an old backup, a lying sync plus a power loss, a lost or corrupt WAL tail:
+//!                        it answers, possibly with data older than it acknowledged
+//!              refuses   a corrupt table: the checksum fails, and the replica returns an error
+//!              is gone   wiped, in a cluster with a metadata Raft group: it is rebuilt before it serves, and loses nothing
+//!                        as long as the other replicas have all the data
 //!
-//!   N copies, D of them damaged, F of these forgetful; writes wait for W, reads for R
-//!   nothing is lost        D < W                  one of those that acknowledged still has it
-//!   nothing is stale       F < R + W - N          every read meets one of them
-//!   nothing stays refused  N - D >= max(R, W)
+//!   N replicas, D of them damaged, F of those forgetful; writes wait for W, reads for R
+//!   no lost writes          D < W                  an acknowledging replica still has the write
+//!   no stale reads          F < R + W - N          every read reaches such a replica
+//!   eventual availability   N - D >= max(R, W)
 //! ```
 //!
-//! As the atlas of TigerBeetle's simulator knows which blocks of which replica it has ruined. The partition that is hit
-//! worst counts. Within the budget a loss, a stale read or a refusal without end is a bug; beyond it only clear errors are
-//! right, and a value that nobody wrote, or a panic, is a bug everywhere.
+//! This resembles the fault atlas of TigerBeetle's simulator, which tracks the corrupted blocks of each replica. The worst-affected
+//! partition counts. Within the budget, a lost write, a stale read or permanent unavailability is a bug. Beyond it, only clear errors
+//! are required. A value that was never written, or a panic, is always a bug.
 //!
-//! What is no damage: an error of a call (nothing was acknowledged on it), a failed sync at `durability: always` (nor on
-//! that), a kill (the page cache survives), anything that the network or the clocks do.
+//! These do not count as damage: a failed disk call or a failed sync at `durability: always` (no acknowledgement depended on it), a
+//! kill (the page cache survives), and all network and clock faults.
 
 use std::collections::BTreeMap;
 
@@ -31,20 +31,20 @@ use super::workload::Target;
 use crate::fault::{Action, Circumstances, Damage, NodeChoice, Times, Victims};
 use crate::history::OperationKind;
 
-/// How much of the data is damaged, at worst, and what is promised all the same.
+/// The worst-case damage, and the quorum sizes that decide which guarantees remain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Budget {
-    /// N.
+    /// N: the replication factor.
     pub copies: usize,
-    /// D: damaged copies of the partition that is hit worst.
+    /// D: the most damaged replicas of any partition.
     pub damaged: usize,
-    /// F: those of them that may forget, of the partition that is hit worst by that.
+    /// F: the most replicas of any partition that may silently lose data.
     pub forgetful: usize,
-    /// Whether some of them are filled from others.
+    /// Whether some damaged replica is rebuilt from the others.
     pub is_filled: bool,
-    /// R.
+    /// R: the replicas that a read waits for.
     pub read: usize,
-    /// W, the smaller of writes and deletes.
+    /// W: the replicas that a write or a delete waits for, whichever is fewer.
     pub write: usize,
 }
 
@@ -52,7 +52,7 @@ impl Budget {
     /// The worst that the plan's faults can do, whatever the seed.
     pub fn of(plan: &Plan) -> Self {
         let mut nodes: BTreeMap<NodeId, Damage> = BTreeMap::new();
-        // Nodes that the seed picks: they may all be others, and all in one replica set.
+        // Randomly chosen nodes may all be distinct and all in one replica set.
         let (mut open_damaged, mut open_forgetful, mut is_filled) = (0, 0, false);
         for fault in &plan.faults {
             let Some(damage) = damage(plan, &fault.action) else { continue };
@@ -74,7 +74,7 @@ impl Budget {
         budget
     }
 
-    /// What these damaged nodes leave.
+    /// The budget for a given set of damaged nodes.
     pub fn of_damage(plan: &Plan, nodes: &BTreeMap<NodeId, Damage>) -> Self {
         let copies = usize::from(plan.cluster.replication);
         let members: Vec<NodeId> = plan.cluster.nodes().collect();
@@ -82,7 +82,7 @@ impl Budget {
             let plain = Placement::new(1, &members, copies, plan.cluster.partition_count).ok()?;
             plain.in_zones(plan.workload.zones.clone()).ok()
         };
-        // Where nothing is damaged, it does not matter who holds what.
+        // Without damage, placement is irrelevant.
         let placement = if nodes.is_empty() { None } else { placed() };
         let worst = |counts: &dyn Fn(Damage) -> bool| match &placement {
             None => nodes.values().filter(|damage| counts(**damage)).count().min(copies),
@@ -92,7 +92,7 @@ impl Budget {
                 placement.all().map(of).max().unwrap_or(0)
             }
         };
-        // Of a local quorum, the smallest that there is.
+        // For `local_quorum`, use the data centre with the fewest replicas.
         let near = |placement: &Placement| {
             let centres = |replicas: &[NodeId]| {
                 let mut centres: BTreeMap<&str, usize> = BTreeMap::new();
@@ -125,24 +125,24 @@ impl Budget {
 
     /// Whether no read may be stale.
     pub fn is_fresh(&self) -> bool {
-        // With more copies gone than writes waited for, nobody can fill one with all that was acknowledged.
+        // With W or more replicas damaged, a rebuild may miss acknowledged writes.
         let forgetful = if self.is_filled && !self.keeps() { self.damaged } else { self.forgetful };
         forgetful + self.copies < self.read + self.write
     }
 
-    /// Whether no operation may be refused for ever.
+    /// Whether enough undamaged replicas remain to serve every operation.
     pub fn serves(&self) -> bool {
         self.damaged + self.read.max(self.write) <= self.copies
     }
 }
 
-/// Adds damage to a node's copies; the worse counts.
+/// Records damage to a node, keeping the more severe kind.
 pub(crate) fn note(nodes: &mut BTreeMap<NodeId, Damage>, node: NodeId, damage: Damage) {
     let known = nodes.entry(node).or_insert(damage);
     *known = (*known).max(damage);
 }
 
-/// What an action does to what its victims have acknowledged; `None` when nothing.
+/// The damage that an action does to its targets' acknowledged data, if any.
 pub(crate) fn damage(plan: &Plan, action: &Action) -> Option<Damage> {
     action.damage(Circumstances {
         is_volatile: plan.cluster.durability != Durability::Always,
@@ -151,7 +151,7 @@ pub(crate) fn damage(plan: &Plan, action: &Action) -> Option<Damage> {
     })
 }
 
-/// How often a fault may come.
+/// An upper bound on how often a fault occurs.
 fn times_at_most(times: Times) -> usize {
     match times {
         Times::At { .. } | Times::When(_) => 1,
@@ -162,12 +162,12 @@ fn times_at_most(times: Times) -> usize {
 }
 
 impl Plan {
-    /// Whether every clock tells the true time, whatever the faults do: what last-write-wins stands on.
+    /// Whether all clocks stay accurate throughout the run, which last-write-wins depends on.
     pub fn clocks_in_step(&self) -> bool {
         self.clocks.is_empty() && !self.faults.iter().any(|fault| fault.action.declaration().moves_clocks())
     }
 
-    /// Whether no clock decides which writes stay: all values are kept, or each write is agreed on.
+    /// Whether conflict resolution is independent of clocks: siblings are kept, or writes go through consensus.
     pub(crate) fn needs_no_clocks(&self) -> bool {
         matches!(self.workload.target, Target::Settings | Target::Carts | Target::Registers | Target::Documents)
     }

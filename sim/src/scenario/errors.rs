@@ -1,52 +1,52 @@
-//! Why a scenario cannot be run, and how it is told: file, line, field, what is wrong, what to write instead.
+//! Scenario errors and their format: file, line, field, problem and suggested fix.
 //!
 //! ```text
 //!   scenarios/x.yaml:14: faults[0].partition[1][0]: node n9 does not exist; the cluster has n1 to n5
 //!   └─────file─────┘ line └─────────path─────────┘  └──────────────────flaw─────────────────────────┘
 //! ```
 //!
-//! The flaws themselves are in `yaml::flaw`. Every flaw that validation finds is reported, not only the first: whoever writes a scenario mends all of it at once.
-//! Whatever is wrong here is the author's to mend: exit code 2.
+//! The error kinds are in `yaml::flaw`. Validation reports every error, so the author can fix them in one pass. All of these are user
+//! errors and exit with code 2.
 
 use std::fmt;
 use std::io;
 
 use crate::yaml::{FieldPath, Flaw};
 
-/// More are counted, and not shown.
+/// The maximum number of errors shown. Further errors are only counted.
 pub const PROBLEMS_SHOWN_MAX: usize = 50;
 
-/// Why a scenario cannot be run. Mend the file, or name another.
+/// Why a scenario cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum ScenarioError {
-    /// The file, or the folder, cannot be read.
+    /// The file or directory cannot be read.
     #[error("{file}: cannot be read: {source}")]
     Unreadable {
-        /// As it was named on the command line.
+        /// The path as given on the command line.
         file: String,
-        /// What the system said.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// The file was read and is not a scenario.
+    /// The file is not a valid scenario.
     #[error("{0}")]
     Refused(Problems),
 }
 
-/// Everything that is wrong with one file, in the order of its lines; never empty.
+/// All errors in one file, sorted by line. Never empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problems {
-    /// As it was named on the command line.
+    /// The path as given on the command line.
     pub file: String,
     /// At most [`PROBLEMS_SHOWN_MAX`].
     pub problems: Vec<Problem>,
-    /// How many more there are.
+    /// The number of errors not shown.
     pub hidden_count: usize,
 }
 
-/// One thing that is wrong.
+/// One validation error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
-    /// Counted from 1; `None` where the file as a whole is meant.
+    /// The line number, from 1; `None` if the error concerns the whole file.
     pub line: Option<usize>,
     /// The field.
     pub path: FieldPath,
@@ -62,7 +62,7 @@ impl fmt::Display for Problems {
             if let Some(line) = problem.line {
                 write!(formatter, "{line}:")?;
             }
-            // A flaw that names its own place needs no path before it.
+            // An unknown-key error already includes its path.
             if !problem.path.is_root() && !matches!(problem.flaw, Flaw::UnknownKey { .. }) {
                 write!(formatter, " {}:", problem.path)?;
             }

@@ -1,9 +1,9 @@
-//! What a scenario expects of a run: one value per verdict line, and comparisons that decide without a float.
+//! A scenario's expectations, one per verdict line. Comparisons use integer arithmetic only.
 //!
 //! ```text
 //!   lost_writes: 0                     exactly that many
-//!   stale_reads: ">= 1"                an anomaly that is demanded: the library shows what weak settings cost
-//!   availability: ">= 60%"             ok results of all that were asked, compared as 100 x ok >= 60 x all
+//!   stale_reads: ">= 1"                a required anomaly: the library shows what weak settings cost
+//!   availability: ">= 60%"             successful share of all requests, compared as 100 x ok >= 60 x all
 //!   latency: [{ kind: read, percentile: p99, is: "<= 30ms" }]
 //! ```
 
@@ -33,7 +33,7 @@ pub enum Operator {
 /// What the number counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unit {
-    /// Things: lost writes, stale reads.
+    /// A count, such as lost writes or stale reads.
     Count,
     /// Parts per million of a whole, written as a percentage.
     Share,
@@ -43,19 +43,19 @@ pub enum Unit {
     Size,
 }
 
-/// `>= 60%`: a demand on one number.
+/// A condition on one number, such as `>= 60%`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Comparison {
     /// How to compare.
     pub operator: Operator,
-    /// With what, in `unit`s.
+    /// The bound, in `unit`s.
     pub bound: u64,
-    /// What is compared.
+    /// The unit of the bound.
     pub unit: Unit,
 }
 
 impl Comparison {
-    /// Reads `0`, `= 0`, `>= 1`, `<= 3`, `> 0` or `< 5`, with the unit's own way to write numbers.
+    /// Parses `0`, `= 0`, `>= 1`, `<= 3`, `> 0` or `< 5`, with the number in the unit's syntax.
     pub fn parse(text: &str, unit: Unit) -> Result<Self, Flaw> {
         let operators = [
             (">=", Operator::AtLeast),
@@ -87,13 +87,13 @@ impl Comparison {
         Ok(Self { operator, bound, unit })
     }
 
-    /// Whether `value`, a count or a number of microseconds, is what is demanded.
+    /// Whether `value`, in the comparison's unit, satisfies it.
     pub fn holds(self, value: u64) -> bool {
         self.compare(u128::from(value), u128::from(self.bound))
     }
 
-    /// Whether `part` of `whole` is the share that is demanded: exactly, so that one success in ten million is more than
-    /// 0%. A share of nothing holds for no comparison.
+    /// Whether `part / whole` satisfies the comparison. The arithmetic is exact, so one success in ten million is more than 0%.
+    /// Always false if `whole` is 0.
     pub fn holds_for_share(self, part: u64, whole: u64) -> bool {
         assert!(part <= whole, "a part is never more than its whole");
         whole > 0 && self.compare(u128::from(part) * u128::from(WHOLE_PPM), u128::from(whole) * u128::from(self.bound))
@@ -109,7 +109,7 @@ impl Comparison {
         }
     }
 
-    /// `Some(true)` when every possible number holds, `Some(false)` when none does.
+    /// `Some(true)` if every value satisfies the comparison, `Some(false)` if none does.
     pub(super) fn trivial(self) -> Option<bool> {
         let most = if self.unit == Unit::Share { u64::from(WHOLE_PPM) } else { u64::MAX };
         match self.operator {
@@ -121,7 +121,7 @@ impl Comparison {
         }
     }
 
-    /// True when nothing but a number above 0 holds.
+    /// Whether the comparison requires a value above 0.
     pub(super) fn demands_some(self) -> bool {
         !self.holds(0)
     }
@@ -145,7 +145,7 @@ impl fmt::Display for Comparison {
     }
 }
 
-/// Which operations a demand is about: those that meet every condition given.
+/// Selects the operations that an expectation covers. All given conditions must match.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Selection {
     /// Only operations of this kind; `None` for all.
@@ -157,7 +157,7 @@ pub struct Selection {
 }
 
 impl fmt::Display for Selection {
-    /// ` of reads through n1 during 6s..14s`, with a blank before each condition; nothing for all operations.
+    /// Formats as ` of reads through n1 during 6s..14s`, with a space before each condition. Empty if all operations are selected.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(kind) = self.kind {
             write!(formatter, " of {kind}s")?;
@@ -175,11 +175,11 @@ impl fmt::Display for Selection {
 /// One line of the verdict.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Expectation {
-    /// Acknowledged writes and deletes that no replica set remembers after healing.
+    /// Acknowledged writes and deletes that are missing after healing.
     LostWrites(Comparison),
-    /// Reads that returned less than what had been acknowledged before they began.
+    /// Reads that returned a value older than a write acknowledged before they began.
     StaleReads(Comparison),
-    /// Values that came back after they had been deleted, to readers or in the end.
+    /// Deleted values that reappeared, in a read or in the final state.
     Resurrections(Comparison),
     /// Reads of a session that returned something older than the same session had read.
     MonotonicReads(Comparison),
@@ -189,38 +189,38 @@ pub enum Expectation {
     MonotonicWrites(Comparison),
     /// Reads of a session that had seen a write, and returned something older than its writer had read before.
     WritesFollowReads(Comparison),
-    /// Whether each key's history is that of one register that changes at one instant per operation.
+    /// Whether each key's history is linearizable as a register.
     Linearizable(bool),
     /// All replicas of every key hold equal rows after healing.
     Converged,
-    /// The share of selected operations that had an ok result.
+    /// The share of selected operations that succeeded.
     Availability {
         /// Which operations.
         of: Selection,
-        /// The demanded share.
+        /// The required share.
         is: Comparison,
     },
-    /// How long selected operations with an ok result took.
+    /// The latency of the selected operations that succeeded.
     Latency {
         /// Which operations; always of one kind.
         of: Selection,
-        /// Which of them, in parts per million below it: 990,000 is the 99th percentile, 1,000,000 the slowest.
+        /// The percentile in parts per million: 990,000 is p99, and 1,000,000 is the maximum.
         percentile_ppm: u32,
-        /// The demanded time.
+        /// The latency bound.
         is: Comparison,
     },
-    /// The share of all writes that engines let wait because flushes or compactions were behind.
+    /// The share of writes stalled because flushes or compactions were behind.
     WritesHeldBack(Comparison),
-    /// The most that one node had in memory: memtables, cached blocks, rows of requests in progress.
+    /// Peak memory of any node: memtables, cached blocks and rows of in-flight requests.
     Memory(Comparison),
-    /// Keys whose replicas still differ when everything is healed and the nodes have compared them by themselves.
+    /// Keys whose replicas still differ after healing and anti-entropy repair.
     Unhealed(Comparison),
-    /// Rows that replicas lacked when the nodes compared them: what was missed was not made good before.
+    /// Rows that anti-entropy repair had to send because nothing else, such as hinted handoff, had delivered them.
     MissingRows(Comparison),
 }
 
 impl fmt::Display for Expectation {
-    /// The demand in the words of the file: `stale_reads: >= 1`, `availability through n1 during 6s..14s: <= 0%`.
+    /// Formats in scenario file terms: `stale_reads: >= 1`, `availability through n1 during 6s..14s: <= 0%`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::LostWrites(is) => write!(formatter, "lost_writes: {is}"),

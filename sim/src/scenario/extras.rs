@@ -1,4 +1,4 @@
-//! The scenario keys that came after [`Plan`] was released: GC grace period, buggify sites, cold keyspaces, and the operator.
+//! Scenario keys that have no field in [`Plan`]: GC grace period, buggify sites, cold keyspaces, and the operator.
 //!
 //! `Plan` and all its parts are exhaustive public types, so they cannot gain a field, and campaigns and the shrinker pass plans by value.
 //! These keys therefore travel as a trailer of `Plan::about`. Only this file knows that. A scenario without them has no trailer.
@@ -15,10 +15,10 @@ pub(super) const SEPARATOR: &str = "\n\u{1e}extras: ";
 /// A grace period with which tombstones are purged within a run, and which still outlasts its requests.
 pub(crate) const SHORT_GC_GRACE_MICROS: u64 = 4_000_000;
 
-/// That of production nodes.
+/// The production GC grace period.
 pub(crate) const GC_GRACE_MICROS: u64 = 3_600_000_000;
 
-/// See the module. `None` leaves a choice to the seed.
+/// The keys stored in the trailer. `None` leaves a choice to the seed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Extras {
     pub(crate) gc_grace_micros: Option<u64>,
@@ -27,7 +27,7 @@ pub(crate) struct Extras {
     pub(crate) operator: OperatorPlan,
 }
 
-/// A keyspace beside that of the workload, in which each key is written once.
+/// A keyspace in addition to the workload's, in which each key is written once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ColdKeyspace {
     pub(crate) kind: KeyspaceKind,

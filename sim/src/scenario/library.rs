@@ -1,16 +1,16 @@
-//! The scenario library: what `storm list` shows, one line each, and how a scenario is found by its name.
+//! The scenario library: the entries that `storm list` shows, and lookup of a scenario by name.
 //!
 //! ```text
 //!   scenarios/a-cut-off-minority-refuses.yaml   a node cut off ... refuses quorum operations   With three nodes and ...
 //!   └──────────────────file───────────────┘     └────────────────name───────────────────┘     └──about, sentence 1──▶
 //! ```
 //!
-//! A file that is no scenario is listed with its errors and hides no other.
+//! An invalid file is listed with its errors and does not hide the others.
 //!
-//! The library also lies inside the program (crate `scenarios`), so that it is there in an empty folder. A file wins over it:
+//! The library is also embedded in the binary (crate `scenarios`), so it works in an empty directory. Files take precedence:
 //!
 //! ```text
-//!   storm run standard     ./standard  ─ no such file ─▶  ./scenarios/standard.yaml  ─ none ─▶  the one in the program
+//!   storm run standard     ./standard  ─ no such file ─▶  ./scenarios/standard.yaml  ─ none ─▶  the built-in scenario
 //! ```
 
 use std::fs;
@@ -21,13 +21,13 @@ use super::errors::ScenarioError;
 use super::plan::Plan;
 use crate::yaml::nearest;
 
-/// Where a checkout keeps the library, and where people who have none keep scenarios of their own.
+/// The directory that holds the library in a checkout, or a user's own scenarios elsewhere.
 const FOLDER: &str = "scenarios";
 
 /// One scenario of the library.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LibraryEntry {
-    /// The file, with the folder as it was named.
+    /// The file's path, including the directory as given.
     pub file: String,
     /// The scenario's name.
     pub name: String,
@@ -35,8 +35,7 @@ pub struct LibraryEntry {
     pub summary: String,
 }
 
-/// Every file of the folder that ends in `.yaml`, ordered by name: what it shows, or why it cannot be run. An error when
-/// the folder cannot be read.
+/// An entry or a load error for every `.yaml` file in the directory, sorted by name. Fails if the directory cannot be read.
 pub fn library(folder: &Path) -> Result<Vec<Result<LibraryEntry, ScenarioError>>, ScenarioError> {
     let unreadable = |source| ScenarioError::Unreadable { file: folder.display().to_string(), source };
     let mut files = Vec::new();
@@ -50,7 +49,7 @@ pub fn library(folder: &Path) -> Result<Vec<Result<LibraryEntry, ScenarioError>>
     Ok(files.iter().map(|path| entry(path)).collect())
 }
 
-/// Every scenario of the folder `scenarios` in the current directory; where there is none, of those inside the program.
+/// The scenarios in `./scenarios`, or the built-in ones if that directory does not exist.
 pub fn library_at_hand() -> Result<Vec<Result<LibraryEntry, ScenarioError>>, ScenarioError> {
     let folder = Path::new(FOLDER);
     if folder.is_dir() {
@@ -59,7 +58,7 @@ pub fn library_at_hand() -> Result<Vec<Result<LibraryEntry, ScenarioError>>, Sce
     Ok(scenarios::LIBRARY.iter().map(|scenario| built_in(scenario).map(LibraryEntry::of)).collect())
 }
 
-/// The scenario that a command line names: a file, or one of the library, with or without folder and ending.
+/// Loads a scenario by path or by library name. For a library name, the directory and extension are optional.
 pub fn find(named: &Path) -> Result<Plan, ScenarioError> {
     if named.exists() {
         return super::load(named);
@@ -75,7 +74,7 @@ pub fn find(named: &Path) -> Result<Plan, ScenarioError> {
     }
 }
 
-/// `standard`, `standard.yaml` and `scenarios/standard.yaml` are one name; a path to anywhere else is none.
+/// Maps `standard`, `standard.yaml` and `scenarios/standard.yaml` to one name; `None` for a path in any other directory.
 fn name_in_library(named: &Path) -> Option<&str> {
     let inside = named.strip_prefix(FOLDER).unwrap_or(named).to_str()?;
     let name = inside.strip_suffix(".yaml").unwrap_or(inside);
@@ -110,7 +109,7 @@ impl LibraryEntry {
     }
 }
 
-/// Up to the first full stop (or other end of a sentence) that a blank or the end follows.
+/// The text up to the first `.`, `!` or `?` that is followed by a space or the end.
 fn first_sentence(text: &str) -> String {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let ends = text.char_indices().filter(|(_, letter)| matches!(letter, '.' | '!' | '?'));

@@ -1,18 +1,18 @@
-//! Scenario files: a cluster, a workload, faults and expectations, as YAML that a person writes and a seed replays.
+//! Scenario files: a cluster, a workload, faults and expectations, written in YAML and replayed from a seed.
 //!
 //! ```text
 //!   YAML text ──yaml──▶ raw::Scenario ──validate──▶ Plan ──schedule, seed──▶ [ScheduledFault]
-//!             syntax, shape,          units, names,       times and `any` drawn
+//!             syntax, shape,          units, names,       times and `any` resolved
 //!             unknown keys            contradictions
-//!      ▲──────────────────────────────write────────────────────────▶ (from a plan to a text that loads to it)
+//!      ▲──────────────────────────────write────────────────────────▶ (serializes a plan as YAML that loads back to it)
 //! ```
 //!
-//! After [`parse`] nothing checks again. Errors name file, line, field and what to write instead, all at once (`errors`).
+//! [`parse`] does all validation. It reports every error at once, each with file, line, field and a suggested fix (`errors`).
 //!
-//! Which keys there are, with their defaults, is at the head of `raw`, and for faults in `scenarios/FAULTS.md`; what they mean is
-//! said at the fields of [`Plan`]. A fault that still goes on when the workload ends is healed then, whatever its `for` says.
+//! The header of `raw` lists the keys and their defaults, `scenarios/FAULTS.md` lists the faults, and the fields of [`Plan`] explain their
+//! meaning. A fault still active when the workload ends is healed then, regardless of its `for`.
 //!
-//! What it does not do: run anything. The laboratory takes a plan and a schedule and carries them out.
+//! This module runs nothing; the test harness executes the plan and its schedule.
 
 mod budget;
 mod errors;
@@ -58,11 +58,11 @@ pub use crate::yaml::{
 };
 use crate::yaml::{Node, Note, PlacedFlaw, load, read};
 
-/// No scenario file is longer: thirty times what a person writes, and little enough that the YAML reader, whose time grows
-/// with the square of the depth of maps in maps, is done with the worst of them in a second or two.
+/// The maximum size of a scenario file, about thirty times a typical one. YAML parsing is quadratic in nesting depth, and this
+/// limit keeps the worst case to a second or two.
 const FILE_BYTES_MAX: usize = 64 * 1024;
 
-/// Reads a scenario file and makes its plan.
+/// Reads and validates a scenario file.
 pub fn load(path: &Path) -> Result<Plan, ScenarioError> {
     let file = path.display().to_string();
     match fs::read(path) {
@@ -74,7 +74,7 @@ pub fn load(path: &Path) -> Result<Plan, ScenarioError> {
     }
 }
 
-/// Makes the plan of a scenario's text; `file` is what errors and reports call it.
+/// Parses and validates a scenario's text. `file` is the name shown in errors and reports.
 pub fn parse(file: &str, text: &str) -> Result<Plan, ScenarioError> {
     if text.len() > FILE_BYTES_MAX {
         let flaw = Flaw::TooBig { bytes: text.len(), bytes_max: FILE_BYTES_MAX };
@@ -83,16 +83,16 @@ pub fn parse(file: &str, text: &str) -> Result<Plan, ScenarioError> {
     parse_of_any_length(file, text)
 }
 
-/// Whether a plan that was made from another by hand is one that a file could have: none of its parts contradict.
+/// Whether a plan built in code is valid: it round-trips through YAML and validation unchanged.
 pub fn is_valid(plan: &Plan) -> bool {
     let text = write(plan, &[]);
     load::tree(&text).is_ok_and(|tree| plan_of(&plan.file, &tree).is_ok_and(|loaded| loaded == *plan))
 }
 
-/// Of the faults of a plan, those that can be beside the ones before them. The others contradict one of these (two that own one
-/// setting of one disk), or need another cluster.
+/// The plan's faults that are valid together with the accepted faults before them. The others conflict with an earlier fault (for
+/// example, both set the same disk setting) or need a different cluster.
 ///
-/// The same as to ask [`is_valid`] again with every fault, but each is read only once.
+/// Equivalent to calling [`is_valid`] after adding each fault, but parses each fault only once.
 pub fn possible_faults(plan: &Plan) -> Vec<FaultPlan> {
     let mut possible = Plan { faults: Vec::new(), ..plan.clone() };
     let Ok(Node::Map(others)) = load::tree(&write(&possible, &[])) else { return Vec::new() };
@@ -122,14 +122,14 @@ fn plan_of(file: &str, tree: &Node) -> Result<Plan, Vec<Note>> {
     if let Err(more) = &plan {
         notes.extend(more.iter().cloned());
     }
-    // A value of the wrong shape was read as an empty one: what else is wrong may follow from that alone.
+    // A value of the wrong shape was read as empty, so the other errors may be consequences of it.
     if notes.iter().any(|(_, flaw)| flaw.is_of_shape()) {
         notes.retain(|(_, flaw)| flaw.is_of_shape());
     }
     if notes.is_empty() { plan } else { Err(notes) }
 }
 
-/// Finds the lines of what is shown: each costs a reading of the text, so the number is bounded.
+/// Finds line numbers for the errors shown. Each lookup rescans the text, so their number is limited.
 fn refused_notes(file: &str, text: &str, mut notes: Vec<Note>) -> ScenarioError {
     let hidden_count = notes.len().saturating_sub(PROBLEMS_SHOWN_MAX);
     notes.truncate(PROBLEMS_SHOWN_MAX);

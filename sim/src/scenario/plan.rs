@@ -1,5 +1,5 @@
-//! A scenario that can be run: every value in its final unit, every name resolved, every default filled in, every
-//! contradiction refused. Whoever holds a [`Plan`] checks nothing again.
+//! A validated scenario: units are converted, names resolved, defaults filled in and contradictions rejected. Code that receives a
+//! [`Plan`] need not validate it again.
 //!
 //! Times are microseconds of virtual time counted from the workload's start; shares are parts per million. Nodes are
 //! numbered from 1 (`n1`), clients from 0 (`c0`).
@@ -18,67 +18,67 @@ use crate::yaml::{Latency, Member};
 pub struct Plan {
     /// The property or bug it shows, as a sentence.
     pub name: String,
-    /// What a reader learns from it. Scenario keys that have no field follow in a trailer, which [`Plan::description`] leaves out.
+    /// What the scenario demonstrates. Keys that have no field follow in a trailer, which [`Plan::description`] omits.
     pub about: String,
     /// Where it was read from, as named on the command line.
     pub file: String,
-    /// What every random choice of the run follows from. The command line may replace it.
+    /// The seed for every random choice of the run. The command line may override it.
     pub seed: u64,
     /// The nodes.
     pub cluster: ClusterPlan,
-    /// What is between them, while no fault changes it.
+    /// Network behaviour in the absence of faults.
     pub network: NetworkPlan,
-    /// What is under them.
+    /// Disk behaviour in the absence of faults.
     pub disk: DiskPlan,
-    /// Nodes whose clocks are not in step with true time, each at most once.
+    /// Nodes with clock skew or drift, each listed at most once.
     pub clocks: Vec<ClockPlan>,
     /// What the clients do.
     pub workload: WorkloadPlan,
-    /// What goes wrong, in the order of the file. Whatever still goes on when the workload ends is healed then.
+    /// The faults, in file order. Any still active when the workload ends are healed then.
     pub faults: Vec<FaultPlan>,
-    /// What the verdict demands; never empty, in the order in which it is told.
+    /// The expectations, in reporting order. Never empty.
     pub expect: Vec<Expectation>,
-    /// How many ok results of each kind the run must have had to prove anything; 0 for a kind that is never sent.
+    /// The minimum successful operations of each kind, below which the run is vacuous; 0 for a kind that is never sent.
     pub at_least: PerKind<u64>,
-    /// What recoveries the run must have had to prove anything about them.
+    /// The minimum recoveries of each kind, below which the run is vacuous.
     pub at_least_recoveries: Recoveries,
 }
 
 /// Recoveries of a kind, counted over all nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Recoveries {
-    /// Those that found a torn tail, set it aside and cut it.
+    /// Recoveries that found a torn WAL tail, saved it and truncated it.
     pub torn_tails: u64,
-    /// Those that a further crash cut short.
+    /// Recoveries interrupted by another crash.
     pub interrupted: u64,
 }
 
-/// The nodes and how they keep data.
+/// Cluster size and storage settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterPlan {
-    /// How many; they are `n1` to `n<count>`.
+    /// The number of nodes, named `n1` to `n<count>`.
     pub node_count: u16,
-    /// Nodes that hold each key, at most `node_count`.
+    /// The replication factor, at most `node_count`.
     pub replication: u16,
     /// Equal partitions of the ring; a power of two.
     pub partition_count: u32,
     /// When a write is acknowledged.
     pub durability: Durability,
-    /// How far a stamp may be ahead of a node's clock.
+    /// How far a hybrid logical clock timestamp may be ahead of a node's clock.
     pub max_clock_offset_micros: u64,
     /// How long a coordinator waits for replicas.
     pub coordinator_timeout_micros: u64,
-    /// Length at which a node's log goes on in a new file.
+    /// The size at which the WAL rolls over to a new segment.
     pub wal_segment_bytes: u64,
-    /// Size at which a node's memtable is written to a table.
+    /// The size at which a memtable is flushed.
     pub memtable_bytes: u64,
-    /// Memory of a node's engine, at least four memtables: what they leave is for blocks.
+    /// The engine's memory budget, raised to at least four memtables. The remainder is block cache.
     pub memory_bytes: u64,
-    /// How nodes merge their tables.
+    /// The compaction strategy.
     pub compaction: Compaction,
-    /// Whether a metadata group says who holds what; else it is fixed.
+    /// Whether a metadata Raft group manages placement. Otherwise placement is static.
     pub metadata: bool,
-    /// Whether nodes do what is legal but unusual, at places and times drawn from the seed.
+    /// Whether buggify is on: nodes take legal but unusual paths at sites and times chosen by the seed.
     pub buggify: bool,
 }
 
@@ -89,16 +89,16 @@ impl ClusterPlan {
     }
 }
 
-/// How nodes merge tables, with levels so small that there are some.
+/// The compaction strategy. Levels are kept small so that a run creates several.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Compaction {
-    /// Nodes differ, so that a run sees every strategy.
+    /// Nodes use different strategies, so that one run covers them all.
     Mixed,
-    /// One run a level.
+    /// One sorted run per level.
     Leveled,
-    /// Several runs a level.
+    /// Several sorted runs per level.
     Tiered,
-    /// Several runs a level, one in the last.
+    /// Several sorted runs per level, but one in the last.
     LazyLeveled,
 }
 
@@ -112,50 +112,50 @@ pub enum Durability {
         /// Microseconds between syncs.
         micros: u64,
     },
-    /// At once; nothing is synced for its sake.
+    /// Immediately, without scheduling a sync.
     None,
 }
 
-/// What links do to frames.
+/// Network latency, loss and duplication.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NetworkPlan {
-    /// One way. Frames overtake each other where it varies.
+    /// One-way latency. Variation reorders frames.
     pub latency: Latency,
-    /// Frames lost, of a million.
+    /// Frames lost, in parts per million.
     pub loss_ppm: u32,
-    /// Frames that arrive twice, of a million.
+    /// Frames duplicated, in parts per million.
     pub duplicate_ppm: u32,
-    /// Links that differ; a later one wins over an earlier one.
+    /// Per-link overrides. A later entry takes precedence.
     pub links: Vec<LinkPlan>,
 }
 
-/// Directed links, from each of some to each of others, and what differs there.
+/// Overrides for the directed links from each sender to each receiver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkPlan {
     /// Senders.
     pub from: Vec<Member>,
-    /// Receivers; none of the senders.
+    /// Receivers, disjoint from the senders.
     pub to: Vec<Member>,
-    /// `None` for the network's own, as below.
+    /// One-way latency. Here and below, `None` inherits the network's setting.
     pub latency: Option<Latency>,
-    /// Frames lost, of a million.
+    /// Frames lost, in parts per million.
     pub loss_ppm: Option<u32>,
-    /// Frames that arrive twice, of a million.
+    /// Frames duplicated, in parts per million.
     pub duplicate_ppm: Option<u32>,
 }
 
-/// What the disks do.
+/// Disk latency and power-loss behaviour.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiskPlan {
-    /// Of a sync.
+    /// Sync latency.
     pub latency: Latency,
-    /// Nodes whose disks differ, each at most once.
+    /// Per-node sync latency, each node listed at most once.
     pub nodes: Vec<(NodeId, Latency)>,
-    /// What becomes of unsynced writes and names at a power loss.
+    /// What a power loss does to unsynced writes and directory changes.
     pub survival: Survival,
 }
 
-/// What becomes of what was not synced when the power goes.
+/// What a power loss does to unsynced data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Survival {
     /// Each write is kept, lost or torn, independently.
@@ -166,19 +166,19 @@ pub enum Survival {
     Everything,
 }
 
-/// A clock that is wrong.
+/// One node's clock error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClockPlan {
-    /// Whose.
+    /// The node.
     pub node: NodeId,
-    /// How far ahead (or, negative, behind) it is at the start.
+    /// The initial offset from true time; positive is ahead.
     pub skew_micros: i64,
-    /// How much too fast (or, negative, too slow) it runs.
+    /// The drift in parts per million; positive is fast.
     pub drift_ppm: i64,
 }
 
 impl Plan {
-    /// The level at which a session does operations of a kind.
+    /// The consistency level that a session uses for a kind of operation.
     pub fn level(&self, session: u32, kind: OperationKind) -> Level {
         let reads_all = self.workload.read_all_one_in > 0 && session.is_multiple_of(self.workload.read_all_one_in);
         if reads_all && kind == OperationKind::Read { Level::All } else { self.workload.consistency.of(kind) }

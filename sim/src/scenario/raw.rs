@@ -1,7 +1,7 @@
-//! A scenario as it stands in the file: which keys there are, and what shape their values have.
+//! The unvalidated scenario file: its keys and the shapes of their values.
 //!
-//! Every field is optional here and every scalar is text, so that reading never stops at the first thing that is wrong;
-//! values, defaults and contradictions are judged in `validate`. The fields below are the lists of keys that errors show.
+//! Every field is optional and every scalar is text, so parsing does not stop at the first error; `validate` checks values, applies
+//! defaults and finds contradictions. Error messages take their lists of valid keys from the fields below.
 //!
 //! ```yaml
 //! name, about: text         # required          seed: 1
@@ -9,30 +9,30 @@
 //!                max_clock_offset: 500ms, timeout: 1s,                     # timeout: the coordinator's
 //!                wal_segment_bytes: 67108864, memtable_bytes: 16384, memory_bytes: 262144,
 //!                compaction: mixed | leveled | tiered | lazy_leveled,
-//!                metadata: false,                     # true: a metadata group says who holds what, keeps settings, and fills
-//!                                                     # new disks; so by default where a fault takes a disk, with 3 nodes or more
-//!                zones: { n1: eu/a, n2: us/a },       # zone a of the data centre eu, ...; with a metadata group, as by default then
-//!                buggify: false,                                           # true: nodes do what is legal but unusual
+//!                metadata: false,                     # true: a metadata Raft group manages placement, settings and rebuilds;
+//!                                                     # on by default with `zones`, or with `wipe` or `unmount` on 3 or more nodes
+//!                zones: { n1: eu/a, n2: us/a },       # zone a of data centre eu, ...; requires `metadata`
+//!                buggify: false,                                           # true: nodes take legal but unusual paths
 //!                gc_grace: 1h }                                            # with buggify, 4s for one seed in four
 //! buggify_sites: [a replica answers late]                                  # by default the seed picks one site in four
-//! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # cold ones, beside the workload's
+//! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # additional cold keyspaces
 //! operator:    { backups: true, foreign_node: false, accepts_loss: false }                     # backups: by default one seed in four
 //! network:     { latency: 1ms | { median: 1ms, p99: 5ms }, loss: 0.1%, duplicate: 0.1%,
-//!                between_data_centres: 40ms | { median: 40ms, p99: 90ms },            # of the links between nodes of different ones
+//!                between_data_centres: 40ms | { median: 40ms, p99: 90ms },            # latency of links across data centres
 //!                links: [{ from: [n1, c0], to: [n2], latency, loss, duplicate }] }
 //! disk:        { latency, nodes: [{ node: n3, latency }], survival: random | nothing | everything }
 //! clocks:      [{ node: n1, skew: -200ms, drift: 100ppm }]
 //! workload:    { clients: 4, duration: 10s, rate: 100/s, timeout: 2s, coordinators: any | owners | outsiders,
 //!                read_by: get | scan, read_all_one_in: 4,
-//!                remembers: false,                         # whether a client wants nothing older than it has seen of a key
+//!                remembers: false,                         # true: session tokens; a client never reads older than it has seen
 //!                target: rows | keyspace | defaults | carts | cells | registers | documents | settings,
-//!                                              # all but the first with a metadata group: rows of a new keyspace; the same, and clients
-//!                                              # name no level: `consistency` is the least that the keyspace has, which is altered again
-//!                                              # and again; sets to which clients add, in one that keeps siblings (only lost_writes and
-//!                                              # stale_reads); rows of one whose writes are agreed on, with compare-and-set; settings
+//!                                              # all but `rows` require `metadata`. keyspace: rows of a new keyspace; defaults: the same,
+//!                                              # at the keyspace's changing default levels, never below `consistency`; carts: sets stored
+//!                                              # as siblings; cells: wide rows; registers: linearizable rows with compare-and-set;
+//!                                              # documents: indexed linearizable documents; settings: values in the metadata group
 //!                keys: { count: 16, distribution: uniform | { zipf: 0.99 } }, value_bytes: 16..100, compressible: true,
 //!                mix: { read: 50, write: 50, delete: 0 }, consistency: { read, write, delete: one | quorum | local_quorum | all | 2 },
-//!                operations: [{ at: 5ms, client: c0, kind: write, key: k3, bytes: 40, through: n2 }] }   # nothing is drawn
+//!                operations: [{ at: 5ms, client: c0, kind: write, key: k3, bytes: 40, through: n2 }] }   # instead of random ones
 //! faults:      - at: 5s                        # or: every: 4s..8s, from: 0s, until: 25s; or: when: ..., from: 0s
 //!                for: 10s                      # a range or one time; without it, until the workload ends
 //!                                              # one fault: see scenarios/FAULTS.md
@@ -40,12 +40,12 @@
 //!                writes_follow_reads: 0 | ">= 1", linearizable: true | false, converged: true,
 //!                availability: ">= 60%" | [{ during: 6s..14s, through: [n1], kind: read, is: ">= 60%" }],
 //!                latency: [{ kind: read, percentile: p99, during, through, is: "<= 30ms" }],
-//!                writes_held_back: "<= 1%",                 # by the engines, because flushes or compactions are behind
-//!                memory: "<= 64MiB",                        # of one node: memtables, cached blocks, rows of requests in progress
-//!                unhealed: 0,                               # keys whose replicas differ after the nodes have compared them
-//!                missing_rows: 0 }                          # that these comparisons had to send: 0 when hints were enough
-//! at_least:    { read: 100, write: 100, delete: 100,         # ok results; of each kind in the mix, unless said
-//!                torn_tails: 0, interrupted_recoveries: 0 }  # what recoveries met, all nodes together
+//!                writes_held_back: "<= 1%",                 # write stalls, because flushes or compactions are behind
+//!                memory: "<= 64MiB",                        # peak per node: memtables, cached blocks, rows of in-flight requests
+//!                unhealed: 0,                               # keys whose replicas differ after anti-entropy repair
+//!                missing_rows: 0 }                          # rows that repair had to send: 0 if hinted handoff was enough
+//! at_least:    { read: 100, write: 100, delete: 100,         # successful operations; the defaults apply to kinds in the mix
+//!                torn_tails: 0, interrupted_recoveries: 0 }  # summed over all nodes
 //! ```
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! From faults as planned to faults as they will happen: every time drawn, every `any` a name, in the order of time.
+//! Turns a plan's faults into a concrete schedule: times are sampled, each `any` becomes a node, and the result is sorted by time.
 //!
 //! ```text
 //!   plan                                            schedule for one seed
@@ -7,9 +7,9 @@
 //!     crash: { node: any, power: lost } }           12 s  crash n1, power lost, down 2.4 s
 //! ```
 //!
-//! Every fault draws from a stream of its own, so that adding or removing one (as `storm shrink` does) changes no other's
-//! times. A fault that waits for something to happen (`when`) has everything drawn but its time. A node that is down or paused is not crashed or paused again: faults with a time of their own claim their nodes
-//! first, then those that come again and again take whoever is left. An occurrence that finds nobody is left out.
+//! Each fault has its own random stream, labelled by its index, so one fault's choices do not change another's times. A triggered fault
+//! (`when`) has everything resolved except its time. A node that is down or paused is not crashed or paused again: one-off faults claim
+//! their nodes first, then recurring faults take the remaining ones. An occurrence with no available node is omitted.
 
 use std::collections::BTreeMap;
 
@@ -23,28 +23,27 @@ use crate::yaml::TimeRange;
 #[cfg(test)]
 mod tests;
 
-/// One fault as it will happen.
+/// One concrete occurrence of a fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScheduledFault {
-    /// Its place in `plan.faults`, by which a run knows which declared fault met traffic.
+    /// Its index in `plan.faults`, used to attribute hit counts to declared faults.
     pub fault: usize,
-    /// When it begins, in microseconds of the workload; not before, where it waits for something.
+    /// The start time, in microseconds of the workload. For a triggered fault, the earliest start.
     pub at_micros: u64,
-    /// What it waits for, if it does.
+    /// The trigger, if any.
     pub when: Option<Trigger>,
-    /// How long it lasts from when it begins; `None` until the workload ends, or for ever.
+    /// The duration; `None` if it lasts until the workload ends or is permanent.
     pub lasts_micros: Option<u64>,
-    /// When it ends: its effect is undone, or the last crashed node is back. `None` for what the end of the workload
-    /// heals, for what nothing undoes (a clock step), and for what waits.
+    /// When it is undone or the last crashed node restarts. `None` if it is healed at the end of the workload, is permanent (a clock
+    /// step), or is triggered.
     pub until_micros: Option<u64>,
     /// What it does.
     pub injection: Injection,
-    /// `faults[0] partition n1 n2 | n3 n4 n5`, for people.
+    /// The display name, such as `faults[0] partition n1 n2 | n3 n4 n5`.
     pub name: String,
 }
 
-/// Everything that will go wrong, in the order of time. The same plan and seed give the same schedule; `rng` is not
-/// advanced.
+/// All fault occurrences in time order. The same plan and seed give the same schedule; `rng` is not advanced.
 pub fn schedule(plan: &Plan, rng: &Rng) -> Vec<ScheduledFault> {
     let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     let mut streams: Vec<Rng> = (0..plan.faults.len()).map(|fault| rng.fork(&format!("fault {fault}"))).collect();
@@ -67,7 +66,7 @@ pub fn schedule(plan: &Plan, rng: &Rng) -> Vec<ScheduledFault> {
             Times::When(trigger) => Some(trigger),
             _ => None,
         };
-        // Who is out of service when a trigger fires is only known then.
+        // Which nodes are down when a trigger fires is only known at run time.
         let mut nobody = Claims::default();
         let claims = if when.is_some() { &mut nobody } else { &mut claims };
         let Some((injection, lasts_micros)) = occurrence.resolve(&planned.action, claims, rng) else { continue };
@@ -86,7 +85,7 @@ pub fn schedule(plan: &Plan, rng: &Rng) -> Vec<ScheduledFault> {
     scheduled
 }
 
-/// Who takes nodes out of service first: faults that need a certain node at a certain time before those that can choose.
+/// The order in which faults claim nodes: one-off before recurring, and named nodes before `any`.
 fn claim_rank(fault: &FaultPlan) -> u8 {
     let choosy = match &fault.action {
         Action::Crash { victims, .. } => *victims != Victims::One(NodeChoice::Any),
@@ -123,13 +122,13 @@ fn begin_times(times: Times, duration_micros: u64, rng: &mut Rng) -> Vec<u64> {
     begins
 }
 
-/// When each node is out of service, so that nothing crashes twice at a time.
+/// The intervals in which each node is out of service, so that outages do not overlap.
 #[derive(Debug, Default)]
 struct Claims(BTreeMap<NodeId, Vec<(u64, u64)>>);
 
 impl Claims {
     fn is_free(&self, node: NodeId, from_micros: u64, until_micros: u64) -> bool {
-        // A node must have been back for a moment before it goes again.
+        // Inclusive bounds: a node must be up for a moment between outages.
         let overlaps = |(from, until): &(u64, u64)| from_micros <= *until && *from <= until_micros;
         !self.0.get(&node).is_some_and(|claims| claims.iter().any(overlaps))
     }
@@ -140,7 +139,7 @@ impl Claims {
     }
 }
 
-/// One time at which a fault begins.
+/// One occurrence of a fault.
 struct Occurrence<'a> {
     at_micros: u64,
     lasts_micros: Option<u64>,
@@ -149,7 +148,7 @@ struct Occurrence<'a> {
 }
 
 impl Occurrence<'_> {
-    /// What happens, and for how long; `None` when every node that it could happen to is out of service.
+    /// The concrete injection and its duration; `None` if every candidate node is out of service.
     fn resolve(&self, action: &Action, claims: &mut Claims, rng: &mut Rng) -> Option<(Injection, Option<u64>)> {
         let injection = match action {
             Action::Crash { victims, power, down, again } => {
@@ -174,7 +173,7 @@ impl Occurrence<'_> {
         Some((injection, self.lasts_micros))
     }
 
-    /// A node whose disk is replaced.
+    /// Picks and claims a node for a disk replacement.
     fn replacement(
         &self,
         node: NodeChoice,
@@ -190,7 +189,7 @@ impl Occurrence<'_> {
         Some((Injection::ReplaceDisk { node, taken_micros, down_micros }, Some(down_micros)))
     }
 
-    /// Every node that is in service when its turn comes, in order.
+    /// The steps of a rolling restart, skipping nodes that are out of service at their turn.
     fn turns(&self, down: TimeRange, between: TimeRange, claims: &mut Claims, rng: &mut Rng) -> Vec<Turn> {
         let (mut turns, mut after_micros) = (Vec::new(), 0);
         for node in self.nodes {
@@ -205,7 +204,7 @@ impl Occurrence<'_> {
         turns
     }
 
-    /// A node that stands still for as long as the fault lasts.
+    /// Picks and claims a node for the duration of the fault.
     fn stood_still(&self, node: NodeChoice, claims: &mut Claims, rng: &mut Rng) -> Option<NodeId> {
         let until_micros = self.lasts_micros.map_or(self.end_micros, |lasts| self.at_micros + lasts);
         let node = self.in_service(node, until_micros, claims, rng)?;
@@ -220,7 +219,7 @@ impl Occurrence<'_> {
         }
     }
 
-    /// The chosen node, or any of those that are in service from now until then.
+    /// The named node or a random one, provided that it is in service until `until_micros`.
     fn in_service(&self, choice: NodeChoice, until_micros: u64, claims: &Claims, rng: &mut Rng) -> Option<NodeId> {
         let candidates: Vec<NodeId> = match choice {
             NodeChoice::Named(node) => vec![node],

@@ -1,10 +1,9 @@
-//! The workload as a plan has it: kinds of operation, how many of each, on which keys, through whom, at which level.
+//! The workload section of a plan: operation mix, keys, coordinators and consistency levels.
 //!
-//! Arrivals come at one total rate, to each node as much as it has clients from the start. One that finds no idle session
-//! there opens a new one, so that neither slow operations nor a node that is gone make the workload lighter (no coordinated
-//! omission); a session whose operation ended as `unknown` is closed. A scenario may also list its operations one by one, as
-//! those that `storm shrink` writes do; then nothing is drawn. This file only has the numbers; the clients that live by them
-//! are in `run::sessions`.
+//! Operations arrive at a fixed total rate, split among nodes in proportion to their initial clients. An arrival that finds no idle
+//! session at its node opens a new one, so slow operations and down nodes do not reduce the load (no coordinated omission). A session
+//! is closed after an `unknown` outcome. A scenario may instead list its operations explicitly, as the output of `storm shrink` does.
+//! This file holds only the parameters; the clients are in `run::sessions`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -22,11 +21,11 @@ pub struct WorkloadPlan {
     pub client_count: u32,
     /// How long operations are sent.
     pub duration_micros: u64,
-    /// Arrivals in all.
+    /// The total arrival rate.
     pub operations_per_second: u64,
     /// How long a client waits before it calls the outcome unknown.
     pub client_timeout_micros: u64,
-    /// Different keys.
+    /// The number of distinct keys.
     pub key_count: u32,
     /// How often each is used.
     pub distribution: KeyDistribution,
@@ -38,55 +37,54 @@ pub struct WorkloadPlan {
     pub value_bytes_least: u32,
     /// The longest value.
     pub value_bytes_most: u32,
-    /// Whether values can be compressed: else they take on the disk what they are long.
+    /// Whether values are compressible. If not, they are padded with random letters.
     pub compressible: bool,
-    /// Which node is asked.
+    /// How clients choose a coordinator.
     pub coordinators: Coordinators,
-    /// How reads are asked for.
+    /// Whether reads use gets or scans.
     pub read_by: ReadBy,
-    /// What keys are keys of.
+    /// The kind of data that clients operate on.
     pub target: Target,
-    /// Of so many clients one reads at `all`, whatever level the others read at; 0 for none.
+    /// One client in this many reads at `all`, regardless of the read level; 0 for none.
     pub read_all_one_in: u32,
-    /// Whether clients remember what they have seen of a key, and want nothing older.
+    /// Whether clients use session tokens, so that they never read a version older than one they have seen.
     pub remembers: bool,
-    /// The zones of the nodes that have one, as in `eu/a`: where they are decides what `local_quorum` asks for, and who holds what.
+    /// The zone of each node that has one, such as `eu/a`. Zones determine placement and `local_quorum`.
     pub zones: BTreeMap<NodeId, String>,
-    /// Exactly what is sent, in the order of time; empty where rate, keys and mix are drawn from. The mix then counts the
-    /// operations of each kind.
+    /// The explicit operations in time order; empty for a random workload. If non-empty, the mix holds the count of each kind.
     pub operations: Vec<ListedOperation>,
 }
 
 impl WorkloadPlan {
-    /// The data centre of a node; empty for that of all nodes without a zone.
+    /// A node's data centre; empty for nodes without a zone.
     pub fn data_centre(&self, node: NodeId) -> &str {
         let zone = self.zones.get(&node).map_or("", String::as_str);
         zone.split_once('/').map_or(zone, |(centre, _)| centre)
     }
 
-    /// About how many operations are sent, where they are drawn.
+    /// A generous estimate of the number of operations in a random workload.
     pub fn arrivals_expected(&self) -> usize {
         let expected = u128::from(self.operations_per_second) * u128::from(self.duration_micros) / 1_000_000;
-        // Arrivals are drawn, so there may be a few more than the mean.
+        // Arrivals are random, so allow for a few more than the mean.
         usize::try_from(expected + expected / 16).unwrap_or(usize::MAX).min(1 << 20)
     }
 }
 
-/// An operation that a scenario lists.
+/// An explicitly listed operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ListedOperation {
-    /// When its client gets it, before the workload's end. A client that still waits for an answer sends it afterwards; one
-    /// that was closed never does.
+    /// When the client receives it; before the end of the workload. A busy client sends it after its current operation, and a closed
+    /// client never sends it.
     pub at_micros: u64,
     /// The session, below `client_count`.
     pub client: u32,
-    /// What is asked for.
+    /// The kind of operation.
     pub kind: OperationKind,
     /// The key's number, below `key_count`.
     pub key: u32,
-    /// The length of what a write writes; 0 for other kinds.
+    /// The value length of a write; 0 for other kinds.
     pub value_bytes: u32,
-    /// The node that is asked; `None` for the one near the client.
+    /// The coordinator; `None` for the client's near node.
     pub through: Option<NodeId>,
 }
 
@@ -115,19 +113,19 @@ impl<T: Copy> PerKind<T> {
 /// How often each key is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyDistribution {
-    /// Each as often as the next.
+    /// All keys are equally likely.
     Uniform,
-    /// The k-th key proportionally to k to the power of minus this exponent.
+    /// The probability of the k-th key is proportional to k to the power of minus the exponent.
     Zipf {
         /// 990 is 0.99; from 1 to 5,000.
         exponent_thousandths: u32,
     },
 }
 
-/// Which node a client asks.
+/// How a client chooses its coordinator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Coordinators {
-    /// The one near it, whatever it holds.
+    /// The client's near node, whether or not it is a replica.
     Any,
     /// A node that holds the key.
     Owners,
@@ -138,34 +136,34 @@ pub enum Coordinators {
 /// What clients read and write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {
-    /// Rows, through a coordinator.
+    /// Rows of the default keyspace.
     Rows,
-    /// The same, of a keyspace that was made a moment before: not every node has heard of it.
+    /// Rows of a newly created keyspace, which some nodes may not know yet.
     Keyspace,
-    /// The same by clients that name no level: those of the keyspace count, and are altered again and again.
+    /// The same, using the keyspace's default consistency levels, which are altered repeatedly.
     Defaults,
-    /// Sets to which clients add, and from which they take, in a keyspace that keeps siblings.
+    /// Sets that clients add to and remove from, in a keyspace that keeps siblings.
     Carts,
     /// Cells of a wide keyspace, of which the latest few are read.
     Cells,
-    /// Rows of a keyspace whose writes are agreed on: clients also write on condition that nobody has meanwhile.
+    /// Linearizable registers, including compare-and-set.
     Registers,
-    /// Documents of such a keyspace, which are also patched, and found by indexes.
+    /// Linearizable documents, including patches and index queries.
     Documents,
-    /// Settings of the metadata group, each operation agreed on.
+    /// Settings in the metadata Raft group. Every operation goes through consensus.
     Settings,
 }
 
-/// How a client reads a key. Both promise the same, so that every check holds for both.
+/// How a client reads a key. Both methods give the same guarantees, so every check applies to both.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ReadBy {
-    /// It asks for the key.
+    /// A point read.
     Get,
-    /// It scans from a key before it, page by page, until it has passed the key.
+    /// A paged scan that starts before the key and stops once it has passed it.
     Scan,
 }
 
-/// The node that a client sits at: client *n* at node `n mod nodes`, counted from the first.
+/// A client's near node: client *n* is at node `n mod nodes`, counted from the first.
 pub fn near_node(client: u32, node_count: u16) -> NodeId {
     NodeId((client % u32::from(node_count)) as u16 + 1)
 }

@@ -1,4 +1,4 @@
-//! A plan as the YAML of a scenario file that loads to an equal plan: how the laboratory hands on what it found or made.
+//! Serializes a plan as a scenario file that loads back to an equal plan. Used to save generated and shrunk scenarios.
 //!
 //! ```text
 //!   # comment lines: seed, signature, how to replay
@@ -8,10 +8,10 @@
 //!   at_least
 //! ```
 //!
-//! Every `match` here names every variant: an action, an expectation or a setting that is new to the format does not
-//! compile until it can be written. Its tests hold the two directions against each other.
+//! Every `match` here is exhaustive, so a new action, expectation or setting does not compile until it can be written. The tests
+//! check the round trip.
 //!
-//! It is the text of a machine: it does not know what a person had left out, nor what they had commented.
+//! The output does not preserve the original file's comments or omitted defaults.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -31,13 +31,12 @@ use crate::yaml::{
 #[cfg(test)]
 mod tests;
 
-/// Lines of running text are broken here.
+/// The wrap width of long text.
 const LINE_LETTERS_MAX: usize = 110;
 
-/// The scenario file of a plan, with these lines as comments at its top. Loading it gives an equal plan, but for the name
-/// of the file that it is read from.
+/// The YAML for a plan, with `comments` at the top. Loading it gives an equal plan, except for the file name.
 pub fn write(plan: &Plan, comments: &[String]) -> String {
-    // The file's name is where it is read from.
+    // `file` is not written: it is set when the file is loaded.
     let Plan {
         name,
         about: _,
@@ -100,14 +99,13 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
     text
 }
 
-/// Letters that YAML takes as they are, in comments and in running text: no control letters, no line breaks of any kind,
-/// no byte order mark.
+/// Characters that need no escaping in YAML comments and text. Excludes control characters, line breaks and the byte order mark.
 fn is_plain(letter: char) -> bool {
     matches!(letter, ' '..='~' | '\u{a0}'..='\u{2027}' | '\u{202a}'..='\u{d7ff}' | '\u{e000}'..='\u{fefe}'
         | '\u{ff00}'..='\u{fffd}' | '\u{10000}'..)
 }
 
-/// Text in double quotes, whatever it contains.
+/// A double-quoted, escaped YAML string.
 fn quoted(text: &str) -> String {
     let mut quoted = String::from("\"");
     for letter in text.chars() {
@@ -123,8 +121,7 @@ fn quoted(text: &str) -> String {
     quoted
 }
 
-/// Longer text, broken into lines between its words where that changes nothing: single blanks, and no letter that YAML
-/// would take for anything but itself.
+/// Writes long text as a folded block if that is lossless (single spaces, plain characters); otherwise quotes it.
 fn running_text(text: &str) -> String {
     let foldable = !text.is_empty() && text.chars().all(is_plain) && !text.split(' ').any(str::is_empty);
     if !foldable {
@@ -210,7 +207,7 @@ pub(super) fn latency(latency: Latency) -> String {
     map([field("median", time_text(median_micros)), field("p99", time_text(p99_micros))])
 }
 
-/// What a link or the whole network may change, where it does.
+/// The latency, loss and duplication fields that are set.
 pub(super) fn weather(
     latency_given: Option<Latency>,
     loss_ppm: Option<u32>,
@@ -284,7 +281,7 @@ fn workload(workload: &WorkloadPlan) -> String {
         read_by,
         read_all_one_in,
         remembers,
-        // They are told of with the cluster.
+        // Zones are written under `cluster`.
         zones: _,
         operations,
     } = workload;
@@ -317,7 +314,7 @@ fn workload(workload: &WorkloadPlan) -> String {
     if !compressible {
         fields.push(field("compressible", compressible));
     }
-    // What is drawn has no meaning beside operations that are listed, and is refused there.
+    // Validation rejects the random-workload keys when operations are listed.
     if operations.is_empty() {
         let distribution = match distribution {
             KeyDistribution::Uniform => "uniform".to_string(),
@@ -367,7 +364,7 @@ fn listed(operation: &ListedOperation) -> String {
     map(fields)
 }
 
-/// The lines below `expect:`. Demands of one name are one list.
+/// The lines below `expect:`. Expectations with the same key form one list.
 fn expect(expectations: &[Expectation]) -> Vec<String> {
     let (mut lines, mut availability, mut latencies) = (Vec::new(), Vec::new(), Vec::new());
     for expectation in expectations {
@@ -416,7 +413,7 @@ fn selection(of: &Selection) -> Vec<String> {
     fields
 }
 
-/// In quotes, but for a plain number: `>` begins something else in YAML.
+/// Quoted unless it is a plain number, because `>` starts a block scalar in YAML.
 fn comparison(is: Comparison) -> String {
     match (is.operator, is.unit) {
         (Operator::Equal, Unit::Count) => is.to_string(),

@@ -1,7 +1,7 @@
-//! The sections `cluster`, `network`, `disk` and `clocks`: what there is before anything goes wrong.
+//! Validates the `cluster`, `network`, `disk` and `clocks` sections.
 //!
-//! What is left out gets the safe setting (three replicas, sync before acknowledge) on ordinary hardware: a network of
-//! one millisecond, a disk that syncs in 80 microseconds, clocks in step.
+//! Omitted keys default to safe settings (three replicas, sync before acknowledging) on ordinary hardware: 1 ms network latency,
+//! 80 microsecond syncs and synchronized clocks.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -15,7 +15,6 @@ use ::cluster::config::{MEMTABLE_BYTES_MIN, WAL_SEGMENT_BYTES_MIN};
 use ::cluster::ring::is_zone_name;
 use ::cluster::world::NodeId;
 
-/// A scenario's cluster has no more nodes.
 const NODES_MAX: u16 = 100;
 
 const NODES_DEFAULT: u64 = 3;
@@ -29,7 +28,7 @@ const WAL_SEGMENT_BYTES_DEFAULT: u64 = 64 << 20;
 const MEMTABLE_BYTES: RangeInclusive<u64> = MEMTABLE_BYTES_MIN as u64..=1 << 30;
 /// Small, so that every scenario flushes and compacts.
 const MEMTABLE_BYTES_DEFAULT: u64 = 16 << 10;
-/// Little, so that reads meet the disk.
+/// Small, so that reads miss the cache.
 const MEMORY_BYTES_DEFAULT: u64 = 256 << 10;
 const COMPACTIONS: [(&str, Compaction); 4] = [
     ("mixed", Compaction::Mixed),

@@ -1,7 +1,7 @@
-//! The section `expect`: what the verdict demands, and which demands would prove nothing or contradict each other.
+//! Validates the `expect` section, rejecting expectations that are vacuous or contradict each other.
 //!
-//! A demand proves something when a run could fail it: so a comparison that holds for every number is refused, and so is
-//! a demand on operations that the mix never sends. The order of the result is the order in which verdicts are told.
+//! An expectation is useful only if a run could fail it, so always-true comparisons are rejected, as are expectations about
+//! operations that the mix never sends. The result is in reporting order.
 
 use super::super::expectation::{Comparison, Expectation, Selection, Unit};
 use super::super::raw;
@@ -53,7 +53,7 @@ impl Checker {
         expect
     }
 
-    /// The demands that count anomalies.
+    /// The expectations that count anomalies.
     fn anomalies(
         &mut self,
         raw: &raw::Expect,

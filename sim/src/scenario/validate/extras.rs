@@ -11,7 +11,7 @@ use super::truth;
 use crate::world::BUGGIFY_SITES;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Text, units, word};
 
-/// Each has a client of its own, and rows in every disk image of the ledger.
+/// Each keyspace adds a client, and rows to every disk image of the ledger.
 const KEYSPACES_MAX: usize = 16;
 
 impl Checker {

@@ -1,8 +1,8 @@
-//! From what the file says to what can be run, collecting everything that is wrong on the way.
+//! Validates a raw scenario and converts it to a plan, collecting all errors.
 //!
-//! Every reader here returns a value in any case: the one in the file, the default where there is none, and a harmless
-//! stand-in where the file's is wrong (which is noted). So one flaw hides no other, and a plan is handed out only when
-//! nothing was noted. This file has the checker and the small readers; its neighbours have one section of the format each.
+//! Every reader returns a value: the file's, the default if it is absent, or a harmless placeholder if it is invalid, in which case
+//! an error is recorded. One error therefore hides no other, and a plan is returned only if there were none. This file has the entry
+//! point and shared readers; each submodule handles its own sections of the format.
 
 mod cluster;
 mod expect;
@@ -18,14 +18,14 @@ use super::workload::Window;
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Note, Text, units, word};
 
-/// Nodes with which a metadata group goes on when one has lost its disk.
+/// The minimum cluster size at which the metadata Raft group survives a lost disk.
 const GROUP_OUTLIVES_A_DISK: u16 = 3;
 
 const NAME_PURPOSE: &str = "the property or the bug it shows, as a sentence";
 const ABOUT_PURPOSE: &str = "what a reader learns from it, in a few sentences";
 const EXPECT_PURPOSE: &str = "what the verdict demands, as in `expect: { linearizable: true }`";
 
-/// Makes the plan, or says everything that is in its way.
+/// Builds the plan, or returns all validation errors.
 pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
     let mut checker = Checker::default();
     let root = FieldPath::root();
@@ -49,7 +49,7 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
     let faults = checker.faults(raw.faults.as_deref().unwrap_or_default());
     let says_it = raw.cluster.as_ref().is_some_and(|cluster| cluster.metadata.is_some());
     if !says_it && cluster.node_count >= GROUP_OUTLIVES_A_DISK {
-        // Where the members are fixed nobody can tell a new disk from a new cluster.
+        // With static membership, a wiped disk is indistinguishable from a new cluster.
         cluster.metadata |= faults.iter().any(|fault| fault.action.loses_a_disk());
     }
     let extras = checker.extras(raw, &cluster);

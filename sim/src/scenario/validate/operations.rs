@@ -1,7 +1,7 @@
-//! The list `workload.operations`: what is sent, one by one, where nothing is drawn.
+//! Validates `workload.operations`, an explicit list of operations that replaces the random workload.
 //!
-//! Whatever would be drawn (rate, mix, keys, lengths, coordinators) is refused beside the list rather than ignored. The
-//! mix of such a workload counts the operations of each kind, so that all that asks for the mix still has its answer.
+//! Keys that only affect random workloads (rate, mix, key distribution, value sizes, coordinators) are rejected with it instead of
+//! being ignored. The mix is set to the count of each operation kind, so code that reads the mix still works.
 
 use super::super::plan::Plan;
 use super::super::raw;
@@ -10,7 +10,7 @@ use super::workload::{VALUE_BYTES_LEAST, VALUE_BYTES_MOST};
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Member, Text, member_name, node_name, units};
 
-/// The plan with these operations, in the order of time, instead of what it draws or lists. There must be one at least.
+/// A copy of the plan that sends exactly `operations`, which must be non-empty and in time order.
 pub fn with_operations(plan: &Plan, operations: Vec<ListedOperation>) -> Plan {
     let drawn = Checker::default().workload(&raw::Workload::default(), 1, 1);
     let clients = operations.iter().map(|operation| operation.client + 1).max().unwrap_or(1);
@@ -38,7 +38,7 @@ fn mix(operations: &[ListedOperation]) -> PerKind<u32> {
 }
 
 impl Checker {
-    /// Reads the list into the workload, where there is one.
+    /// Reads the operation list, if present, into the workload.
     pub(super) fn list_operations(&mut self, raw: &raw::Workload, workload: &mut WorkloadPlan) {
         let Some(listed) = &raw.operations else { return };
         let path = FieldPath::root().key("workload").key("operations");
@@ -68,7 +68,7 @@ impl Checker {
             before_micros = operation.at_micros;
             workload.operations.push(operation);
         }
-        // An operation that is wrong must not raise complaints about kinds that are missing.
+        // An invalid operation must not cause follow-on errors about missing kinds.
         if workload.operations.len() == listed.len() {
             workload.mix = mix(&workload.operations);
         }

@@ -1,6 +1,6 @@
-//! The sections `workload` and `at_least`: what the clients do, and how much of it must have succeeded.
+//! Validates the `workload` and `at_least` sections: what clients do, and how much of it must succeed.
 //!
-//! A workload that could not reach `at_least` even if every operation succeeded is refused: its verdict would be `vacuous`
+//! A workload that could not reach `at_least` even if every operation succeeded is rejected, because its verdict would be `vacuous`
 //! for every seed.
 
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ const WEIGHT_MAX: u64 = 1_000_000;
 pub(super) const VALUE_BYTES_LEAST: u64 = 16;
 pub(super) const VALUE_BYTES_MOST: u64 = cluster::limits::MAX_VALUE_BYTES as u64;
 const VALUE_BYTES_DEFAULT: (u64, u64) = (16, 100);
-/// Ok results demanded of each kind in the mix, unless the scenario says otherwise.
+/// The default minimum of successful operations for each kind in the mix.
 const AT_LEAST_DEFAULT: u64 = 100;
 
 impl Checker {
@@ -112,7 +112,7 @@ impl Checker {
         }
     }
 
-    /// Half reads and half writes where nothing is said; where something is, a kind that is left out is never sent.
+    /// Defaults to half reads and half writes. If a mix is given, omitted kinds are never sent.
     fn mix(&mut self, raw: &Option<raw::PerKind>, path: &FieldPath) -> PerKind<u32> {
         let Some(raw) = raw else { return PerKind { read: 50, write: 50, delete: 0 } };
         let mut weight =
@@ -140,7 +140,7 @@ impl Checker {
         let path = FieldPath::root().key("at_least");
         let mut demand = |text: &Option<Text>, kind: OperationKind| {
             let weight = workload.mix.of(kind);
-            // Of operations that are listed, one of each kind must have worked.
+            // With an explicit list, one success per kind is enough.
             let default = if workload.operations.is_empty() { AT_LEAST_DEFAULT } else { 1 };
             let default = if weight > 0 { default } else { 0 };
             let demanded = self.value(text, default, |text| units::whole_number(text, 0, u64::from(u32::MAX)));
