@@ -1,9 +1,9 @@
-//! Whether the members of the metadata group agree, seen from outside while everything goes wrong.
+//! Checks the safety invariants of the metadata Raft group by sampling its members during the run.
 //!
 //! ```text
 //!   every 10 ms   n1: term 4, leads, applied 71, hash a3   n2: term 4, applied 70, hash 9c   n3: term 3, applied 71, hash a3
-//!                 one leader a term                        one hash for each applied entry: "n3 has other metadata ..."
-//!                                                          the same voters, where all of a log is committed
+//!                 one leader per term                      one state hash per applied index
+//!                                                          the same voters at the same fully committed log index
 //! ```
 
 use std::collections::BTreeMap;
@@ -15,22 +15,22 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Plan;
 use crate::world::Laboratory;
 
-/// What was seen of the group.
+/// Observations of the group.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Agreement {
-    /// States that two nodes, or one node twice, could be compared by.
+    /// The number of comparisons made.
     pub(super) compared: u64,
-    /// What must never be, in sentences, with when it was seen.
+    /// Invariant violations, each with its time.
     pub(super) broken: Vec<(u64, String)>,
-    /// Who was seen to lead in each term.
+    /// The leader seen in each term.
     leaders: BTreeMap<u64, NodeId>,
-    /// The voters after each entry that was the last one and committed, and who said so first.
+    /// The voters at each fully committed log index, and the first node that reported them.
     voters: BTreeMap<u64, (Vec<NodeId>, NodeId)>,
-    /// The hash of the metadata after each entry, and who had it first.
+    /// The state hash at each applied index, and the first node that reported it.
     hashes: BTreeMap<u64, (u64, NodeId)>,
 }
 
-/// Looks at the group until the run ends.
+/// Samples the group until the run ends.
 #[derive(Clone, Default)]
 pub(super) struct Watch(Arc<Mutex<Agreement>>);
 
@@ -40,7 +40,7 @@ impl Watch {
     }
 }
 
-/// Begins to watch, where there is a group.
+/// Starts sampling, if the cluster has a metadata group.
 pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Watch {
     let watch = Watch::default();
     if !plan.cluster.metadata {

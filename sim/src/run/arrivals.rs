@@ -1,4 +1,4 @@
-//! What is asked for and when: a function of the plan and the seed alone, for simulated nodes and for real ones.
+//! Generates the workload's operations and arrival times from plan and seed alone, for simulated and real clusters.
 //!
 //! ```text
 //!   seed ─▶ gap ─▶ node ─▶ session ─▶ kind, key, value, coordinator        or each operation as the scenario lists it
@@ -16,22 +16,22 @@ use crate::history::{Invocation, OperationKind};
 use crate::scenario::{Coordinators, ListedOperation, Plan, Target, near_node};
 use crate::workload::keys::KeyChooser;
 
-/// The random stream that arrivals are drawn from.
+/// The label of the arrivals' random stream.
 pub(crate) const ARRIVALS: &str = "arrivals";
 
-/// What a session is told to do.
+/// An operation for a session to perform.
 pub(crate) struct Order {
     pub(crate) kind: OperationKind,
     pub(crate) key: u32,
     /// The value's number and length; for writes.
     pub(crate) value: Option<(u64, usize)>,
     pub(crate) node: NodeId,
-    /// Whether the value is one in a document.
+    /// Whether the value is wrapped in a document.
     is_document: bool,
 }
 
 impl Order {
-    /// The operation that a scenario lists in this place, counted from 1.
+    /// The order for a listed operation; `number` is its position, from 1.
     pub(crate) fn listed(plan: &Plan, operation: &ListedOperation, number: u64) -> Self {
         Self {
             kind: operation.kind,
@@ -42,7 +42,7 @@ impl Order {
         }
     }
 
-    /// What a history says of it when a session sends it.
+    /// The history entry for invoking this operation.
     pub(crate) fn invocation(&self, plan: &Plan, session: u32, invoked_micros: u64) -> Invocation {
         Invocation {
             session,
@@ -65,7 +65,7 @@ impl Order {
     }
 }
 
-/// When the next operation comes, and what it is.
+/// The generator of arrival times and operations.
 pub(crate) struct Arrivals {
     plan: Arc<Plan>,
     rng: Rng,
@@ -75,32 +75,32 @@ pub(crate) struct Arrivals {
 }
 
 impl Arrivals {
-    /// Draws from the stream [`ARRIVALS`] of a run.
+    /// `rng` should be the run's [`ARRIVALS`] stream.
     pub(crate) fn new(rng: Rng, plan: &Arc<Plan>) -> Self {
         let chooser = KeyChooser::new(plan.workload.key_count, plan.workload.distribution);
         Self { plan: plan.clone(), rng, chooser, at_micros: 0, values: 0 }
     }
 
-    /// When the next one comes, in microseconds of the workload; `None` when that is over.
+    /// The next arrival time, in microseconds of the workload; `None` once the workload is over.
     ///
-    /// Between nothing and twice the mean, each as likely as the next: no logarithm is needed, and bursts happen.
+    /// Gaps are uniform between zero and twice the mean, which produces bursts without needing a logarithm.
     pub(crate) fn next_micros(&mut self) -> Option<u64> {
         let mean = 1_000_000 / self.plan.workload.operations_per_second.clamp(1, 1_000_000);
         self.at_micros += self.rng.below(2 * mean + 1);
         (self.at_micros < self.plan.workload.duration_micros).then_some(self.at_micros)
     }
 
-    /// The place of the node that the next operation begins at: each has as much of the load as clients from the start.
+    /// The index of the node for the next operation. Load is proportional to each node's initial clients.
     pub(crate) fn place(&mut self, node_count: usize) -> usize {
         self.rng.below(u64::from(self.plan.workload.client_count)) as usize % node_count
     }
 
-    /// Any of the idle sessions of a node, each as likely as the next.
+    /// Takes a random idle session.
     pub(crate) fn take_idle(&mut self, idle: &mut Vec<u32>) -> Option<u32> {
         if idle.is_empty() { None } else { Some(idle.swap_remove(self.rng.below(idle.len() as u64) as usize)) }
     }
 
-    /// What the session is told; `owners` says which nodes hold a key.
+    /// Generates a session's next operation. `owners` returns the replicas of a key.
     pub(crate) fn order(&mut self, owners: impl Fn(&str) -> Vec<NodeId>, session: u32) -> Order {
         let mix = self.plan.workload.mix;
         let weights = OperationKind::ALL.map(|kind| u64::from(mix.of(kind)));

@@ -1,12 +1,12 @@
-//! Whether nodes that take over keys have them: what a majority of the replicas had before a move, every replica has after it.
+//! Checks rebalancing: a version that a majority of replicas held before a move must be on every new replica after it.
 //!
 //! ```text
 //!   before the move   k3: n1 v7, n2 v7, n4 v6      two of three have v7 or newer
-//!   after it          k3: n1 v7, n2 v7, n5 none    n5 serves k3 and has not got it
+//!   after it          k3: n1 v7, n2 v7, n5 none    n5 serves k3 but does not have it
 //! ```
 //!
-//! Clients would hardly notice: the others still have it until one of them is lost too, and what a replica lacks is healed soon.
-//! Nothing is said of keys whose replicas were started again meanwhile.
+//! Clients would rarely notice such a gap, because the other replicas still have the data and repair soon fills it in. Keys are
+//! skipped if one of their replicas restarted in between.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,20 +20,20 @@ use super::setup::keyspace_of;
 use crate::scenario::{Plan, Target, damage};
 use crate::world::Laboratory;
 
-/// How long a replica may take to read a row of its own.
+/// The timeout for reading a replica's local row.
 const PATIENCE: Duration = Duration::from_millis(200);
 
-/// So many keys say enough of what moves.
+/// The number of keys sampled.
 const KEYS_MAX: u32 = 32;
 
-/// While nothing moves, what there is is looked at again after so long.
+/// The interval at which the baseline is refreshed while nothing moves.
 const AGAIN_MICROS: u64 = 1_000_000;
 
-/// Looks at every move until `end`; returns what was missing.
+/// Checks every move until `end` and returns the violations.
 pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) -> Vec<String> {
     let is_whole = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
     let are_rows = !matches!(plan.workload.target, Target::Settings | Target::Cells);
-    // A deletion that nobody keeps any more is missing everywhere, sooner or later.
+    // A purged tombstone would look like missing data.
     let forgets = plan.workload.mix.delete > 0 && cluster.forgets_deletions();
     let mut missing = Vec::new();
     if !is_whole || !are_rows || forgets {
@@ -59,7 +59,7 @@ pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Pla
     missing
 }
 
-/// What there was before a move.
+/// The baseline taken before a move.
 struct Before<'l> {
     cluster: &'l Cluster,
     keyspace: &'static str,
@@ -67,16 +67,16 @@ struct Before<'l> {
     keys: BTreeMap<String, Held>,
 }
 
-/// A key as its replicas had it.
+/// One key's baseline.
 struct Held {
     /// A majority had this version, or newer ones.
     stamp: Stamp,
-    /// The replicas, and how often each had been started.
+    /// The replicas and their incarnation numbers.
     by: Vec<(NodeId, u64)>,
 }
 
 impl<'l> Before<'l> {
-    /// Looks at every key; sees nothing when data begins to move meanwhile.
+    /// Reads the sampled keys. The baseline is empty if the epoch changes meanwhile.
     async fn look(cluster: &'l Cluster, plan: &Plan) -> Self {
         let mut before = Self { cluster, keyspace: keyspace_of(plan), epoch: cluster.epoch(), keys: BTreeMap::new() };
         for name in (0..plan.workload.key_count.min(KEYS_MAX)).map(key_name) {
@@ -97,7 +97,7 @@ impl<'l> Before<'l> {
         before
     }
 
-    /// What nodes lack that have become replicas since.
+    /// The data missing on nodes that have become replicas since the baseline.
     async fn missing(&self) -> Vec<String> {
         let mut missing = Vec::new();
         for (name, Held { stamp, by }) in &self.keys {
@@ -105,7 +105,7 @@ impl<'l> Before<'l> {
             for node in replicas.iter().filter(|node| by.iter().all(|(old, _)| old != *node)) {
                 let Some(version) = self.version(*node, name).await else { continue };
                 let is_same = |(node, starts): &(NodeId, u64)| self.cluster.member(*node).machine.starts() == *starts;
-                // What moves on is deleted here.
+                // After another move, the node may have deleted the key legitimately.
                 let is_comparable = by.iter().all(is_same) && self.cluster.epoch() == epoch;
                 if is_comparable && version < Some(*stamp) {
                     let has = version.map_or("nothing".to_string(), |version| version.to_string());
@@ -116,7 +116,7 @@ impl<'l> Before<'l> {
         missing
     }
 
-    /// The version that a node has of a key; `None` when it cannot say.
+    /// A node's version of a key; the outer `None` means that it could not be read.
     async fn version(&self, node: NodeId, name: &str) -> Option<Option<Stamp>> {
         let row = self.cluster.unless_it_dies(self.cluster.row_on(node, self.keyspace, name), PATIENCE).await?;
         Some(row.ok()?.map(|(row, _)| row.stamp))

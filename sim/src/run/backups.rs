@@ -1,4 +1,4 @@
-//! Backups of the whole cluster while clients write and faults happen, and a new cluster made of one of them when all is over.
+//! Takes cluster backups during the workload and faults, and restores one into a new cluster at the end.
 //!
 //! ```text
 //!   every few seconds   `cluster backup`, with `--without` now and then while a node is down                       this file
@@ -6,7 +6,7 @@
 //!   after the run       every write acknowledged before the backup began is there; later ones may be               verdict.rs
 //! ```
 //!
-//! Where a fault has damaged data, it may have damaged a backup: then nothing is restored.
+//! Nothing is restored if a fault has damaged data, because the backup may be damaged too.
 
 mod restore;
 mod verdict;
@@ -30,16 +30,16 @@ use super::setup::{config, settings};
 use crate::scenario::{Expectation, Plan};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
-/// The identities of operators who make backups, out of the way of all others.
+/// The first client id of the backup operators.
 const FIRST_CLIENT: u64 = 1 << 44;
 
-/// How long an answer may take.
+/// The request timeout.
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How long the nodes may make a backup before it is given up.
+/// The timeout for a whole backup.
 const MAKING_MICROS: u64 = 20_000_000;
 
-/// A backup that was begun. Times are those of the workload.
+/// A started backup. Times count from the workload's start.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Made {
     began_micros: u64,
@@ -51,7 +51,7 @@ struct Made {
 }
 
 impl Made {
-    /// Both together have what was there before the first of them.
+    /// Combines two backups. Together they guarantee only the writes from before the earlier one began.
     fn and(self, other: Self) -> Self {
         let ended_micros = self.ended_micros.zip(other.ended_micros).map(|(one, other)| one.max(other));
         Self { began_micros: self.began_micros.min(other.began_micros), ended_micros, ..self }
@@ -72,8 +72,8 @@ pub(super) struct Keeper {
     made: BTreeMap<u32, Made>,
 }
 
-/// Makes backups until the workload ends, if the plan says so. Otherwise it does in one run of four, but not where machines are replaced
-/// or the disks' time is measured.
+/// Takes backups until the workload ends, if the plan enables them. If the plan does not say, one run in four takes them, unless it
+/// replaces machines or measures latency, write stalls or memory.
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
@@ -105,7 +105,7 @@ pub(super) fn begin(
     Some(laboratory.spawn(keeper.keep_until(zero + plan.workload.duration_micros)))
 }
 
-/// Starts a cluster of one node, which has nothing to do with that of the run.
+/// Starts an unrelated single-node cluster.
 fn start_foreign_node(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> NodeId {
     let node = NodeId(plan.cluster.node_count + 2);
     let config = NodeConfig { nodes: [(node, address(node, 0))].into(), replication: 1, ..config(plan, node) };
@@ -149,7 +149,7 @@ impl Keeper {
         if self.plan.cluster.metadata { self.back_up_without(&[]).await } else { self.back_up_fixed_ring().await }
     }
 
-    /// Has the other nodes make a backup of the next number; says why it is incomplete.
+    /// Takes the next backup on all nodes except `without`. The error says why it is incomplete.
     async fn back_up_without(&mut self, without: &[NodeId]) -> Result<u32, String> {
         let began_micros = self.laboratory.now_micros() - self.zero;
         let left_out: Vec<_> = without.iter().filter_map(|node| self.clients.remove_entry(node)).collect();
@@ -199,7 +199,7 @@ impl Keeper {
                     false => "takes too long".to_string(),
                 },
                 Ok(state) if !state.failure.is_empty() => state.failure,
-                // A node that was started again meanwhile knows nothing of it.
+                // A node that restarted meanwhile has forgotten the backup.
                 Ok(state) if state.last < number => "has none".to_string(),
                 Ok(_) => String::new(),
                 Err(failure) => failure.to_string(),

@@ -1,12 +1,12 @@
-//! The fault budget of a finished run: which copies the faults have damaged, and whether what was promised is there.
+//! Checks the fault budget after a run: which replicas the faults damaged, and whether the remaining guarantees held.
 //!
 //! ```text
-//!   n2  wiped           1 of 3 copies damaged, 1 forgetful      nothing lost: promised, and judged
-//!                                                               nothing stale: beyond the budget, not judged here
+//!   n2  wiped           1 of 3 replicas damaged, 1 forgetful    no lost writes: guaranteed, so checked
+//!                                                               no stale reads: beyond the budget, not checked
 //! ```
 //!
-//! What the scenario itself demands of losses and stale reads is judged where it stands, and not again. Clocks out of step
-//! may let last-write-wins drop what was acknowledged, with every copy whole: then the promises are not this budget's.
+//! If the scenario has its own expectation for lost writes or stale reads, that is checked instead. With skewed clocks, last-write-wins
+//! can drop acknowledged writes without any damage, so those two guarantees are not checked here.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::check::Findings;
 use crate::check::convergence::FinalRead;
 use crate::scenario::{Budget, Damage, Expectation, Plan, note};
 
-/// Whose copies the faults have damaged.
+/// The nodes whose data the faults damaged.
 pub(super) fn damaged(observed: &Observed) -> BTreeMap<NodeId, Damage> {
     let mut nodes = BTreeMap::new();
     for injected in observed.injected.iter().filter(|injected| injected.met > 0) {
@@ -27,7 +27,7 @@ pub(super) fn damaged(observed: &Observed) -> BTreeMap<NodeId, Damage> {
     nodes
 }
 
-/// Whether what the damage left to be promised is kept.
+/// The verdict row for the guarantees that remain after the damage.
 pub(super) fn keep(
     plan: &Plan,
     observed: &Observed,
@@ -50,7 +50,7 @@ pub(super) fn keep(
     judge(budget.keeps() && in_step && !demands_losses, "nothing lost", first(lost));
     let demands_stale = own(|expectation| matches!(expectation, Expectation::StaleReads(_)));
     judge(budget.is_fresh() && in_step && !demands_stale, "nothing stale", first(stale));
-    // Whatever the clocks say.
+    // This guarantee does not depend on clocks.
     judge(budget.keeps() && replaced.examined > 0, "nothing replaced returns", first(replaced));
     judge(budget.serves(), "nothing refused for ever", refused_for_ever(observed));
     let held = if broken.is_empty() { Held::Yes } else { Held::No };
@@ -80,7 +80,7 @@ fn told(budget: &Budget, nodes: &BTreeMap<NodeId, Damage>) -> String {
     format!("{} of {} copies damaged: {}", budget.damaged, budget.copies, named.join(", "))
 }
 
-/// A key that nobody serves at the end.
+/// A key that is still unreadable at the end.
 fn refused_for_ever(observed: &Observed) -> Option<String> {
     observed.at_rest.iter().find_map(|(key, at_rest)| {
         let failed = at_rest.reads.iter().find_map(|(node, read)| match read {

@@ -1,10 +1,10 @@
-//! Keys as shopping carts, in a keyspace that keeps siblings: a client that changes one reads it first, and puts it back with the
-//! context that it read. What others have changed meanwhile stands beside it.
+//! The shopping cart workload, in a keyspace that keeps siblings. A client reads a cart and writes it back with the causal context
+//! that it read, so concurrent changes become siblings.
 //!
 //! ```text
-//!   write v17 to k3   get k3 ─▶ "v3 v9" and "v3 v12", context c ─▶ put "v3 v9 v12 v17" knowing c
-//!   delete in k3      get k3 ─▶ the same                        ─▶ put "v3 v12" knowing c, or delete all knowing c
-//!   read k3           "v3 v9 v12 v17": all values together
+//!   write v17 to k3   get k3 ─▶ "v3 v9" and "v3 v12", context c ─▶ put "v3 v9 v12 v17" with c
+//!   delete in k3      get k3 ─▶ the same                        ─▶ put "v3 v12" with c, or delete all with c
+//!   read k3           "v3 v9 v12 v17": the union of all siblings
 //! ```
 
 use std::collections::BTreeSet;
@@ -19,17 +19,17 @@ use super::sessions::{Asked, Order, key_name, outcome};
 use crate::check::removals::Rewrite;
 use crate::history::{OperationKind, Outcome};
 
-/// Of so many deletions one takes out everything, and the others one thing.
+/// One delete in this many clears the cart; the others remove one item.
 const CLEARED_ONE_IN: u64 = 4;
 
-/// All that is in a cart, in order; `None` when there is nothing.
+/// The sorted union of a cart's siblings; `None` if it is empty.
 pub(crate) fn contents(values: &Values) -> Option<String> {
     let texts: Vec<String> = values.values.iter().map(|value| String::from_utf8_lossy(value).into_owned()).collect();
     let items: BTreeSet<&str> = texts.iter().flat_map(|text| text.split(' ')).filter(|item| !item.is_empty()).collect();
     (!items.is_empty()).then(|| items.into_iter().collect::<Vec<_>>().join(" "))
 }
 
-/// Looks into a cart, puts something in, or takes something out.
+/// Reads a cart, adds an item or removes items.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
@@ -51,7 +51,7 @@ pub(super) async fn perform<W: ClusterWorld>(
     }
     let found = held.unwrap_or_default();
     let things: Vec<&str> = found.split(' ').filter(|thing| !thing.is_empty()).collect();
-    // The time of the answer is as good as drawn, and the same whenever a run is repeated.
+    // The response time serves as a deterministic random number.
     let way = now_micros();
     if order.kind == OperationKind::Delete && way.is_multiple_of(CLEARED_ONE_IN) {
         let done = client.delete_knowing(key, cart.context, write, timeout).await;

@@ -1,14 +1,14 @@
-//! Rows of a wide keyspace: clients write cells with the time of the writing, delete columns, families and rows, and read the latest few.
+//! The wide-column workload: clients write timestamped cells, delete columns, families and rows, and read the latest few cells.
 //!
 //! ```text
 //!   write v17 to k3   k3 kept:value@now v17                  k0, k2 ...  kept: the last three of a column
 //!   read k3           "v17 v12 v9", the newest first         k1, k3 ...  aged: what is younger than three seconds
 //!
-//!   16 or 64 partitions   rows are in order: ..k1 │ k1..k3 │ k3..       other numbers: hashed
+//!   16 or 64 partitions   range-partitioned: ..k1 │ k1..k3 │ k3..       other counts: hashed
 //! ```
 //!
-//! Where cells are kept by age, some clients put a cell before their own that they delete at once: its deletion hides nothing else.
-//! Some clients read the row, others scan it or all rows, forwards or backwards: all must see the same.
+//! In the family with an age limit, some clients first write an older cell and delete it at once; its tombstone must hide nothing else.
+//! Clients read one row, or scan it or all rows, forwards or backwards; all must see the same cells.
 
 use std::time::Duration;
 
@@ -28,10 +28,10 @@ use crate::history::{OperationKind, Outcome};
 
 const QUALIFIER: &[u8] = b"value";
 
-/// What is in a cell that is deleted at once.
+/// The value of a cell that is deleted immediately.
 const FLEETING: &[u8] = b"fleeting";
 
-/// What the keyspace keeps in a cluster of so many partitions, and where its rows are split.
+/// The keyspace's column families and split points for a given partition count.
 pub(super) fn layout(partitions: u32) -> Layout {
     let kept = Family { versions: Some(LATEST), age_micros: None };
     let aged = Family { versions: None, age_micros: Some(AGE_MICROS) };
@@ -51,7 +51,7 @@ pub(super) fn latest_of(key: &str) -> Selection {
     Selection { latest: LATEST, ..Selection::of(&rows, &[column]) }
 }
 
-/// Where the row of a key lives.
+/// The placement of a key's row.
 pub(super) fn explain(placement: &Placement, key: &str) -> KeyPlacement {
     let hashed = placement.explain(&Selection::of(&Rows::One(Bytes::from(key.to_string())), &[]).from);
     let partitions = placement.partitions();
@@ -76,14 +76,14 @@ fn contents<'v>(values: impl Iterator<Item = &'v [u8]>) -> Option<String> {
     (!values.is_empty()).then(|| values.join(" "))
 }
 
-/// What a replica has of a row, as if it were one value.
+/// A replica's cells of a row, combined into one comparable value.
 pub(super) fn held(cells: Vec<(Bytes, Row)>) -> Option<HeldRow> {
     let stamp = cells.iter().map(|(_, row)| row.stamp).max()?;
     let bytes = cells.iter().map(|(key, row)| [&key[..], &row.encode()].concat()).collect::<Vec<_>>().concat();
     Some((Row { stamp, value: Some(Bytes::new()) }, bytes.into()))
 }
 
-/// Reads the latest cells of a key's row, in one of three ways. `now_micros` is the time of any clock.
+/// Reads the latest cells of a key's row; `way` selects a row read or a kind of scan. `now_micros` may read any clock.
 pub(crate) async fn read<W: ClusterWorld>(
     client: &mut Client<W>,
     (key, way): (&str, u32),
@@ -98,7 +98,7 @@ pub(crate) async fn read<W: ClusterWorld>(
         ..Selection::of(&Rows::Between(from, Bytes::from(until.to_string())), &columns)
     };
     let selection = match way {
-        // Rows of all partitions, of which one is wanted.
+        // Scans all partitions and filters for the row.
         14 => Selection { limit: 40, ..between("k".into(), "l") },
         15 => Selection { limit: 40, backwards: true, ..between("k".into(), "l") },
         way if way % 3 == 0 => latest_of(key),
@@ -128,7 +128,7 @@ pub(crate) async fn read<W: ClusterWorld>(
     }
 }
 
-/// What a failed read is to its client. No row has more cells than a page here, whatever the page passes on its way.
+/// The outcome of a failed read. No row here has more cells than fit on a page, so that error is a bug.
 fn refusal(failure: Failure) -> Outcome {
     if failure.reason.contains("has more cells than a page") {
         return Outcome::Fail { reason: format!("{}it has a few cells: {}", registers::WRONGLY, failure.reason) };
@@ -136,7 +136,7 @@ fn refusal(failure: Failure) -> Outcome {
     outcome(failure)
 }
 
-/// Does one operation.
+/// Performs one operation.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,

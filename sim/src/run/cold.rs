@@ -1,4 +1,4 @@
-//! Cold keyspaces: they stand beside the workload's, with kinds and replication factors of their own.
+//! Cold keyspaces: written alongside the workload's keyspace, each with its own kind and replication factor.
 //!
 //! ```text
 //!   cold0   c0.0k c0.1k c0.2k …    a few keys a second, each written once, at `quorum` or at `one`
@@ -24,10 +24,10 @@ use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::scenario::{ColdKeyspace, KeyspaceKind, Plan};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
-/// Client identities, out of the way of all others.
+/// The first client id of the writers.
 const FIRST_CLIENT: u64 = 1 << 46;
 
-/// About so many keys are written to each keyspace, however long the run.
+/// The approximate number of keys written to each keyspace, regardless of run length.
 const KEYS: u64 = 30;
 const VALUE_BYTES: usize = 24;
 
@@ -143,7 +143,7 @@ async fn write_keys(
 }
 
 impl Writers {
-    /// Waits for the last writes, and reads every acknowledged key if the cluster is at rest. Also returns why one could not be read.
+    /// Waits for the last writes, then reads every acknowledged key if the cluster has quiesced. Also returns the first read failure.
     pub(super) async fn finish(
         self,
         laboratory: &Laboratory,

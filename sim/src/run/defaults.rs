@@ -1,13 +1,13 @@
-//! Rows of a keyspace whose own levels count: clients name none. Meanwhile its settings are altered again and again, and other
-//! keyspaces are created, used, dropped and created again; members change too (see `members`).
+//! The workload for keyspace-default consistency levels: clients specify no level. Meanwhile the defaults are altered repeatedly, other
+//! keyspaces are created, used, dropped and recreated, and members change (see `members`).
 //!
 //! ```text
 //!   defaults   read quorum, write quorum ─▶ read all, write quorum ─▶ read quorum, write all ...
 //!   guests-1   created ─▶ empty? ─▶ written ─▶ dropped during writes ─▶ created again: refused ─▶ guests-2 created ─▶ empty? ...
 //! ```
 //!
-//! The levels never ask for fewer replicas than the scenario's `consistency`: what that promises holds throughout, also for what
-//! was written before the last change. Nodes hear of changes at different times; at rest all must follow the latest.
+//! The defaults never drop below the scenario's `consistency`, so its guarantees hold across changes. Nodes learn of a change at
+//! different times, but all must apply the latest one after quiescence.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,31 +24,29 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Plan;
 use crate::world::{ClientWorld, Laboratory};
 
-/// The name of their keyspace.
 pub(super) const KEYSPACE: &str = "defaults";
 
-/// The identities of those who use other keyspaces begin here, out of the way of all others.
+/// The first client id for the temporary keyspaces.
 const FIRST_CLIENT: u64 = 1 << 42;
 
-/// How long a request of theirs may take.
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A key that no check knows.
+/// A key outside the checked workload.
 const REST_KEY: &[u8] = b"used at rest";
 
 /// Within this much virtual time after the faults every node must follow the latest settings.
 const REST_MICROS: u64 = 30_000_000;
 
-/// The keyspace as it is created: with the levels of the scenario.
+/// The initial keyspace settings, with the scenario's levels.
 pub(super) fn keyspace(plan: &Plan) -> Keyspace {
     let (replication, levels) = (usize::from(plan.cluster.replication), plan.workload.consistency);
-    // Deletions have no level of their own.
+    // Deletes use the default write level.
     let asked = |level: &Level| level.required(replication).unwrap_or(replication);
     let write = [levels.write, levels.delete].into_iter().max_by_key(asked).unwrap_or_default();
     Keyspace { replication, write: write.to_string(), read: levels.read.to_string(), ..Keyspace::default() }
 }
 
-/// This level, or one that asks for more replicas.
+/// A random level that needs at least as many replicas as `level`.
 fn at_least(level: &str, replication: usize, rng: &mut Rng) -> String {
     let level: Level = level.parse().unwrap_or_default();
     let required = level.required(replication).unwrap_or(replication);
@@ -63,7 +61,7 @@ fn at_least(level: &str, replication: usize, rng: &mut Rng) -> String {
     .to_string()
 }
 
-/// Alters, creates and drops keyspaces until the workload ends; returns what was wrong with them.
+/// Alters, creates and drops keyspaces until the workload ends. Returns the violations found.
 pub(super) async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Plan>, end: u64) -> Vec<String> {
     let mut guests = Guests::new(&laboratory, &cluster, &plan, end);
     tokio::join!(
@@ -81,7 +79,7 @@ async fn alter(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64
         if laboratory.now_micros() >= end {
             return;
         }
-        // Without an answer in time the next change is asked for all the same.
+        // After a timeout, continue with the next change.
         alter_once(cluster, plan, &mut rng).await;
     }
 }
@@ -93,7 +91,7 @@ async fn alter_once(cluster: &Cluster, plan: &Plan, rng: &mut Rng) -> bool {
     matches!(cluster.operate(Request::Change(alter), TIMEOUT).await, Some(Ok(_)))
 }
 
-/// Keyspaces that come and go.
+/// Creates, uses and drops temporary keyspaces.
 struct Guests {
     laboratory: Laboratory,
     cluster: Cluster,
@@ -139,7 +137,7 @@ impl Guests {
                 }
             }
             self.laboratory.sleep_micros(self.rng.within(1_000..300_000)).await;
-            // Some nodes hear of it later than others, and take writes until then.
+            // Some nodes learn of the drop later than others and accept writes until then.
             let node = *self.rng.pick(&nodes).expect("a cluster has nodes");
             let mut client = self.client(node, &name);
             let writes = async {
@@ -151,7 +149,7 @@ impl Guests {
         }
     }
 
-    /// Creates one, under the name of the last where that may be used again; `None` when time is up.
+    /// Creates a keyspace, reusing the previous name if that is allowed; `None` at the deadline.
     async fn create(&mut self) -> Option<String> {
         while self.laboratory.now_micros() < self.end {
             let name = format!("guests-{}", self.last);
@@ -187,7 +185,7 @@ fn is_refused(failure: &Failure) -> bool {
     !failure.unknown && failure.kind == FailureKind::Refused
 }
 
-/// What nodes do not know when everything rests: of an alteration, and then of a new keyspace.
+/// After quiescence, checks that every node learns of an altered keyspace and then of a new one. Returns the violations.
 pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Vec<String> {
     let end = laboratory.now_micros() + REST_MICROS;
     let mut guests = Guests { clients: 1 << 20, ..Guests::new(laboratory, cluster, plan, end) };
@@ -216,7 +214,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &P
         let mut client = guests.client(node, &name);
         loop {
             let read = client.get(Bytes::from_static(REST_KEY), None, TIMEOUT).await;
-            // Only who serves a keyspace has asked its replicas.
+            // A consistency report shows that the node knows the keyspace and contacted its replicas.
             let (None, Err(failure)) = (read.report, read.result) else { break };
             if laboratory.now_micros() >= end {
                 wrong.push(format!("{node} does not serve the new keyspace `{name}`: {}", failure.reason));
@@ -228,7 +226,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &P
     wrong
 }
 
-/// Whether a node reads and writes at the levels that the keyspace has now, when none is named.
+/// Checks that a node uses the keyspace's current defaults when the client specifies no level.
 async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client<ClientWorld>) -> Result<(), String> {
     let document = format!("keyspace/{KEYSPACE}");
     let request = Request::Read { prefix: document.clone(), after: String::new(), stale: false };
@@ -246,7 +244,7 @@ async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client
         reported.push(("writes", write, put.report));
     }
     for (what, wanted, report) in reported {
-        // Where no replica is near it, a node refuses this level at once, and reports none.
+        // A node with no replica in its data centre rejects `local_quorum` immediately, without a report.
         if report.is_none() && wanted == Level::LocalQuorum.to_string() {
             continue;
         }

@@ -1,12 +1,12 @@
-//! What a page shows of a run beyond its facts: operations with their consistency reports, and some of the messages.
+//! Detailed report data for a run: operations with their consistency reports, and a selection of messages.
 //!
 //! ```text
-//!   history ─────────────╮
-//!   reports, by operation ├─▶ RunDetail        messages: those of a window that was asked for, or those around the first
-//!   messages, all of them ╯                    anomalies, or around the beginnings of faults; never more than can be read
+//!   history ──────────────╮
+//!   reports, by operation ├─▶ RunDetail        messages: those in a requested window, or around the first anomalies or
+//!   messages, all of them ╯                    fault starts; capped to stay readable
 //! ```
 //!
-//! Everything is put into words here, so that the reports crate needs to know nothing of the laboratory.
+//! Everything is converted to text here, so the reports crate does not depend on the test harness.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -20,22 +20,22 @@ use crate::history::{Operation, Outcome};
 use crate::scenario::{Plan, Window, time_text};
 use crate::world::{MessageLog, SeenMessage};
 
-/// What coordinators told, by operation.
+/// Coordinators' consistency reports, by operation.
 pub(super) type Reports = Arc<Mutex<BTreeMap<u32, ConsistencyReport>>>;
 
-/// So many messages are kept while a run goes on: 60 bytes each.
+/// The maximum number of messages logged during a run, at 60 bytes each.
 pub(super) const MESSAGES_KEPT_MAX: usize = 2_000_000;
 
-/// More messages than this nobody tells apart.
+/// The maximum number of messages in a diagram.
 pub const MESSAGES_DRAWN_MAX: usize = 3_000;
 
-/// Of each place that is worth a look, so much time before and after it.
+/// The margin shown before and after each point of interest.
 const AROUND_MICROS: u64 = 50_000;
 
-/// Places that are worth a look.
+/// The maximum number of points of interest.
 const PLACES_MAX: usize = 6;
 
-/// Which messages are drawn.
+/// Which messages a diagram shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Choice {
     /// Those around the first anomalies, or, without any, around the beginnings of the first faults.
@@ -123,7 +123,7 @@ fn chosen(run: &Run, log: &MessageLog, zero_micros: u64, choice: Choice) -> Mess
     MessagesFact { shown, total: log.total, chosen }
 }
 
-/// The times worth a look, and why.
+/// The time windows of interest, with a description.
 fn telling(run: &Run) -> (Vec<Window>, String) {
     let around = |from: u64, until: u64| Window {
         from_micros: from.saturating_sub(AROUND_MICROS),

@@ -1,18 +1,18 @@
-//! Keys as documents in a keyspace whose writes are agreed on: read by their key or found by an index, written whole or patched.
+//! The document workload, in a linearizable keyspace: documents are read by key or by index, and written whole or patched.
 //!
 //! ```text
-//!   write v17 to k3   {"of":"k3","group":2,"items":[3,2,3,26],"value":"v17:40....."}     put │ put on a condition │ patch of either kind
-//!   read k3           get │ query of = "k3" │ query group >= 0 or any item, and k3 must be among what comes, on one page or on several
-//!   meanwhile         by-group and by-item are made at a quarter of the time; in some runs by-group is dropped and made again and again,
-//!                     in every second run there is no index before, and then all of them come and go
-//!                     a schema comes that some writes do not match
-//!                     at a third of the time `value` moves into `inner`; in every second run it moves back, in some only after
-//!                     all documents were rewritten
+//!   write v17 to k3   {"of":"k3","group":2,"items":[3,2,3,26],"value":"v17:40....."}     put │ conditional put │ either kind of patch
+//!   read k3           get │ query of = "k3" │ query group >= 0 or any item: k3 must be in the result, on one page or several
+//!   meanwhile         by-group and by-item are created at 1/4 of the run; some runs drop and recreate by-group repeatedly
+//!                     half of the runs start without indexes, then create and drop all of them repeatedly
+//!                     a schema is added that some writes violate
+//!                     at 1/3 of the run a migration moves `value` into `inner`; half of the runs roll it back, and some do so
+//!                     only after the backfill has finished
 //! ```
 //!
-//! Whichever way a document is read, the same is promised, so that every check of registers judges queries too. Each replica's indexes are
-//! compared with its rows when they were made, before one is dropped, since what it lacks goes with it, and in the end. Then every node refuses
-//! what does not match the schema.
+//! Every read method has the same guarantees, so the register checks also cover queries. Each replica's indexes are compared with its rows
+//! after they are built, before one is dropped (which would destroy the evidence), and at the end. By then every node must also reject
+//! documents that violate the schema.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -34,52 +34,51 @@ use crate::history::{OperationKind, Outcome};
 use crate::scenario::Plan;
 use crate::world::{ClientWorld, Laboratory};
 
-/// The name of their keyspace.
 pub(super) const KEYSPACE: &str = "documents";
 
 const BY_KEY: &str = "by-key";
 const BY_GROUP: &str = "by-group";
 const BY_ITEM: &str = "by-item";
 
-/// Values of `group`: few, so that most writes move a document among others.
+/// The number of `group` values: few, so that most writes move a document relative to others in the index.
 const GROUPS: u64 = 5;
 
-/// How long building the indexes may take when everything rests.
+/// The timeout for index builds after quiescence.
 const BUILD_MICROS: u64 = 30_000_000;
 
-/// How long an index by groups lives, in runs that make it again and again.
+/// The lifetime of the `by-group` index in runs that recreate it.
 const REMADE_MICROS: u64 = 500_000;
 
-/// How often all indexes are made, in runs that begin without any, and for how long there are none before the next time.
+/// In runs that start without indexes: the period of the create-and-drop cycle, and the gap without indexes.
 const FROM_NONE_MICROS: u64 = 400_000;
 const NONE_MICROS: u64 = 60_000;
 
-/// How long the few documents of a run take to get their entries.
+/// The time allowed to index a run's few documents.
 const BUILT_MICROS: u64 = 30_000;
 
-/// How long rewriting all documents may take then: for a minute requests of before may still store old ones.
+/// The timeout for the backfill after quiescence. Earlier requests may store old-format documents for another minute.
 const RESHAPE_MICROS: u64 = 120_000_000;
 
-/// How long nodes may take to hear of a schema then.
+/// The timeout for all nodes to learn of the schema after quiescence.
 const SCHEMA_MICROS: u64 = 30_000_000;
 
-/// The identities of clients that look at documents then, out of the way of others.
+/// The first client id for the final checks.
 const CLIENT_AT_REST: u64 = 1 << 45;
 
-/// The identities of clients that write while the first index is made, and how many there are each time.
+/// The first client id, and the number, of the writers that run while the first index is built.
 const CLIENT_MEANWHILE: u64 = 1 << 46;
 const WRITERS_MEANWHILE: u64 = 12;
 
-/// How often pages are turned until each document is found once.
+/// Attempts at the final pagination check.
 const TRIES: u32 = 3;
 
-/// What a node says of a document that does not match.
+/// Part of the error message for a schema violation.
 const MISFIT: &str = "does not match the schema";
 
-/// Documents on the small pages of a query.
+/// The size of a small query page.
 const PAGE: usize = 3;
 
-/// What a client saw, and what its coordinator told of it.
+/// An operation's outcome and the coordinator's consistency report.
 type Done = (Outcome, Option<ConsistencyReport>);
 
 fn fields(number: u64, length: usize) -> Value {
@@ -94,18 +93,18 @@ pub(super) fn document(key: u32, number: u64, length: usize) -> Bytes {
     Bytes::from(document.to_string())
 }
 
-/// The name of the value in a document, if all of it belongs together.
+/// The name of the value in a document, if its fields are consistent with each other.
 pub(super) fn name_in(document: &[u8]) -> Option<String> {
     let document: Value = serde_json::from_slice(document).ok()?;
     let (old, new) = (&document["value"], &document["inner"]["value"]);
-    // Both at once would be a document that two writers have made.
+    // Having both fields would mean that two writes were mixed.
     let value = if new.is_null() { old } else { old.is_null().then_some(new)? };
     let name = value_text(value.as_str()?.as_bytes());
     let number: u64 = name.strip_prefix('v')?.parse().ok()?;
     (document["group"] == number % GROUPS && document["items"] == json!(patches::items(number))).then_some(name)
 }
 
-/// Does one operation; returns also what it compared with.
+/// Performs one operation. For a compare-and-set, also returns the expected value.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
@@ -118,7 +117,7 @@ pub(super) async fn perform<W: ClusterWorld>(
             let found = find(client, order.key, read, timeout, session).await;
             match found {
                 Some(outcome) => ((outcome, None), None),
-                // Not built yet, or more than a page.
+                // The query was inconclusive, for example because the index is not built yet. Fall back to a get.
                 None => (sessions::perform(client, order, read, timeout, true).await, None),
             }
         }
@@ -139,7 +138,7 @@ pub(super) async fn perform<W: ClusterWorld>(
     }
 }
 
-/// Changes a document in one of several ways. Reports are those of the last of several requests, which had less time: nobody gets them.
+/// Changes a document in one of several ways. Returns no report: it would cover only the last request, which had a shorter timeout.
 async fn patch<W: ClusterWorld>(
     client: &mut Client<W>,
     key: u32,
@@ -153,28 +152,28 @@ async fn patch<W: ClusterWorld>(
             let in_vain = Patch::Operations(Bytes::from(patches::in_vain(number)));
             match client.patch(key.clone(), &in_vain, None, level, timeout / 2).await.result {
                 Ok(Patched::Refused(_)) => {}
-                // What it has written is no value, so that whoever reads it sees that.
+                // The patch should have been rejected. It wrote an invalid value, which any later read exposes.
                 Ok(_) => return Outcome::acknowledged(),
                 Err(failure) => return outcome(failure),
             }
             (Patch::Operations(Bytes::from(patches::operations(&changes, number))), timeout / 2)
         }
         10 => {
-            // Before nodes have heard of the schema they take it.
+            // Nodes accept this until they learn of the schema.
             changes[patches::NOTE] = "matches no schema".into();
             let put = client.put(key, Bytes::from(changes.to_string()), level, timeout).await;
             return put.result.map_or_else(outcome, |_| Outcome::acknowledged());
         }
         18 | 26 => (Patch::Operations(Bytes::from(patches::operations(&changes, number))), timeout),
         _ => {
-            // Whatever took its place before may have one.
+            // The previous version may have a `note`.
             changes[patches::NOTE] = Value::Null;
             (Patch::Merge(Bytes::from(changes.to_string())), timeout)
         }
     };
     match client.patch(key, &patch, None, level, timeout).await.result {
         Ok(Patched::Made { .. }) => Outcome::acknowledged(),
-        // A value of the largest size leaves no room for the rest of its document.
+        // A maximum-size value can make the document too large.
         Ok(Patched::Refused(error)) if error != nothing_to_change() && !matches!(error, DocumentError::TooLarge(_)) => {
             Outcome::Fail { reason: format!("{}the patch can be made: {error}", registers::WRONGLY) }
         }
@@ -183,12 +182,12 @@ async fn patch<W: ClusterWorld>(
     }
 }
 
-/// Why a list of operations may be refused here: nobody has written the document, or it is deleted.
+/// The expected error for a JSON Patch on a missing or deleted document.
 fn nothing_to_change() -> DocumentError {
     Patch::Operations(Bytes::from_static(b"[]")).apply(None).expect_err("only a merge patch makes a document")
 }
 
-/// Reads a document by way of an index; `None` when that cannot be had now.
+/// Reads a document through an index; `None` if the query is inconclusive.
 pub(crate) async fn find<W: ClusterWorld>(
     client: &mut Client<W>,
     key: u32,
@@ -227,14 +226,14 @@ pub(crate) async fn find<W: ClusterWorld>(
         match (document, found.next) {
             (Some((_, document)), _) => return Some(Outcome::Ok { value: Some(value_text(document)) }),
             (None, None) if from.is_empty() => return Some(Outcome::Ok { value: None }),
-            // It may have moved from a page that was still to come to one that was read.
+            // The document may have moved from an unread page to one already read.
             (None, None) => return None,
             (None, Some(next)) => from = next,
         }
     }
 }
 
-/// Where a document stands among others: it is found at the first of its items.
+/// A document's sort key in an index. In `by-item`, that is its smallest item.
 fn place_of(document: &[u8], on: &str) -> u64 {
     let document: Value = serde_json::from_slice(document).unwrap_or_default();
     let place = match on {
@@ -244,12 +243,12 @@ fn place_of(document: &[u8], on: &str) -> u64 {
     place.unwrap_or(u64::MAX)
 }
 
-/// Whether the first index is made while clients write.
+/// Whether the run starts without indexes.
 fn begins_without(laboratory: &Laboratory) -> bool {
     laboratory.rng("first index").chance(1, 2)
 }
 
-/// Makes the index by keys before anybody asks for it, in every second run.
+/// In half of the runs, creates the `by-key` index before the workload starts.
 pub(super) async fn prepare(laboratory: &Laboratory, cluster: &Cluster, deadline: u64) {
     if begins_without(laboratory) {
         return;
@@ -259,13 +258,13 @@ pub(super) async fn prepare(laboratory: &Laboratory, cluster: &Cluster, deadline
     }
 }
 
-/// Makes the index by keys.
+/// The command that creates the `by-key` index.
 pub(crate) fn index_by_key() -> Command {
     create(BY_KEY, "of", false)
 }
 
-/// What happens to the keyspace while clients are busy, with the microsecond of the workload: indexes by groups and items are made, and the
-/// first of them `again` and again; values move, and may go `back`.
+/// The schema changes during the workload, with their times: create `by-group` and `by-item`, recreate `by-group` repeatedly if `again`,
+/// start a migration, and roll it back if `back`.
 pub(crate) fn changes(duration: u64, again: bool, back: bool) -> Vec<(u64, Command)> {
     let mut steps = vec![(duration / 4, create(BY_GROUP, "group", true)), (duration / 4 + 1, index_by_item())];
     if again {
@@ -283,7 +282,7 @@ pub(crate) fn changes(duration: u64, again: bool, back: bool) -> Vec<(u64, Comma
     steps
 }
 
-/// The same where there is no index before, and none again and again for a while.
+/// Replaces the index steps with cycles that create and then drop all indexes.
 fn from_none(duration: u64, steps: Vec<(u64, Command)>) -> Vec<(u64, Command)> {
     let is_other = |step: &Command| !matches!(step, Command::CreateIndex { .. } | Command::DropIndex { .. });
     let mut all: Vec<(u64, Command)> = steps.into_iter().filter(|(_, step)| is_other(step)).collect();
@@ -297,7 +296,7 @@ fn from_none(duration: u64, steps: Vec<(u64, Command)>) -> Vec<(u64, Command)> {
     all
 }
 
-/// Changes indexes, schema, values and lists in the sealed world. Returns what was wrong with lists and with indexes that were dropped.
+/// Runs the index, schema and migration changes and the list workload. Returns violations in the lists and the indexes.
 pub(super) async fn change_all(
     laboratory: Laboratory,
     cluster: Cluster,
@@ -338,7 +337,7 @@ async fn change_indexes(
             laboratory.sleep_micros(LOOK_MICROS).await;
         }
         if matches!(&step, Command::CreateIndex { name, .. } if name == BY_ITEM) {
-            // The next write of a document brings what its entries lack: soon nothing is to be seen of that.
+            // Compare now, because the next write of a document would add its missing index entries.
             laboratory.sleep_micros(BUILT_MICROS).await;
             compare_all(cluster, &mut wrong).await;
         }
@@ -346,15 +345,14 @@ async fn change_indexes(
     wrong
 }
 
-/// Has some documents written over and over while the first index is made: a write that began when there was none may end when all others
-/// have their entries.
+/// Rewrites some documents while the first index is built. A write that started before the index existed may finish after the backfill.
 fn write_meanwhile(laboratory: &Laboratory, cluster: &Cluster, at: u64) {
     for (writer, node) in (0..WRITERS_MEANWHILE).zip(cluster.nodes().collect::<Vec<_>>().into_iter().cycle()) {
         let (laboratory, id) = (laboratory.clone(), ClientId(CLIENT_MEANWHILE + at * WRITERS_MEANWHILE + writer));
         drop(laboratory.clone().spawn(async move {
             let mut client =
                 Client::new(laboratory.client(id, Some(node)), node).in_keyspace(KEYSPACE).without_session();
-            // In front of all that queries by group ask for, and of what is scanned.
+            // Outside the ranges that the group queries and the scans cover.
             let name = format!("early-{writer}");
             let document = Bytes::from(json!({ "of": name, "group": -1 }).to_string());
             for _ in 0..4 {
@@ -366,7 +364,7 @@ fn write_meanwhile(laboratory: &Laboratory, cluster: &Cluster, at: u64) {
     }
 }
 
-/// Notes what the nodes' indexes lack now.
+/// Records the current index inconsistencies of all nodes.
 async fn compare_all(cluster: &Cluster, wrong: &mut BTreeMap<String, String>) {
     for node in cluster.nodes() {
         if let Some(Ok(Some((_, faults)))) = compare(cluster, node, Duration::from_millis(100)).await {
@@ -375,7 +373,7 @@ async fn compare_all(cluster: &Cluster, wrong: &mut BTreeMap<String, String>) {
     }
 }
 
-/// What is wrong with a node's indexes, if it serves; nothing is known while one of them is being built.
+/// A serving node's index inconsistencies. There is no result while an index is being built.
 async fn compare(
     cluster: &Cluster,
     node: NodeId,
@@ -404,17 +402,17 @@ fn set_schema() -> Command {
     Command::SetSchema { keyspace: KEYSPACE.to_string(), schema: Some(schema) }
 }
 
-/// Has the group make a change; returns whether it is made.
+/// Submits a metadata change and returns whether it is applied.
 async fn ask(cluster: &Cluster, command: Command) -> bool {
     match cluster.operate(Request::Change(command), Duration::from_secs(1)).await {
         Some(Ok(_)) => true,
-        // An answer before that was lost.
+        // An earlier attempt succeeded, but its response was lost.
         Some(Err(failure)) => failure.reason.contains("there is an index") || failure.reason.contains("has no index"),
         None => false,
     }
 }
 
-/// What is wrong with the indexes of the nodes, once they are built, and with what they know of the schema.
+/// Waits for index builds, then checks every node's indexes and schema enforcement. Returns the violations.
 pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster) -> Vec<String> {
     let (deadline, mut wrong) = (laboratory.now_micros() + BUILD_MICROS, Vec::new());
     for node in cluster.nodes() {
@@ -429,7 +427,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
                     wrong.push(format!("the indexes of {node}: they are not built"));
                     break;
                 }
-                // What cannot be read is for others to judge.
+                // Other checks cover unreadable nodes.
                 Some(Err(_)) | None => break,
             }
         }
@@ -444,7 +442,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
         let mut found_wrong = misfound(&mut client).await;
         for _ in 1..TRIES {
             if found_wrong.is_some() {
-                // A write whose client gave up long ago may have come between two pages.
+                // A write that timed out long ago may have landed between two pages.
                 found_wrong = misfound(&mut client).await;
             }
         }
@@ -456,7 +454,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
     wrong
 }
 
-/// Documents that are on no page of a scan or query, or on several, when nobody writes; nothing where one of them is refused.
+/// Checks that paged queries and a paged scan return the same documents on an idle cluster. `None` if they do, or if a request fails.
 async fn misfound(client: &mut Client<ClientWorld>) -> Option<String> {
     let (level, timeout) = (Level::Quorum, Duration::from_secs(2));
     let (mut all, mut next) = (Vec::new(), Some(Bytes::from_static(b"k")));
@@ -481,7 +479,7 @@ async fn misfound(client: &mut Client<ClientWorld>) -> Option<String> {
     None
 }
 
-/// Whether a node goes on taking documents that do not match the schema.
+/// Whether a node still accepts schema violations at the deadline.
 async fn takes_misfits(client: &mut Client<ClientWorld>, laboratory: &Laboratory, deadline: u64) -> bool {
     let misfit = Bytes::from(json!({ patches::NOTE: 1 }).to_string());
     loop {
@@ -490,14 +488,14 @@ async fn takes_misfits(client: &mut Client<ClientWorld>, laboratory: &Laboratory
         let is_late = laboratory.now_micros() >= deadline;
         match put.result {
             Err(failure) if failure.reason.contains(MISFIT) => return false,
-            // Whether it answers at all is for others to judge.
+            // Other checks cover nodes that do not respond.
             result if is_late => return result.is_ok(),
             _ => laboratory.sleep_micros(LOOK_MICROS).await,
         }
     }
 }
 
-/// Nodes that have a document of the other shape when all were to be rewritten. In some runs that is turned round once it was done.
+/// Nodes that hold a document in the wrong schema version after the backfill. Some runs first roll the finished migration back.
 pub(super) async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: u32) -> BTreeMap<String, String> {
     let turns_round = laboratory.rng("undone late").chance(1, 4);
     let mut state = rewritten(laboratory, cluster, turns_round, |_| true).await;
@@ -517,7 +515,7 @@ pub(super) async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: 
                 "inner"
             }
         }
-        // The workload ended before the step was taken.
+        // The workload ended before the migration began.
         Ok(None) => return BTreeMap::new(),
         Err(told) => return [("the cluster".to_string(), told)].into(),
     };
@@ -532,7 +530,7 @@ pub(super) async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: 
                 of_key.push((replica.to_string(), format!("{key} has no `{wanted}`")));
             }
         }
-        // A single replica may have missed the last rewriting, and gets it when they are compared.
+        // A minority may have missed the last rewrite; anti-entropy repair delivers it later.
         if of_key.len() >= majority {
             wrong.extend(of_key);
         }
@@ -540,14 +538,14 @@ pub(super) async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: 
     wrong
 }
 
-/// Waits until all documents are rewritten, as nodes of which `counts` says so tell; `None` where there is no open step.
+/// Waits for the backfill to finish, using only node states that satisfy `counts`; `None` if no migration is open.
 async fn rewritten(
     laboratory: &Laboratory,
     cluster: &Cluster,
     until_done: bool,
     counts: impl Fn(&MigrationState) -> bool,
 ) -> Result<Option<MigrationState>, String> {
-    // Nobody writes any more: what two more looks at all documents have left is left for ever.
+    // There are no more writes, so a document that two further passes miss will never be rewritten.
     let (deadline, mut enough) = (laboratory.now_micros() + RESHAPE_MICROS, None);
     loop {
         let mut states = Vec::new();

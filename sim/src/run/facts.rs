@@ -1,5 +1,5 @@
-//! From a run to what its report shows: counting and sorting, no judgement. Everything here is in the report's own words, so
-//! that the reports crate needs to know nothing of the laboratory.
+//! Converts a run into report data by counting and sorting; it makes no checks. It uses the report's own types, so the reports crate
+//! does not depend on the test harness.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::scenario::Plan;
 use crate::world::Sealed;
 
-/// What stands before the name of a site of `engine::world::buggify` in the counters.
+/// The counter name prefix for sites of `engine::world::buggify`.
 const BUGGIFY: &str = "buggify: ";
 
 /// Buckets of the throughput chart.

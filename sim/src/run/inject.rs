@@ -1,13 +1,13 @@
-//! Faults, injected and healed: one task each, from its time, or from what it waits for, to its end.
+//! Fault injection. Each fault is a task that waits for its time or trigger, injects the fault and heals it.
 //!
 //! ```text
-//!   at: 5s               wait ─────────────▶ do ── until its end ──▶ undo ─▶ what did it meet?
-//!   when: a sync ...     watch ─▶ fired ───▶ do, at the very moment
-//!                              ╰▶ never, until the workload ends: nothing to tell, and the run is vacuous
+//!   at: 5s               wait ─────────────▶ inject ── until its end ──▶ heal ─▶ hit count
+//!   when: a sync ...     watch ─▶ fired ───▶ inject at the same instant
+//!                              ╰▶ never fires before the workload ends: the run is vacuous
 //! ```
 //!
-//! A fault that is still in force when the workload ends is healed then. Each says how many messages or operations it met:
-//! a fault that met nothing proves nothing. What draws, draws from a stream of the fault's own.
+//! A fault still active when the workload ends is healed then. Each reports how many messages or operations it affected, because a fault
+//! with no hits proves nothing. Each fault has its own random stream.
 
 mod disks;
 mod machines;
@@ -27,14 +27,14 @@ use super::setup::peer;
 use crate::scenario::{Damage, Event, Happening, Injection, Plan, ScheduledFault, Trigger, damage, note};
 use crate::world::{DiskCopy, Laboratory, Mark, SimulatedTask, Watch, Watched};
 
-/// Every fault of a run, under way.
+/// The running fault tasks of a run.
 pub(super) struct Injections {
     tasks: Vec<SimulatedTask<()>>,
     done: Arc<Mutex<Vec<Injected>>>,
 }
 
 impl Injections {
-    /// Waits until every fault has been healed, and tells what each met.
+    /// Waits until every fault has healed and returns their records.
     pub(super) async fn finish(self) -> Vec<Injected> {
         for task in self.tasks {
             task.join().await.expect("nobody cancels a fault");
@@ -45,7 +45,7 @@ impl Injections {
     }
 }
 
-/// Sets a task on each scheduled fault.
+/// Spawns a task for each scheduled fault.
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
@@ -88,7 +88,7 @@ pub(super) fn begin(
     Injections { tasks: tasks.collect(), done }
 }
 
-/// Whose copies a fault has damaged, and how.
+/// The nodes whose data a fault damages, and how.
 pub(super) fn damaged(plan: &Plan, fault: &ScheduledFault) -> BTreeMap<NodeId, Damage> {
     let mut nodes = BTreeMap::new();
     let Some(damage) = damage(plan, &plan.faults[fault.fault].action) else { return nodes };
@@ -102,7 +102,7 @@ struct Injector {
     links: LinkChanges,
     zero: u64,
     rng: Rng,
-    /// The copy of a disk that this fault puts back, and how often its node had started when it was taken.
+    /// The disk snapshot that this fault restores, and the node's incarnation when it was taken.
     copy: Option<(DiskCopy, u64)>,
 }
 
@@ -112,7 +112,7 @@ impl Injector {
         self.laboratory.sleep_until_micros(self.zero + micros).await;
     }
 
-    /// How much of the workload has passed.
+    /// Microseconds since the workload started.
     fn now(&self) -> u64 {
         self.laboratory.now_micros() - self.zero
     }
@@ -121,7 +121,7 @@ impl Injector {
         micros.saturating_sub(self.now())
     }
 
-    /// Takes the copy that a fault will put back, when its time has come.
+    /// If the fault restores a snapshot, waits for the snapshot time and takes it.
     async fn take_copy(&mut self, injection: &Injection) {
         if let Injection::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection {
             self.wait_until(*taken).await;
@@ -130,7 +130,7 @@ impl Injector {
         }
     }
 
-    /// Waits for the moment at which a fault begins, and returns it; `None` when what it waits for does not come.
+    /// Waits for a fault's start and returns the time; `None` if its trigger never fires.
     async fn begins(&self, fault: &ScheduledFault, duration: u64) -> Option<u64> {
         let Some(trigger) = fault.when else {
             self.wait_until(fault.at_micros).await;
@@ -147,7 +147,7 @@ impl Injector {
         }
     }
 
-    /// Does one fault, waits until its end, undoes it, and tells what it met.
+    /// Injects a fault, heals it at `end`, and returns its hit count.
     async fn inject(&self, injection: &Injection, end: u64) -> u64 {
         self.cluster.ledger.before_fault(&self.cluster, injection);
         if let Some(met) = self.inject_network(injection, end).await {
@@ -165,7 +165,7 @@ impl Injector {
     }
 }
 
-/// A trigger as the world watches for it.
+/// Converts a scenario trigger to a simulator watch.
 fn watch(trigger: &Trigger) -> Watch {
     let mark = |event| match event {
         Event::Heal => Mark::Heal,

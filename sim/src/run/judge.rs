@@ -1,18 +1,18 @@
-//! The verdict: each expectation of the scenario against what the checks find, and what every run demands.
+//! Computes the verdict from the scenario's expectations and the checks that apply to every run.
 //!
 //! ```text
-//!   expectations of the file        held │ not held │ nothing examined: vacuous │ not within bounds: undecided
-//!   no phantom values               a value that nobody wrote is never right
-//!   durability                      no acknowledged write is lost without an excuse (`ledger`)
-//!   files are sound                 what `stormglass verify` reads of every node at rest whose data no fault has damaged
-//!   refused only if need be         an operation goes on while enough replicas can answer, and there is time
-//!   the cluster comes to rest       after healing every node serves, every key is readable at `all`, its replicas are equal;
-//!                                   a node whose data a fault has damaged may refuse, with an error
-//!   answers to operators            what nodes said of themselves was right (`questions`); where somebody has asked
-//!   backup                          a new cluster out of it has what the cluster had (`backups`); where one was made
-//!   the fault budget is kept        what the damage leaves to be promised: see `budget`
-//!   metadata agrees                 one leader a term, one state after each entry; where there is a metadata group
-//!   enough happened                 every declared fault met traffic, every kind of operation had its ok results
+//!   scenario expectations           passed │ failed │ vacuous: nothing examined │ undecided: search limit reached
+//!   no phantom values               no read returns a value that was never written
+//!   durability                      no acknowledged write is lost without a known cause (`ledger`)
+//!   files are sound                 `stormglass verify` passes on every node whose data no fault damaged
+//!   refused only if need be         no operation fails while enough replicas can still answer in time
+//!   comes to rest                   after healing, every node serves, every key is readable at `all`, and replicas converge;
+//!                                   a node with damaged data may return errors
+//!   answers to operators            monitoring output was correct (`questions`), if it was queried
+//!   backup                          a restored cluster has the expected data (`backups`), if a backup was taken
+//!   fault budget                    the guarantees that remain after the damage hold (`budget`)
+//!   metadata agrees                 one leader per term and one state per log index, if there is a metadata group
+//!   enough happened                 every declared fault had hits, and every operation kind had enough successes
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +35,7 @@ use crate::check::{
 use crate::history::{History, Operation, OperationKind};
 use crate::scenario::{Comparison, Expectation, Plan, ReadBy, Selection, Target, share_text, time_text};
 
-/// The judgement on a run.
+/// The results of checking a run.
 pub(super) struct Judged {
     pub(super) verdict: Verdict,
     pub(super) expectations: Vec<ExpectationFact>,
@@ -52,9 +52,9 @@ struct Found {
     soundness: Findings,
     refused: Findings,
     sessions: sessions::SessionFindings,
-    /// Nothing, unless clients remember what they have seen.
+    /// Empty unless clients use session tokens.
     replaced: Findings,
-    /// Nothing, unless the scenario asks.
+    /// Empty unless the scenario has a causality expectation.
     causality: causality::CausalFindings,
     linearizable: linearizable::Linearizability,
     convergence: Findings,
@@ -81,7 +81,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     Judged { verdict, expectations, anomalies: found.anomalies(), failure }
 }
 
-/// What follows from whether each expectation held.
+/// The overall verdict: the worst of the individual results.
 pub(super) fn verdict(held: impl Iterator<Item = Held> + Clone) -> Verdict {
     let worst = |wanted| held.clone().any(|held| held == wanted);
     match () {
@@ -106,13 +106,13 @@ fn examine(plan: &Plan, observed: &Observed) -> Found {
     let last = if are_sets { FinalValues::new() } else { last };
     let reads = stale_reads::check(&index);
     let mut lost_writes = lost_writes::check(&index, &last, observed.settled_micros);
-    // A final value out of thin air is no lost write: a demand for lost writes must not be met by it.
+    // A phantom final value is not a lost write, and must not satisfy an expectation of lost writes.
     let is_phantom = |anomaly: &Anomaly| anomaly.kind == AnomalyKind::PhantomFinalValue;
     let phantom_finals: Vec<Anomaly> = lost_writes.anomalies.iter().filter(|one| is_phantom(one)).cloned().collect();
     lost_writes.anomalies.retain(|anomaly| !is_phantom(anomaly));
     let mut phantom = reads.phantom;
     phantom.anomalies.extend(phantom_finals);
-    // What a fault has damaged is not sound, and need not be.
+    // Disks damaged by a fault are exempt from verification.
     let damaged = budget::damaged(observed);
     let whole: Vec<NodeAtRest> =
         observed.disks.iter().filter(|disk| !damaged.contains_key(&disk.node)).cloned().collect();
@@ -146,13 +146,13 @@ fn examine(plan: &Plan, observed: &Observed) -> Found {
     }
 }
 
-/// Whether clients send along which versions they have seen. Pages of a scan have none.
+/// Whether clients send session tokens with the versions they have seen. Scan pages carry none.
 fn remember_versions(plan: &Plan) -> bool {
     let are_versions = matches!(plan.workload.target, Target::Rows | Target::Keyspace | Target::Defaults);
     plan.workload.remembers && plan.workload.read_by == ReadBy::Get && are_versions
 }
 
-/// What each key holds in the end, where a final read said so.
+/// The final value of each key that could be read.
 pub(super) fn final_values(observed: &Observed) -> BTreeMap<String, Option<String>> {
     let value = |(key, at_rest): (&String, &convergence::KeyAtRest)| {
         at_rest.reads.values().find_map(|read| match read {
@@ -220,7 +220,7 @@ fn hold(expectation: &Expectation, plan: &Plan, observed: &Observed, found: &Fou
     }
 }
 
-/// The members of the metadata group: one leader a term, one state after each entry.
+/// The metadata Raft group's invariants: one leader per term, one state per log index.
 fn agree(observed: &Observed) -> ExpectationFact {
     let agreement = &observed.agreement;
     let agrees = agreement.broken.is_empty();
@@ -267,7 +267,7 @@ fn linearizability(demanded: bool, checked: &linearizable::Linearizability) -> E
     let findings = &checked.findings;
     let violated = !findings.anomalies.is_empty();
     let (observed, held) = match (violated, checked.undecided.first()) {
-        // A violation is certain, whatever else was not decided.
+        // A violation is conclusive even if other keys are undecided.
         (false, Some(undecided)) => (format!("undecided for {}", undecided.key), Held::Undecided),
         _ => ((!violated).to_string(), held(findings.examined, demanded != violated)),
     };
@@ -309,7 +309,7 @@ fn latency(of: &Selection, percentile_ppm: u32, is: Comparison, plan: &Plan, obs
         .collect();
     took.sort_unstable();
     let count = took.len() as u64;
-    // The smallest time that at least this share of the operations did not exceed.
+    // Nearest-rank percentile.
     let rank = (u128::from(count) * u128::from(percentile_ppm)).div_ceil(1_000_000).max(1) as usize;
     let at = took.get(rank - 1).copied().unwrap_or(0);
     let name = match percentile_ppm {
@@ -355,7 +355,7 @@ fn counted(observed: &Observed, name: &str) -> u64 {
     observed.node_counters.iter().find(|(known, _)| *known == name).map_or(0, |(_, count)| *count)
 }
 
-/// Where no replica has missed a write this shows nothing.
+/// Vacuous if no replica missed a write.
 fn missing_rows(is: Comparison, observed: &Observed) -> ExpectationFact {
     let (missing, missed) = (counted(observed, "repair_rows_healed"), counted(observed, "hints_kept"));
     ExpectationFact {
@@ -369,7 +369,7 @@ fn missing_rows(is: Comparison, observed: &Observed) -> ExpectationFact {
 }
 
 fn unhealed(is: Comparison, observed: &Observed) -> ExpectationFact {
-    // What was kept for a node comes first where it can.
+    // Hint replay may heal a row before repair does, so both count.
     let healed = counted(observed, "repair_rows_healed") + counted(observed, "hints_given");
     let differ = observed.unhealed;
     ExpectationFact {
@@ -384,7 +384,7 @@ fn unhealed(is: Comparison, observed: &Observed) -> ExpectationFact {
 
 fn no_phantoms(found: &Found) -> ExpectationFact {
     let number = found.phantom.anomalies.len();
-    // Nothing read is judged by `enough`, so an empty history needs no second complaint here.
+    // `enough` already reports a run without reads.
     let held = if number == 0 { Held::Yes } else { Held::No };
     fact("phantom_reads", "0".to_string(), number.to_string(), found.phantom.examined, held, &found.phantom)
 }

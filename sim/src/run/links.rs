@@ -1,10 +1,10 @@
-//! Changes of links, several at a time: each holds while it is in force, and when it ends the others go on.
+//! Overlapping changes to link settings. Ending one change leaves the others in effect.
 //!
 //! ```text
 //!   plan's links        ─────────────────────────────────────────────
 //!   loss 30%                 ├───────────┤
 //!   n1 -> n2 slow                  ├───────────────┤
-//!   in force            plan │ loss │ both │ slow  │ plan            always: the plan, then each change in order
+//!   effective           plan │ loss │ both │ slow  │ plan            always: the plan, then each change in order
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +16,7 @@ use super::setup::plan_links;
 use crate::scenario::Plan;
 use crate::world::{Laboratory, Latency, LinkSettings};
 
-/// What a change makes different; `None` leaves it as it is.
+/// Link setting overrides; `None` keeps the current value.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Change {
     pub(super) latency: Option<Latency>,
@@ -24,16 +24,16 @@ pub(super) struct Change {
     pub(super) duplicate_ppm: Option<u32>,
 }
 
-/// Where a change holds.
+/// The links that a change applies to.
 #[derive(Debug, Clone)]
 pub(super) enum Scope {
     /// Everywhere.
     Network,
-    /// From each of the ones to each of the others.
+    /// From each peer in the first list to each in the second.
     Links(Vec<Peer>, Vec<Peer>),
 }
 
-/// Every change in force. Clones are the same.
+/// The active changes. Clones share state.
 #[derive(Debug, Clone)]
 pub(super) struct LinkChanges {
     state: Arc<Mutex<State>>,
@@ -56,7 +56,7 @@ impl LinkChanges {
         Self { state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Puts a change in force; returns its number.
+    /// Applies a change and returns its id.
     pub(super) fn begin(&self, laboratory: &Laboratory, scope: Scope, change: Change) -> u64 {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let number = state.next;
@@ -79,7 +79,7 @@ impl LinkChanges {
 }
 
 impl State {
-    /// Gives every link what the plan and the changes in force make of it.
+    /// Recomputes every link's settings from the plan and the active changes.
     fn apply(&self, laboratory: &Laboratory) {
         let network = laboratory.network();
         network.set_default_link(self.settings(None));

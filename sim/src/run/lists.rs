@@ -1,12 +1,12 @@
-//! Documents that each hold a list, to which several clients append: a change that must not be made twice.
+//! A non-idempotent workload: several clients append to lists in documents, and no append may be applied twice.
 //!
 //! ```text
-//!   client 1   read: {"entries":[7,12]} ─▶ patch: add 15 to the end ─▶ made: in each later list, once
-//!   client 2                    ╰─▶ patch: add 16 to the end          ─▶ unknown: in it once or never │ refused: never
+//!   client 1   read: {"entries":[7,12]} ─▶ patch: append 15 ─▶ acknowledged: exactly once in every later read
+//!   client 2                    ╰─▶ patch: append 16        ─▶ unknown: at most once │ rejected: never
 //! ```
 //!
-//! Other patches here have the same outcome however often they are made. An entry has a number of its own, so that each read tells of each
-//! client before it whether its change is there, and how often.
+//! The other patches in the document workload are idempotent. Each entry is a unique number, so every read shows how often each earlier
+//! append was applied.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,20 +24,19 @@ use super::documents::KEYSPACE;
 use super::nodes::Cluster;
 use crate::world::{ClientWorld, Laboratory};
 
-/// The identities of the clients, out of the way of all others.
 const FIRST_CLIENT: u64 = 1 << 47;
 const CLIENTS: u64 = 3;
 
-/// After so many entries the next list begins: each is read again and again.
+/// Entries per list. Lists are kept short because each append rereads its list.
 const ENTRIES_MOST: u64 = 40;
 
-/// Clients wait from this long to sixteen times as long: many outcomes are unknown to those that are in a hurry.
+/// Timeouts range from this to sixteen times this. The short ones produce many unknown outcomes.
 const TIMEOUT_MICROS_LEAST: u64 = 20_000;
 
-/// The time between two changes of a client, at most.
+/// The maximum pause between a client's appends.
 const PAUSE_MICROS_MOST: u64 = 300_000;
 
-/// What became of an entry.
+/// The known outcome of an append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Entry {
     UnderWay,
@@ -53,7 +52,7 @@ struct Ledger {
 
 type Shared = Arc<Mutex<Ledger>>;
 
-/// Appends until `end`; returns what was wrong with lists.
+/// Appends until `end` and returns the violations found.
 pub(super) async fn append(laboratory: &Laboratory, cluster: &Cluster, end: u64) -> Vec<String> {
     let ledger = Shared::default();
     let nodes: Vec<NodeId> = cluster.nodes().collect();
@@ -90,16 +89,16 @@ async fn serve(laboratory: &Laboratory, (number, nodes): (u64, Vec<NodeId>), mut
     laboratory.end_client(id);
 }
 
-/// Reads a list, judges it, and appends an entry.
+/// Reads a list, checks it, and appends an entry.
 async fn add(client: &mut Client<ClientWorld>, (list, entry): (u64, u64), timeout: Duration, ledger: &Shared) -> Entry {
-    // In front of all that queries by group ask for, and of what is scanned.
+    // Outside the range that the scans cover.
     let key = Bytes::from(format!("a list {list}"));
     let before = lock(ledger).entries.clone();
     let Ok(read) = client.get(key.clone(), Level::Quorum, timeout).await.result else { return Entry::Refused };
     if let Some(document) = &read.value {
         let mut ledger = lock(ledger);
         let wrong = judge(document, list, &before, &ledger.entries);
-        // Later reads show the same.
+        // Report only the first violation; later reads would repeat it.
         if ledger.wrong.is_empty() {
             ledger.wrong.extend(wrong);
         }
@@ -124,7 +123,7 @@ impl Ledger {
     }
 }
 
-/// What is wrong with a list, by what was known of its entries before it was asked for, and what is known when it is there.
+/// Checks a list against the append outcomes known `before` the read was sent and those known `now`.
 fn judge(document: &[u8], list: u64, before: &BTreeMap<u64, Entry>, now: &BTreeMap<u64, Entry>) -> Option<String> {
     let document: Value = serde_json::from_slice(document).unwrap_or_default();
     let mut times: BTreeMap<u64, usize> = BTreeMap::new();

@@ -1,7 +1,7 @@
-//! One machine of the cluster, and what the laboratory sees of the process on it.
+//! One machine of the cluster, and the test harness's view of the process on it.
 //!
 //! ```text
-//!   spare ── starts with an empty disk, is added ──▶ member ── crashes, is closed, starts again ── is removed ──▶ gone for good
+//!   spare ── starts with an empty disk, is added ──▶ member ── crashes, shuts down, restarts ── is removed ──▶ decommissioned
 //! ```
 
 use std::collections::BTreeMap;
@@ -19,12 +19,12 @@ use crate::world::{NodeWorld, SimulatedNode};
 /// The port that nodes listen on at first.
 const PORT: u16 = 7_101;
 
-/// Where a node listens that has moved so often.
+/// A node's address after `moves` address changes.
 pub(super) fn address(node: NodeId, moves: u16) -> String {
     format!("{node}:{}", PORT + moves)
 }
 
-/// What the laboratory sees of a node's present process.
+/// The test harness's view of a node's current process.
 #[derive(Default)]
 pub(super) struct Slot {
     serving: Option<Arc<Node<NodeWorld>>>,
@@ -32,33 +32,33 @@ pub(super) struct Slot {
     pub(super) failure: Option<String>,
     /// Counters of processes that have ended.
     pub(super) counters: BTreeMap<&'static str, u64>,
-    /// What the recoveries of all its processes met.
+    /// Recovery counts over all its processes.
     pub(super) recoveries: Recoveries,
-    /// What became of writes in processes that have ended.
+    /// Write counts of processes that have ended.
     pub(super) writes: EngineWrites,
-    /// Whether the cluster is without it: not yet added, or removed.
+    /// Whether the node is not a member: not yet added, or removed.
     pub(super) is_outside: bool,
     /// How often it was started at another address.
     pub(super) moves: u16,
 }
 
-/// Writes that engines took.
+/// Write counts of storage engines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) struct EngineWrites {
-    /// All of them.
+    /// Write batches committed.
     pub(super) committed: u64,
-    /// Those that had to wait because flushes or compactions were behind.
+    /// Writes stalled because flushes or compactions were behind.
     pub(super) held_back: u64,
 }
 
-/// How a node gets to know its cluster.
+/// How a node discovers its cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Beginning {
-    /// Its members never change.
+    /// Static membership.
     Fixed,
-    /// Those that its file names found one, in these zones, and a metadata group says from then on who holds what.
+    /// The configured nodes bootstrap a cluster in these zones, and its metadata Raft group then manages placement.
     Founds(BTreeMap<NodeId, String>),
-    /// It is added to one.
+    /// The node is added to an existing cluster.
     Joins,
 }
 
@@ -119,7 +119,7 @@ impl Machine {
         self.lock().serving.clone()
     }
 
-    /// Lets go of a process that is about to be ended, wherever it is in its life.
+    /// Releases a process that is about to crash, counting an interrupted recovery if it was still starting.
     pub(super) fn strike(&self) {
         let recovers = |slot: &Slot| slot.serving.is_none() && slot.failure.is_none();
         let interrupted = self.machine.is_running() && recovers(&self.lock());
@@ -127,7 +127,7 @@ impl Machine {
         self.forget();
     }
 
-    /// Lets go of a process that ends, keeping its counters.
+    /// Releases the node handle and accumulates its counters.
     pub(super) fn forget(&self) {
         let mut slot = self.lock();
         if let Some(node) = slot.serving.take() {
@@ -140,7 +140,7 @@ impl Machine {
         }
     }
 
-    /// Why a member has not finished its start, unless it refuses to.
+    /// Why a member is still starting; `None` if it serves or its start failed.
     pub(super) fn starting(&self, node: NodeId) -> Option<String> {
         self.trouble(node).filter(|_| self.lock().failure.is_none())
     }

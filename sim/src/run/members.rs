@@ -1,11 +1,11 @@
-//! Members that get other shares and other zones while clients are busy.
+//! Changes members' weights and zones during the workload.
 //!
 //! ```text
-//!   n3 is to hold 250% of a usual share ─▶ partitions move to it
-//!   n3 is emptied ─▶ it is in zone us/b now ─▶ it is kept, and gets its share, which its zone decides on too
+//!   n3 gets weight 250% ─▶ partitions move to it
+//!   n3 is drained ─▶ its zone becomes us/b ─▶ it is resumed and receives partitions according to its new zone
 //! ```
 //!
-//! Members and their zones may end up otherwise than they began: who holds a key is always asked of the nodes.
+//! Weights and zones may differ from the plan at the end, so a key's replicas must always be looked up from the nodes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,25 +18,24 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Plan;
 use crate::world::Laboratory;
 
-/// How long a request may take.
 const TIMEOUT: Duration = Duration::from_millis(500);
 
-/// How long a node that leaves may take to be empty.
+/// The timeout for draining a node.
 const EMPTY_MICROS: u64 = 5_000_000;
 
-/// How long it may take to have it back.
+/// The timeout for resuming a drained node.
 const LATE_MICROS: u64 = 30_000_000;
 
 const ZONES: [&str; 4] = ["eu/a", "eu/b", "us/a", ""];
 
-/// Changes them in every second run, until the workload ends.
+/// In half of the runs, changes members until the workload ends.
 pub(super) async fn change(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) {
     let mut rng = laboratory.rng("members");
     if rng.chance(1, 2) {
         return;
     }
     let (operator, nodes) = (Operator { laboratory, cluster }, cluster.nodes().collect::<Vec<_>>());
-    // What a local quorum promises depends on where the nodes are.
+    // The guarantees of `local_quorum` depend on the nodes' zones.
     let may_move = plan.workload.consistency.read != Level::LocalQuorum;
     loop {
         laboratory.sleep_micros(rng.within(200_000..3_000_000)).await;
@@ -53,14 +52,14 @@ pub(super) async fn change(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     }
 }
 
-/// Whoever asks the metadata group for changes.
+/// Submits requests to the metadata Raft group.
 pub(super) struct Operator<'l> {
     pub(super) laboratory: &'l Laboratory,
     pub(super) cluster: &'l Cluster,
 }
 
 impl Operator<'_> {
-    /// Asks until it is done; `false` when it is refused, or time is up.
+    /// Retries until the command is applied. Returns `false` if it is rejected or the deadline passes.
     pub(super) async fn ask(&self, command: Command, deadline: u64) -> bool {
         while self.laboratory.now_micros() < deadline {
             match self.cluster.operate(Request::Change(command.clone()), TIMEOUT).await {
@@ -72,7 +71,7 @@ impl Operator<'_> {
         false
     }
 
-    /// Documents by the beginning of their names; none when time is up.
+    /// Reads the metadata documents with a name prefix. Empty if the deadline passes.
     pub(super) async fn read(&self, prefix: &str, deadline: u64) -> BTreeMap<String, serde_json::Value> {
         let read = Request::Read { prefix: prefix.to_string(), after: String::new(), stale: false };
         while self.laboratory.now_micros() < deadline {
@@ -84,9 +83,9 @@ impl Operator<'_> {
         BTreeMap::new()
     }
 
-    /// Takes all from a node, says where it is, and keeps it.
+    /// Drains a node, changes its zone, and resumes it.
     async fn rezone(&self, node: NodeId, zone: &str, end: u64) {
-        // Refused where the others are too few, or when an earlier try was not answered.
+        // Rejected if too few nodes would remain, or if an earlier attempt succeeded and its response was lost.
         let empty = match self.ask(Command::DrainNode { node }, end).await {
             true => end.min(self.laboratory.now_micros() + EMPTY_MICROS),
             false => 0,

@@ -1,10 +1,10 @@
-//! The most that a node had in memory while clients were at work, seen from outside, where the scenario asks.
+//! Samples peak node memory during a run, if the scenario has a `memory` expectation.
 //!
 //! ```text
-//!   every 10 ms   n1: 9 MiB   n2: 41 MiB   n3: 9 MiB   ─▶ most: 41 MiB, n2, at 6.3 s
+//!   every 10 ms   n1: 9 MiB   n2: 41 MiB   n3: 9 MiB   ─▶ peak: 41 MiB, n2, at 6.3 s
 //! ```
 //!
-//! Counted is what a node itself accounts for (see `Node::memory_bytes`): what the laboratory keeps of disks and histories is no node's.
+//! Only memory that the node accounts for counts (see `Node::memory_bytes`), not the simulator's disks and histories.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -14,17 +14,17 @@ use super::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::{Expectation, Plan};
 use crate::world::Laboratory;
 
-/// What was seen.
+/// The sampling results.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Memory {
-    /// How often a node was looked at.
+    /// The number of samples.
     pub(super) looks: u64,
     pub(super) most_bytes: u64,
-    /// Whose that was, and when.
+    /// The node and time of the peak.
     pub(super) most_of: Option<(NodeId, u64)>,
 }
 
-/// Looks at the nodes until the run ends.
+/// Samples the nodes until the run ends.
 #[derive(Clone, Default)]
 pub(super) struct Watch(Arc<Mutex<Memory>>);
 
@@ -34,7 +34,7 @@ impl Watch {
     }
 }
 
-/// Begins to watch, where something is expected.
+/// Starts sampling, if the scenario has a `memory` expectation.
 pub(super) fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Watch {
     let watch = Watch::default();
     if !plan.expect.iter().any(|expectation| matches!(expectation, Expectation::Memory(_))) {

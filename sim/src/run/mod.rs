@@ -1,12 +1,12 @@
-//! One run: a plan and a seed in, facts and a history out.
+//! Executes one run: takes a plan and a seed, and returns report data and an operation history.
 //!
 //! ```text
-//!   inside the sealed world                                             outside
-//!   nodes start ─▶ workload + faults ─▶ all heals ─▶ final reads ─▶ rows │ judge (checks) ─▶ facts (report)
-//!                  └── safety ───────┘ └─────── liveness ─────────────┘ │
+//!   inside the simulator                                                afterwards
+//!   nodes start ─▶ workload + faults ─▶ heal all ─▶ final reads ─▶ rows │ judge (checks) ─▶ facts (report)
+//!                  └── safety ───────┘  └─────── liveness ────────────┘ │
 //! ```
 //!
-//! What happens inside is a function of plan and seed alone. Judging happens afterwards, on plain values.
+//! The simulation is a pure function of plan and seed. The checks run afterwards, on plain values.
 
 mod agreement;
 pub(crate) mod arrivals;
@@ -77,7 +77,7 @@ use crate::world::{
     thread_cpu_micros,
 };
 
-/// How far the virtual clock of a run has come, for whoever shows progress.
+/// A run's virtual time so far, for progress displays.
 pub type Progress = Arc<AtomicU64>;
 
 /// A finished run.
@@ -87,102 +87,102 @@ pub struct Run {
     pub facts: RunFacts,
     /// What the clients saw.
     pub history: History,
-    /// By operation, how many of its replicas were of which kind: a number that means the same in every run.
+    /// Per operation, the number of replicas in each state, encoded so that it is comparable across runs.
     pub replica_states: BTreeMap<u32, u32>,
     /// The hash of everything that happened.
     pub trace: TraceHash,
-    /// The last events as text, when they were asked for.
+    /// The last events as text, if requested.
     pub trace_tail: Vec<String>,
-    /// Processor time of the run and of its judgement. Not a fact of the seed.
+    /// CPU time of the run and its checks. Not deterministic.
     pub cpu_micros: u64,
 }
 
-/// One fault that was injected, and what it met.
+/// An injected fault and its hit count.
 #[derive(Debug, Clone)]
 struct Injected {
-    /// Its place in `plan.faults`.
+    /// Its index in `plan.faults`.
     fault: usize,
     name: String,
     targets: String,
     at_micros: u64,
     until_micros: Option<u64>,
     met: u64,
-    /// Whose copies of the data it has damaged.
+    /// The nodes whose data it damaged.
     damaged: BTreeMap<NodeId, Damage>,
 }
 
-/// What a node refuses at the end, with its own error: to start, or to read a key.
+/// An error that a node still returns at the end, at startup or for a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Refusal {
     node: NodeId,
     reason: String,
 }
 
-/// What the laboratory saw, before anything is judged. Times count from the workload's start.
+/// The raw observations of a run, before checking. Times count from the workload's start.
 #[derive(Debug, Clone, Default)]
 struct Observed {
     history: History,
     replica_states: BTreeMap<u32, u32>,
-    /// Why operations failed before their time.
+    /// Operations that failed prematurely, with the reason.
     refused_early: BTreeMap<u32, String>,
-    /// What compare-and-sets compared with.
+    /// The expected value of each compare-and-set.
     swaps: BTreeMap<u32, Swap>,
-    /// What those who changed a cart had found in it.
+    /// The cart contents that each cart update read.
     rewrites: Rewrites,
     injected: Vec<Injected>,
     at_rest: BTreeMap<String, KeyAtRest>,
     /// When the final reads were done.
     settled_micros: u64,
-    /// Why the cluster did not come to rest; empty when it did.
+    /// Why the cluster did not converge; empty if it did.
     unsettled: Vec<String>,
-    /// What single nodes refuse, each with its error.
+    /// Errors that individual nodes still return.
     refusals: Vec<Refusal>,
     counters: Counters,
     /// Counters of the nodes themselves, summed.
     node_counters: Vec<(&'static str, u64)>,
-    /// What happened that was legal but unusual, and how often.
+    /// How often each buggify site fired.
     buggified: BTreeMap<&'static str, u64>,
     recoveries: Recoveries,
     writes: EngineWrites,
-    /// What the nodes' parts of the metadata group told; nothing where there is none.
+    /// Observations of the metadata Raft group; empty without one.
     agreement: Agreement,
-    /// Keys whose replicas differed after the nodes had compared them, before anybody read them.
+    /// Keys whose replicas differed after anti-entropy repair, before any final read.
     unhealed: u64,
-    /// The most that a node had in memory; nothing unless the scenario asks.
+    /// Peak node memory; measured only if the scenario has a `memory` expectation.
     memory: Memory,
-    /// The disks when everything was at rest.
+    /// The disks after quiescence.
     disks: Vec<NodeAtRest>,
     /// The writes to cold keyspaces, and what was read back.
     cold: Vec<cold::Written>,
     /// Disk snapshots and clock errors, for the durability ledger.
     evidence: ledger::Evidence,
-    /// What nodes have told an operator; nothing unless one asked.
+    /// Results of the monitoring queries, if any were made.
     answers: Answers,
-    /// What came out of a backup; nothing unless one was made.
+    /// The result of restoring a backup, if one was made.
     restored: Restored,
-    /// Empty unless they were to be kept; times count from the run's beginning.
+    /// Empty unless requested. Times count from the start of the run.
     messages: MessageLog,
     /// When the workload started, since the run began.
     zero_micros: u64,
 }
 
-/// Runs `plan` with `seed` in a world of its own.
+/// Runs `plan` with `seed` in a new simulation and checks the result.
 pub fn run(plan: &Plan, seed: u64) -> Run {
     run_watched(plan, seed, &Progress::default(), 0)
 }
 
-/// Like [`run`]; moves `progress` (virtual microseconds of the workload) along, and keeps the last `trace_tail` events.
+/// Like [`run`], but updates `progress` (virtual microseconds of the workload) and keeps the last `trace_tail` events.
 pub fn run_watched(plan: &Plan, seed: u64, progress: &Progress, trace_tail: usize) -> Run {
     run_recording(plan, seed, progress, Recording::last(trace_tail))
 }
 
-/// Like [`run`]; moves `progress` along, and records events.
+/// Like [`run`], but updates `progress` and records events.
 pub fn run_recording(plan: &Plan, seed: u64, progress: &Progress, recording: Recording) -> Run {
     let watch = StopWatch::start();
     judged(plan, seed, watch, sealed(plan, seed, progress, recording, None))
 }
 
-/// Like [`run_recording`]; also returns what a page shows of every operation, and of the messages that `choice` picks.
+/// Like [`run_recording`], but also returns report details for every operation and for the messages that `choice` selects.
 pub fn run_in_detail(
     plan: &Plan,
     seed: u64,
@@ -199,35 +199,35 @@ pub fn run_in_detail(
     (run, detail)
 }
 
-/// What a run shows to whoever judges it by measures of their own.
+/// A run's observations, for callers that apply their own checks.
 #[derive(Debug, Clone)]
 pub struct Seen {
     /// What the clients saw.
     pub history: History,
-    /// What those who changed a cart had found in it.
+    /// The cart contents that each cart update read.
     pub rewrites: Rewrites,
-    /// What each key held in the end, where a final read said so.
+    /// The final value of each key that could be read.
     pub final_values: FinalValues,
     /// When the final reads were done.
     pub settled_micros: u64,
-    /// Why the cluster did not come to rest, and what nodes refuse in the end; empty when all is well.
+    /// Convergence failures and remaining node errors; empty if the cluster is healthy.
     pub unsettled: Vec<String>,
     /// The hash of everything that happened.
     pub trace: TraceHash,
 }
 
-/// Runs `plan` with `seed` in a world of its own, and judges nothing.
+/// Runs `plan` with `seed` in a new simulation, without checking the result.
 pub fn run_unjudged(plan: &Plan, seed: u64) -> Seen {
     let sealed = sealed(plan, seed, &Progress::default(), Recording::last(0), None);
     let final_values = judge::final_values(&sealed.value);
     let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
-    // Whoever is told that a condition does not hold has been answered.
+    // A compare-and-set whose condition failed still observed a value.
     let history = with_what_swaps_saw(&history, &swaps);
     unsettled.extend(refusals.into_iter().map(|refusal| format!("{} refuses: {}", refusal.node, refusal.reason)));
     Seen { history, rewrites, final_values, settled_micros, unsettled, trace: sealed.trace }
 }
 
-/// The inside of a run. With `reports`, coordinators' reports go there, and messages are kept.
+/// Runs the simulation. If `reports` is given, collects consistency reports there and logs messages.
 fn sealed(
     plan: &Plan,
     seed: u64,
@@ -246,12 +246,12 @@ fn sealed(
     };
     match catch_unwind(AssertUnwindSafe(run)) {
         Ok(sealed) => sealed,
-        // A panic of the code under test is a finding like any other, and must not end a campaign.
+        // A panic in the code under test is a failure like any other, and must not end a campaign.
         Err(panic) => Sealed::of(Observed { unsettled: vec![panic_slot.told(&*panic)], ..Observed::default() }),
     }
 }
 
-/// When a run began, for whoever asks how long it took outside.
+/// Wall-clock and CPU time at the start of a run.
 struct StopWatch {
     started: Instant,
     cpu_micros_before: u64,
@@ -273,17 +273,17 @@ fn judged(plan: &Plan, seed: u64, watch: StopWatch, sealed: Sealed<Observed>) ->
     Run { facts, history, replica_states, trace: sealed.trace, trace_tail: sealed.trace_tail, cpu_micros }
 }
 
-/// The faults that a run of `plan` with `seed` meets, as it meets them.
+/// The fault schedule that a run of `plan` with `seed` uses.
 pub fn fault_schedule(plan: &Plan, seed: u64) -> Vec<ScheduledFault> {
     schedule(plan, &laboratory_rng(seed).fork(FAULTS))
 }
 
-/// The options of a node's engine in runs of `plan`, for whoever foretells what it does.
+/// A node's engine options in runs of `plan`, for models that predict its behaviour.
 pub fn engine_options(plan: &Plan, node: NodeId) -> engine::Options {
     setup::config(plan, node).engine_options()
 }
 
-/// The random stream that faults are drawn from.
+/// The label of the fault schedule's random stream.
 pub(crate) const FAULTS: &str = "faults";
 
 async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports: Option<Reports>) -> Observed {
@@ -307,7 +307,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let sessions::Seen { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
-    // Operators need a metadata quorum to end what they have begun.
+    // Operators need a metadata quorum to finish their work.
     cluster.reopen_what_stopped();
     let wrongly_moved = operators.finish().await;
     cluster.reopen_what_stopped();
@@ -346,7 +346,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         messages: laboratory.take_messages(),
         zero_micros: zero,
     };
-    // The last thing that happens: all nodes stop for it.
+    // Must come last, because it stops all nodes.
     observed.restored = backups::restore(keeping, is_whole, &observed.cold).await;
     observed
 }

@@ -1,4 +1,4 @@
-//! The cluster of a run: machines set up as the plan says, each running the real node.
+//! The cluster of a run: simulated machines configured from the plan, each running the production node code.
 //!
 //! ```text
 //!   machine n1 ── process ──▶ Node::start (recovery) ──▶ serving, seen through its slot ── crash ──▶ slot empty
@@ -29,13 +29,13 @@ use crate::world::{Laboratory, Survival};
 /// How long the nodes of a new cluster may take to start.
 const START_MICROS: u64 = 30_000_000;
 
-/// How long a node may take to close its data.
+/// The timeout for a graceful shutdown.
 const CLOSING: Duration = Duration::from_secs(5);
 
-/// How often the laboratory looks whether something has happened.
+/// The test harness's polling interval.
 pub(super) const LOOK_MICROS: u64 = 10_000;
 
-/// The identities of operators, out of the way of clients.
+/// The first client id for operator requests.
 const OPERATOR: u64 = 1 << 50;
 
 /// A row, and its bytes on disk.
@@ -46,24 +46,23 @@ pub(super) type HeldRow = (Row, Bytes);
 pub(super) struct Cluster {
     laboratory: Laboratory,
     members: Arc<BTreeMap<NodeId, Machine>>,
-    /// Who holds what as long as no group says otherwise.
+    /// The initial placement, used until a metadata group publishes one.
     first: Arc<Placement>,
-    /// The newest that was computed for the keyspace of the clients, where its replication is not the cluster's.
+    /// The cached placement of the workload's keyspace, if its replication factor differs from the cluster's.
     own: Arc<Mutex<Arc<Placement>>>,
     /// The id of that keyspace, once its replication factor may change.
     resized: Arc<OnceLock<u32>>,
     /// The names of wide keyspaces.
     wide: Arc<BTreeSet<String>>,
     survival: Survival,
-    /// Whether what is legal but rare is common.
     pub(super) is_buggified: bool,
-    /// How long nodes keep tombstones at least.
+    /// The minimum time for which nodes keep tombstones.
     pub(super) gc_grace: Duration,
-    /// Whether some fault takes or damages a disk, so that a rebuild may rightly ask for `accept-loss`.
+    /// Whether some fault wipes or damages a disk, so that a rebuild may legitimately need `accept-loss`.
     pub(super) may_lose_disks: bool,
-    /// Whether no fault has a disk forget what was synced, with the power or without.
+    /// Whether synced data always survives, even with a power loss.
     keeps_what_is_synced: bool,
-    /// How often the metadata group was asked for something by operators.
+    /// The number of operator requests sent to the metadata group.
     requests: Arc<Mutex<u64>>,
     /// Nodes that a fault has crashed and will start again.
     away: Arc<Mutex<BTreeSet<NodeId>>>,
@@ -72,7 +71,7 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// Sets up network and machines, and waits until every node serves; also says why some do not.
+    /// Sets up the network and machines and waits until every node serves. Also returns any startup failures.
     pub(super) async fn start(laboratory: &Laboratory, plan: &Plan) -> (Self, Vec<String>) {
         set_up_network(laboratory, plan);
         plan.extras().buggify_sites.into_iter().for_each(|sites| laboratory.list_buggify_sites(sites));
@@ -150,18 +149,18 @@ impl Cluster {
         self.members.iter().filter(|(_, member)| !member.lock().is_outside).map(|(node, _)| *node)
     }
 
-    /// Who holds what, as the node knows it that has heard most; `None` where no group says so.
+    /// The newest placement known to any serving node; `None` if no metadata group has published one.
     pub(super) fn newest(&self) -> Option<Arc<Placement>> {
         let known = self.members.values().filter_map(|member| Some(member.serving()?.group()?.placement()));
         known.max_by_key(|placement| placement.epoch()).filter(|known| known.epoch() > 0)
     }
 
-    /// Its number; 0 where there is none.
+    /// The newest placement epoch, or 0.
     pub(super) fn epoch(&self) -> u64 {
         self.newest().map_or(0, |newest| newest.epoch())
     }
 
-    /// That of the keyspace that clients use.
+    /// The placement of the workload's keyspace.
     pub(super) fn placement(&self) -> Arc<Placement> {
         let replication = self.first.replication();
         let Some(newest) = self.newest() else { return self.first.clone() };
@@ -182,7 +181,7 @@ impl Cluster {
         self.resized.get_or_init(|| id);
     }
 
-    /// Where a key of a keyspace lives.
+    /// The placement of a key in a keyspace.
     pub(super) fn explain(&self, keyspace: &str, key: &str) -> KeyPlacement {
         match keyspace {
             _ if self.wide.contains(keyspace) => cells::explain(&self.placement(), key),
@@ -190,8 +189,8 @@ impl Cluster {
         }
     }
 
-    /// A replica's own row of a key. Where deletions are kept only for a moment, some may have gone and others not yet: they count as
-    /// nothing.
+    /// A replica's local row for a key. With a short GC grace period, replicas purge tombstones at different times, so a tombstone counts
+    /// as no row.
     pub(super) async fn row_on(&self, node: NodeId, keyspace: &str, key: &str) -> Result<Option<HeldRow>, String> {
         let serving = self.member(node).serving().ok_or("it does not serve")?;
         if keyspace == CELLS {
@@ -209,14 +208,14 @@ impl Cluster {
         self.gc_grace < Duration::from_micros(GC_GRACE_MICROS)
     }
 
-    /// Whoever leads the metadata group in the latest term.
+    /// The metadata leader with the highest term.
     pub(super) fn metadata_leader(&self) -> Option<NodeId> {
         let views = self.members.iter().filter_map(|(node, member)| Some((*node, member.serving()?.group()?.view())));
         let leaders = views.filter(|(_, view)| view.status.role == "leader");
         leaders.max_by_key(|(_, view)| view.status.term).map(|(node, _)| node)
     }
 
-    /// Asks the metadata group for something, through any node that serves; `None` when none does.
+    /// Sends a request to the metadata group through a serving node; `None` if there is none or it does not respond.
     pub(super) async fn operate(&self, request: Request, patience: Duration) -> Option<Result<Answer, Failure>> {
         let asked = self.metadata_leader().into_iter().chain(self.nodes());
         let node = asked.filter_map(|node| self.member(node).serving()).find(|node| node.poisoned().is_none())?;
@@ -225,13 +224,13 @@ impl Cluster {
             *requests += 1;
             *requests
         };
-        // Each request is that of a client of its own: two faults may ask at once.
+        // Each request uses a new client id, because two faults may send requests concurrently.
         let group = node.group()?.clone();
         let asked = async { group.request(request.clone(), (OPERATOR + sequence, 1), patience).await };
         self.ledger.operate(self, &request, self.unless_it_dies(asked, patience)).await
     }
 
-    /// What a node's own code answers; `None` when it is dead or stands still: its clocks say nothing more then.
+    /// Awaits a node's own future for twice `patience`; `None` on timeout. A dead or paused node's own timeouts never fire.
     pub(super) async fn unless_it_dies<T>(&self, answer: impl Future<Output = T>, patience: Duration) -> Option<T> {
         let patience_micros = 2 * u64::try_from(patience.as_micros()).unwrap_or(u64::MAX);
         tokio::select! {
@@ -241,17 +240,17 @@ impl Cluster {
         }
     }
 
-    /// Gives a node into a fault's hands, which will start it again; false when it is in another's.
+    /// Claims a node for a fault, which must restart it. Returns false if it is already claimed.
     pub(super) fn leaves(&self, node: NodeId) -> bool {
         self.away.lock().unwrap_or_else(PoisonError::into_inner).insert(node)
     }
 
-    /// Takes a node back from a fault.
+    /// Releases a node claimed with `leaves`.
     pub(super) fn is_back(&self, node: NodeId) {
         self.away.lock().unwrap_or_else(PoisonError::into_inner).remove(&node);
     }
 
-    /// Takes a machine's power.
+    /// Cuts a machine's power.
     pub(super) fn power_loss(&self, node: NodeId) -> u64 {
         let member = self.member(node);
         member.strike();
@@ -266,8 +265,8 @@ impl Cluster {
         member.machine.kill().tasks
     }
 
-    /// Ends a node as one ends that is told to stop: it answers what it has begun, and closes its data. Then its machine may lose
-    /// power, whatever the durability of writes.
+    /// Shuts a node down gracefully: it finishes its requests and closes its storage. The machine may then lose power, which must be safe
+    /// at any durability setting.
     pub(super) async fn shut_down(&self, node: NodeId) -> u64 {
         let closed = async {
             let serving = self.member(node).serving()?;
@@ -293,8 +292,7 @@ impl Cluster {
         }
     }
 
-    /// Does what an operator does when the faults are over: starts again every node that could not start, and every one
-    /// whose engine has stopped writing, which is what its error asks for.
+    /// Restarts every node that failed to start or whose engine is poisoned, as the error message tells an operator to do.
     pub(super) fn reopen_what_stopped(&self) {
         let away = self.away.lock().unwrap_or_else(PoisonError::into_inner).clone();
         for node in self.nodes().filter(|node| !away.contains(node)) {
@@ -307,8 +305,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until every node serves or has said why it does not. Returns those that have not come that far, and those
-    /// that refuse.
+    /// Waits until every node serves or has failed to start. Returns the nodes still starting and those that failed.
     pub(super) async fn wait_until_started(
         &self,
         laboratory: &Laboratory,
@@ -325,7 +322,7 @@ impl Cluster {
         }
     }
 
-    /// What recoveries met, summed over nodes and processes.
+    /// Recovery counts, summed over nodes and processes.
     pub(super) fn recoveries(&self) -> Recoveries {
         self.members.values().fold(Recoveries::default(), |sum, member| {
             let met = member.lock().recoveries;
@@ -334,7 +331,7 @@ impl Cluster {
         })
     }
 
-    /// What became of writes, summed over nodes and processes that have ended.
+    /// Write counts, summed over nodes and processes that have ended.
     pub(super) fn writes(&self) -> EngineWrites {
         self.members.values().fold(EngineWrites::default(), |sum, member| {
             let EngineWrites { committed, held_back } = member.lock().writes;
@@ -349,7 +346,7 @@ impl Cluster {
         self.members.iter().filter(|(_, member)| member.machine.starts() > 0).map(at_rest).collect()
     }
 
-    /// The nodes' own counters, summed over nodes and processes. Lets go of every node: for the end of a run.
+    /// The nodes' metrics, summed over nodes and processes. Releases every node, so call it only at the end of a run.
     pub(super) fn take_counters(&self) -> Vec<(&'static str, u64)> {
         let mut sums: BTreeMap<&'static str, u64> = BTreeMap::new();
         for member in self.members.values() {

@@ -1,14 +1,14 @@
-//! What operators do every week, while clients are busy: in clusters that have a metadata group and do what is legal but rare.
+//! Routine operator work during the workload, in clusters with a metadata Raft group and buggify.
 //!
 //! ```text
-//!   data        n3 is to hold 250% ─▶ half of a step is copied, n3 dies ─▶ the step is given up ─▶ n3 comes back to the next one
-//!   machines    n6 joins with an empty disk ─▶ n2 is drained, removed, closed ─▶ n2 joins as somebody new, or never comes back
+//!   data        n3 gets weight 250% ─▶ n3 dies halfway through a move ─▶ the move is aborted ─▶ n3 returns for the next one
+//!   machines    n6 joins with an empty disk ─▶ n2 is drained, removed, stopped ─▶ n2 rejoins as a new node, or never returns
 //!   replicas    the keyspace gets 5 replicas ─▶ then 1, perhaps before the first change has ended
-//!   restarts    n4 is told to stop, closes its data, loses power, comes back, at another address now and then ─▶ n1 ...
+//!   restarts    n4 shuts down gracefully, loses power and restarts, sometimes at a new address ─▶ n1 ...
 //! ```
 //!
-//! Which of these a run has is drawn for it, from streams of their own. A scenario that says how much must happen at least, or which
-//! operations there are, has none: a fault of its own might meet a node that is just away.
+//! Each run gets a random subset, chosen from a separate random stream. A scenario with `at_least` minimums or listed operations gets
+//! none, because its own faults might hit a node that an operator has just stopped.
 
 use cluster::coordinator::Level;
 use cluster::metadata::{Balance, Command};
@@ -24,16 +24,16 @@ use crate::history::OperationKind;
 use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, Target, damage};
 use crate::world::{Laboratory, SimulatedTask};
 
-/// Larger values do not move.
+/// Workloads with larger values get no operators.
 const VALUE_BYTES_MAX: u32 = 64 << 10;
 
-/// How long the first partition of a step may take to arrive.
+/// The timeout for the first partition of a move to arrive.
 const FILLED_MICROS: u64 = 1_000_000;
 
-/// How long a member that leaves may take to be empty.
+/// The timeout for draining a member.
 const EMPTY_MICROS: u64 = 5_000_000;
 
-/// How long after the workload's end everything that was begun is brought to its end.
+/// How long after the workload operators may take to finish their work.
 const LATE_MICROS: u64 = 30_000_000;
 
 const EVENLY: Command = Command::Balance(Balance { evenly: true, is_paused: false });
@@ -50,7 +50,7 @@ enum Chore {
 /// Whether a run has operators at all.
 fn has_operators(plan: &Plan) -> bool {
     let asks_nothing = OperationKind::ALL.iter().all(|kind| plan.at_least.of(*kind) == 0);
-    // What larger values cost is mostly copying, and a move copies them all.
+    // Large values cost run time mostly through copying, and a move copies them all.
     let is_light = plan.workload.value_bytes_most <= VALUE_BYTES_MAX;
     plan.cluster.metadata && plan.cluster.buggify && plan.workload.operations.is_empty() && asks_nothing && is_light
 }
@@ -60,7 +60,7 @@ fn chores(laboratory: &Laboratory, plan: &Plan) -> Vec<Chore> {
     if !has_operators(plan) {
         return Vec::new();
     }
-    // What a local quorum promises depends on where the nodes are, and a restore needs the machines of its backup.
+    // The guarantees of `local_quorum` depend on the nodes' zones, and a restore needs the machines of its backup.
     let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.extras().operator.backups != Some(true);
     let may_move = plan.workload.target != Target::Settings && plan.cluster.replication < plan.cluster.node_count;
     let mut rng = laboratory.rng("operators");
@@ -92,11 +92,11 @@ pub(super) fn newcomer(laboratory: &Laboratory, plan: &Plan) -> Option<NodeId> {
     chores(laboratory, plan).contains(&Chore::Machines).then(|| NodeId(plan.cluster.node_count + 1))
 }
 
-/// The operators of a run, at work.
+/// The running operator task, if any.
 pub(super) struct Operators(Option<SimulatedTask<Vec<String>>>);
 
 impl Operators {
-    /// Waits until they have ended what they have begun; returns what was wrong.
+    /// Waits for the operators to finish and returns the violations found.
     pub(super) async fn finish(self) -> Vec<String> {
         match self.0 {
             Some(task) => task.join().await.unwrap_or_default(),
@@ -104,7 +104,7 @@ impl Operators {
         }
     }
 
-    /// Whether data, nodes or machines change because of them, and not of a fault that is listed.
+    /// Whether operators may move data or restart nodes, in addition to the declared faults.
     pub(super) fn are_at_work(&self) -> bool {
         self.0.is_some()
     }
@@ -119,7 +119,7 @@ async fn accept_losses(laboratory: Laboratory, cluster: Cluster, end: u64) {
     }
 }
 
-/// Sets them to work until the workload ends.
+/// Starts the operators, who work until the workload ends.
 pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Operators {
     if plan.extras().operator.accepts_loss {
         drop(laboratory.spawn(accept_losses(
@@ -182,7 +182,7 @@ impl Shift<'_> {
         *self.rng.pick(&self.cluster.nodes().collect::<Vec<_>>()).expect("a cluster has nodes")
     }
 
-    /// Has data move, gives that up half way, and has it move again.
+    /// Starts a rebalance, usually aborts it partway, and starts another.
     async fn change_their_mind(&mut self) {
         let (cluster, end) = (self.cluster, self.end);
         self.weigh().await;
@@ -190,12 +190,12 @@ impl Shift<'_> {
         let percent = self.rng.below(100) as usize;
         if let Some(node) = self.filled_in_part(percent).await {
             let (is_struck, is_given_up) = (self.rng.chance(3, 4) && cluster.leaves(node), self.rng.chance(3, 4));
-            // It dies first, or as soon as it hears that the step is given up.
+            // The node is killed either before the abort or as soon as it learns of it.
             let dies_first = !is_given_up || self.rng.chance(1, 3);
             if is_struck && dies_first {
                 cluster.kill(node);
             }
-            // Without a majority there is no answer before it is back.
+            // Without a majority, the group cannot respond until the node is back.
             let soon = self.laboratory.now_micros() + FILLED_MICROS;
             if is_given_up && self.rng.chance(2, 3) {
                 self.operator.ask(PAUSED, soon).await;
@@ -237,7 +237,7 @@ impl Shift<'_> {
         self.operator.ask(Command::set_replication(name, replication), self.end).await;
     }
 
-    /// Kills a node so many microseconds after it has heard that an epoch is over, or after a while.
+    /// Kills a node `after_micros` after it learns of an epoch newer than `epoch`, or after a timeout.
     async fn kill_when_it_hears(&self, node: NodeId, epoch: u64, after_micros: u64) {
         let deadline = self.laboratory.now_micros() + FILLED_MICROS / 2;
         let serving = self.cluster.member(node).serving();
@@ -250,13 +250,13 @@ impl Shift<'_> {
         self.cluster.kill(node);
     }
 
-    /// Has a node hold more or less than the others.
+    /// Gives a random node a random weight.
     async fn weigh(&mut self) {
         let (node, percent) = (self.any_node(), *self.rng.pick(&[10, 50, 100, 300, 900]).expect("there are shares"));
         self.operator.ask(Command::Weigh { node, percent }, self.end).await;
     }
 
-    /// A node that has so much of what is on its way to it, and not all.
+    /// Waits for a node that has received at least `percent` of its incoming partitions, but not all.
     async fn filled_in_part(&self, percent: usize) -> Option<NodeId> {
         let deadline = self.laboratory.now_micros() + FILLED_MICROS;
         let is_filled_in_part = |node: &NodeId| {
@@ -310,10 +310,10 @@ impl Shift<'_> {
         let node = self.any_node();
         let has_left = self.leaves(node).await;
         self.pause(1_000..1_000_000).await;
-        // One that stays may still be removed by a request that was long on its way.
+        // A delayed request may still have removed the node.
         if has_left || self.is_removed(node).await {
             self.retire(node).await;
-            // Whoever was the first node, and the only one, would found its cluster anew.
+            // The sole initial node would bootstrap a new cluster instead of rejoining.
             if self.rng.chance(1, 2) && self.plan.cluster.node_count > 1 {
                 self.cluster.member(node).machine.disk().replace(None);
                 self.join(node).await;
@@ -322,7 +322,7 @@ impl Shift<'_> {
         }
     }
 
-    /// Starts a node with an empty disk, adds it to the cluster, and has it get its share.
+    /// Starts a node with an empty disk, adds it to the cluster, and rebalances.
     async fn join(&mut self, node: NodeId) {
         let member = self.cluster.member(node);
         member.start();
@@ -334,23 +334,23 @@ impl Shift<'_> {
             None => Command::AddNode { node, address },
         };
         member.lock().is_outside = false;
-        // It is refused after a lost answer, since the node is a member already, and by a leader whose disk is full.
+        // Rejected if an earlier attempt succeeded and its response was lost, or if the leader's disk is full.
         while !self.operator.ask(add.clone(), self.end + LATE_MICROS).await && self.is_removed(node).await {
             self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
         }
         self.operator.ask(EVENLY, self.end + LATE_MICROS).await;
     }
 
-    /// Takes everything from a member, and removes it; `false` when it is to stay after all.
+    /// Drains and removes a member. Returns `false` if it stays in the cluster.
     async fn leaves(&mut self, node: NodeId) -> bool {
         if !self.operator.ask(Command::DrainNode { node }, self.end).await {
-            // Refused where the others are too few, or when an earlier try was not answered.
+            // Rejected if too few nodes would remain, or if an earlier attempt succeeded and its response was lost.
             self.operator.ask(Command::ResumeNode { node }, self.end + LATE_MICROS).await;
             return false;
         }
         let empty = self.end.min(self.laboratory.now_micros() + EMPTY_MICROS);
         while self.laboratory.now_micros() < empty {
-            // Refused while it holds something.
+            // Rejected while the node still holds data.
             if self.may_remove(node) && self.operator.ask(Command::RemoveNode { node }, empty).await {
                 return true;
             }
@@ -360,7 +360,7 @@ impl Shift<'_> {
         !self.operator.ask(Command::ResumeNode { node }, self.end + LATE_MICROS).await && self.is_removed(node).await
     }
 
-    /// Removing a node that is down gives up what it has not handed over. That is safe only for clients that use quorums.
+    /// Removing a node that is down abandons the data that it has not handed over. That is safe only for clients that use quorums.
     fn may_remove(&self, node: NodeId) -> bool {
         let uses_quorums =
             OperationKind::ALL.iter().all(|kind| self.plan.workload.consistency.of(*kind) == Level::Quorum);
@@ -368,13 +368,13 @@ impl Shift<'_> {
         uses_quorums || !(placement.members().contains(&node) || placement.pending_sources().contains_key(&node))
     }
 
-    /// Whether the group says that a node is no member.
+    /// Whether the metadata group confirms that a node is not a member.
     async fn is_removed(&self, node: NodeId) -> bool {
         let members = self.operator.read("member/", self.end + LATE_MICROS).await;
         !members.is_empty() && !members.contains_key(&format!("member/{node}"))
     }
 
-    /// Closes a node that is no member any more, as soon as no fault has it in hand.
+    /// Shuts a removed node down, as soon as no fault has claimed it.
     async fn retire(&self, node: NodeId) {
         self.cluster.member(node).lock().is_outside = true;
         while !self.cluster.leaves(node) {

@@ -1,12 +1,12 @@
-//! What was seen of real processes, judged as if it had been seen in the sealed world.
+//! Applies the simulator's checks to observations of real processes.
 //!
 //! ```text
 //!   real clients ─▶ history ─╮
-//!   real faults  ─▶ windows ─┼─▶ Observed ─▶ judge ─▶ facts       what only the laboratory sees: `not examined with --real`
+//!   real faults  ─▶ windows ─┼─▶ Observed ─▶ judge ─▶ facts       simulator-only checks: `not examined with --real`
 //!   final reads  ─▶ values  ─╯
 //! ```
 //!
-//! An expectation that was not examined has no part in the verdict.
+//! An expectation that was not examined does not affect the verdict.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -25,33 +25,33 @@ use crate::history::History;
 use crate::scenario::{Expectation, Plan, ScheduledFault};
 use crate::world::{MessageLog, Sealed};
 
-/// What stands where an expectation would say what it saw.
+/// The observed value shown for a skipped expectation.
 const NOT_EXAMINED: &str = "not examined with --real";
 
 /// Rows of the verdict that need the disks or the memory of the nodes, by name.
 const INSIDE: [&str; 7] =
     [ledger::NAME, "files are sound", "metadata agrees", "writes_held_back", "memory", "unhealed", "missing_rows"];
 
-/// What real clients and processes showed. Times are microseconds of the workload.
+/// Observations of real clients and processes. Times are microseconds of the workload.
 #[derive(Debug, Default)]
 pub(crate) struct SeenOutside {
     pub(crate) history: History,
-    /// What coordinators told, by operation.
+    /// Coordinators' consistency reports, by operation.
     pub(crate) reports: BTreeMap<u32, ConsistencyReport>,
-    /// Operations that failed before their time, and why.
+    /// Operations that failed prematurely, with the reason.
     pub(crate) refused_early: BTreeMap<u32, String>,
-    /// What compare-and-sets compared with.
+    /// The expected value of each compare-and-set.
     pub(crate) swaps: BTreeMap<u32, Swap>,
-    /// What those who changed a cart had found in it.
+    /// The cart contents that each cart update read.
     pub(crate) rewrites: Rewrites,
-    /// Faults that were carried out, with their beginnings and ends.
+    /// The injected faults, with their start and end times.
     pub(crate) faults: Vec<(ScheduledFault, u64, u64)>,
     pub(crate) at_rest: BTreeMap<String, KeyAtRest>,
     /// When the final reads were done.
     pub(crate) settled_micros: u64,
-    /// Why the cluster did not come to rest.
+    /// Why the cluster did not converge.
     pub(crate) unsettled: Vec<String>,
-    /// Nodes that refuse in the end, with their errors.
+    /// Errors that individual nodes still return at the end.
     pub(crate) refusals: Vec<(NodeId, String)>,
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn is_examined_outside(expectation: &Expectation) -> bool {
     )
 }
 
-/// The verdict on real processes that were `started` then; `left_out` names parts of the scenario that were not carried out.
+/// Checks a run of real processes. `left_out` names the parts of the scenario that were not executed.
 pub(crate) fn judged(
     plan: &Plan,
     seed: u64,
@@ -104,7 +104,7 @@ pub(crate) fn judged(
     let without = if left_out.is_empty() { "" } else { ", without all of the scenario's faults" };
     facts.cluster = format!("real processes{without}: {}", facts.cluster);
     facts.trace = "none, of real processes".to_string();
-    // The laboratory's counters are those of a simulated world.
+    // These counters exist only in a simulation.
     facts.counters.clear();
     let Observed { history, replica_states, .. } = sealed.value;
     let run = Run { facts, history, replica_states, trace: sealed.trace, trace_tail: Vec::new(), cpu_micros: 0 };
@@ -114,7 +114,7 @@ pub(crate) fn judged(
     (run, detail)
 }
 
-/// A fault has met the operations that were sent while it was in force.
+/// A real fault's hit count is the number of operations sent while it was active.
 fn injected(plan: &Plan, history: &History, fault: &ScheduledFault, from: u64, until: u64) -> Injected {
     let (name, targets) = fault.injection.told();
     let sent = history.operations.iter().filter(|operation| (from..until).contains(&operation.invoked_micros));
@@ -129,7 +129,7 @@ fn injected(plan: &Plan, history: &History, fault: &ScheduledFault, from: u64, u
     }
 }
 
-/// Tells what of the scenario did not happen. No part of the verdict: the rest was judged.
+/// Reports which parts of the scenario were skipped. Does not affect the verdict.
 fn carried_out(plan: &Plan, left_out: &[String]) -> ExpectationFact {
     let is_whole = left_out.is_empty();
     ExpectationFact {

@@ -1,20 +1,19 @@
-//! Panics of the code under test: a finding like any other, told with its place, and not written over a campaign's screen.
+//! Captures panics in the code under test, so that they are reported as failures with a source location instead of printed.
 //!
 //! ```text
 //!   thread of a run ── watch(slot) ──▶ a panic anywhere in it ── hook ──▶ slot: "at wal/mod.rs:120: message"
-//!   any other thread ────────────────▶ a panic ── hook ──▶ as before
+//!   any other thread ────────────────▶ a panic ── hook ──▶ the previous hook
 //! ```
 //!
-//! A panic's payload has lost the place by the time that it is caught, and the hook that still knows it belongs to the
-//! whole process. So the hook looks whether its thread is that of a run. With RUST_BACKTRACE set, the usual report is
-//! written as well.
+//! A caught panic's payload has no location. Only the process-wide panic hook has it, so the hook checks whether its thread belongs to
+//! a run. With RUST_BACKTRACE set, the usual report is printed as well.
 
 use std::any::Any;
 use std::cell::RefCell;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Mutex, Once, PoisonError};
 
-/// Where the first panic of a run is told.
+/// Holds the description of a run's first panic.
 #[derive(Debug, Clone, Default)]
 pub(super) struct PanicSlot(Arc<Mutex<Option<String>>>);
 
@@ -23,14 +22,14 @@ thread_local! {
 }
 
 impl PanicSlot {
-    /// From now on, panics of this thread are told here.
+    /// Records this thread's panics in the slot from now on.
     pub(super) fn watch(self) {
         static INSTALLED: Once = Once::new();
         INSTALLED.call_once(install);
         WATCHED.set(Some(self));
     }
 
-    /// What was told, if anything; otherwise the message of the panic that was caught.
+    /// The recorded description, or else the message of the caught panic.
     pub(super) fn told(&self, caught: &(dyn Any + Send)) -> String {
         let told = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         format!("the code under test panicked {}", told.unwrap_or_else(|| format!("somewhere: {}", message(caught))))

@@ -1,27 +1,27 @@
-//! Documents that are changed in part, by operations whose outcome is known whatever was there before, and some that must be refused.
+//! JSON Patches for the document workload: some with a result independent of the previous contents, and some that must be rejected.
 //!
 //! ```text
-//!   items of v17    3 2 3 26        added, inserted, copied, moved and removed one by one, and compared in the end
-//!   in vain         add a value, and compare it with another that is nearly the same: neither may be left of it
+//!   items of v17    3 2 3 26        built with add, copy, move and remove, then checked with test
+//!   in vain         adds a value, then fails, as on a test against a near match: nothing may be applied
 //!   schema          no document has a `note`
 //! ```
 
 use serde_json::{Value, json};
 
-/// What no document has, except while it is changed, or before its keyspace has a schema.
+/// A field that documents have only during a patch, or before the keyspace has a schema.
 pub(super) const NOTE: &str = "note";
 
-/// The list in the document of a value. Some of its elements are there twice, and none of several values is everywhere.
+/// The `items` list for a value. It contains duplicates, and no element is common to all values.
 pub(super) fn items(number: u64) -> [u64; 4] {
     [number % 7, number % 3, number % 7, 20 + number % 11]
 }
 
-/// What documents are held against.
+/// The keyspace's JSON Schema.
 pub(super) fn schema() -> String {
     json!({ "required": ["of", "group"], "properties": { NOTE: false, "group": { "type": "integer" } } }).to_string()
 }
 
-/// Operations that give a document these fields, whatever it has.
+/// A patch that sets these fields regardless of the document's previous contents.
 pub(super) fn operations(fields: &Value, number: u64) -> String {
     let [first, second, third, last] = items(number);
     let add = |path: &str, value: Value| json!({ "op": "add", "path": path, "value": value });
@@ -32,7 +32,7 @@ pub(super) fn operations(fields: &Value, number: u64) -> String {
         add("/items/1", json!("for a moment")),
         add("/note", json!({ "last": [last], "a/b": { "c~d": 10 } })),
     ];
-    // The same in another order, and written in another way.
+    // An equal value with a different key order, escaping and number format.
     let test = format!(r#"{{"op":"test","path":"/note","value":{{"a\u002fb":{{"c~d":1.0e1}},"last":[{last}.0]}}}}"#);
     let changed = [
         json!({ "op": "move", "from": "/note/last/0", "path": "/items/-" }),
@@ -48,7 +48,7 @@ pub(super) fn operations(fields: &Value, number: u64) -> String {
     format!("[{},{}]", all.join(","), changed.join(","))
 }
 
-/// Operations of which the last cannot be made, so that none may be.
+/// A patch whose last operation fails, so that none may be applied.
 pub(super) fn in_vain(number: u64) -> String {
     let test = |value: &str| format!(r#"{{"op":"test","path":"/note","value":{value}}}"#);
     let at = |op: &str, path: &str| format!(r#"{{"op":"{op}","path":"/note{path}","value":0}}"#);

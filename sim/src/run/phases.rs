@@ -1,4 +1,4 @@
-//! The run cut into named windows, by which faults were in force.
+//! Splits a run into named phases according to which faults were active.
 //!
 //! ```text
 //!   partition           ├────────────┤
@@ -6,7 +6,7 @@
 //!   calm ───────────────┤ partition  ├──┤pl├─── calm
 //! ```
 //!
-//! With many short faults that would be confetti; then the whole time from the first fault to the last counts as one.
+//! If that gives too many phases, the whole time from the first fault to the last becomes one.
 
 use super::Injected;
 use crate::check::Phase;

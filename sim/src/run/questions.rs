@@ -1,19 +1,19 @@
-//! An operator who asks the nodes how they are, all the time and whatever happens, and whether the answers are right.
+//! A simulated operator that queries the nodes' monitoring interfaces throughout the run and checks the responses.
 //!
 //! ```text
-//!   about once a second   n2 ◀─ status, health, hot keys, every system table     n2 is dead: the next one, a second later
-//!   when all has healed   every node ◀─ the same ─▶ nothing is wrong any more, and what is told is what there is
+//!   about once a second   n2 ◀─ status, health, hot keys, every system table     n2 is down: another node a second later
+//!   after healing         every node ◀─ the same ─▶ no problems are reported, and the output matches the real state
 //! ```
 //!
-//! | promised | by |
+//! | guarantee | source |
 //! |---|---|
-//! | a node says at once how it is, however much there is to do | `cluster::node::health` |
-//! | counters only rise, for as long as a process runs | `cluster::metrics` |
-//! | a node can write when `quorum` can be had, and its own engine has not stopped | *Watching a node* |
-//! | partitions, replicas and what a read costs are those that there are | `cluster::system::TABLES` |
+//! | a node reports its health promptly, under any load | `cluster::node::health` |
+//! | counters never decrease during a process's lifetime | `cluster::metrics` |
+//! | a node reports that it can write only if `quorum` is reachable and its engine has not stopped | *Watching a node* |
+//! | reported partitions, replicas and read costs are accurate | `cluster::system::TABLES` |
 //!
-//! An answer may be about a moment ago: something is wrong only when it has been wrong all the time between question and answer. Every
-//! second run has no operator, so that whatever questions change does not hide anything.
+//! A response may be slightly out of date, so it counts as wrong only if it was wrong for the whole time between request and response.
+//! Half of the runs have no such operator, so that side effects of the queries cannot hide bugs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -39,26 +39,25 @@ use crate::check::soundness::NodeAtRest;
 use crate::scenario::{Injection, Member, Plan, ScheduledFault, Target};
 use crate::world::{ClientWorld, DiskSettings, Laboratory, SimulatedTask, SoloMachine, SoloWorld};
 
-/// The identities of operators who ask begin here, out of the way of all others.
 const FIRST_CLIENT: u64 = 1 << 43;
 
-/// How long an answer may take, and how much longer the operator waits for it.
+/// The request timeout, and how much longer the client waits for a response.
 const TIMEOUT: Duration = Duration::from_millis(400);
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// What a fault has changed may show for so long after it.
+/// How long a fault's effects may remain visible after it ends.
 const CALM_MICROS: u64 = 2_000_000;
 
-/// A node may be told late that it lacks a quorum, but not later than this.
+/// The time within which a node must notice that it has lost quorum.
 const NOTICED_MICROS: u64 = 1_000_000;
 
-/// Within this much virtual time after the faults all troubles must be over.
+/// The virtual time after the faults within which nodes must stop reporting problems.
 const REST_MICROS: u64 = 60_000_000;
 
-/// Keys whose reads are explained when everything rests.
+/// The number of keys whose reads are explained after quiescence.
 const KEYS_MOST: u32 = 8;
 
-/// Figures of the engine that only rise.
+/// Monotonic engine metrics.
 const RISE: [&str; 16] = [
     "sequence",
     "wal_syncs",
@@ -78,18 +77,18 @@ const RISE: [&str; 16] = [
     "delayed_writes",
 ];
 
-/// What became of all questions.
+/// The results of all queries.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Answers {
-    /// Answers that were looked at.
+    /// The number of responses checked.
     pub(super) examined: u64,
-    /// Those that were wrong, with the microsecond of the workload.
+    /// The violations, each with its time in the workload.
     pub(super) wrong: Vec<(u64, String)>,
-    /// What a node said of its tables, and its disk at that moment.
+    /// One node's reported table statistics, and its disk at that moment.
     pub(super) told: Option<Told>,
 }
 
-/// The tables of a node as it tells them.
+/// A node's reported table count and size, with a disk image to check them against.
 #[derive(Debug, Clone)]
 pub(super) struct Told {
     pub(super) disk: NodeAtRest,
@@ -97,14 +96,14 @@ pub(super) struct Told {
     pub(super) bytes: u64,
 }
 
-/// Groups of nodes between which no frame passes, for as long as that is certain.
+/// A network partition, and the interval in which it is certainly active.
 struct Cut {
     from_micros: u64,
     until_micros: u64,
     groups: Vec<BTreeSet<NodeId>>,
 }
 
-/// The operator who asks. All times are those of the run.
+/// The querying operator. Times count from the start of the run.
 pub(super) struct Questioner {
     laboratory: Laboratory,
     cluster: Cluster,
@@ -112,15 +111,15 @@ pub(super) struct Questioner {
     zero: u64,
     rng: Rng,
     cuts: Vec<Cut>,
-    /// When something may be out of order; the end is `u64::MAX` where nobody knows it.
+    /// Intervals in which faults may have effects; the end is `u64::MAX` if unknown.
     faults: Vec<(u64, u64)>,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
-    /// Of each node's present process the figures that only rise.
+    /// Per node, the incarnation and the last values of its monotonic metrics.
     risen: BTreeMap<NodeId, (u64, BTreeMap<String, u64>)>,
     answers: Answers,
 }
 
-/// Begins to ask, in every second run; ends with the workload.
+/// In half of the runs, starts querying until the workload ends.
 pub(super) fn begin(
     laboratory: &Laboratory,
     cluster: &Cluster,
@@ -145,7 +144,7 @@ pub(super) fn begin(
         zero,
         rng,
         cuts: scheduled.iter().filter_map(|fault| cut(fault, &nodes, zero, end)).collect(),
-        // Whoever moves data and restarts nodes may be in the way at any time.
+        // Operators that move data and restart nodes can interfere at any time.
         faults: scheduled.iter().map(lasts).chain(is_restless.then_some((0, u64::MAX))).collect(),
         clients: BTreeMap::new(),
         risen: BTreeMap::new(),
@@ -154,7 +153,7 @@ pub(super) fn begin(
     Some(laboratory.spawn(operator.ask_until(end)))
 }
 
-/// Asks a last time, where everything has healed, and tells what became of all questions.
+/// Makes the final queries if the cluster is undamaged and converged, and returns all results.
 pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: bool) -> Answers {
     let Some(asking) = asking else { return Answers::default() };
     let mut operator = asking.join().await.expect("nobody cancels an operator");
@@ -164,7 +163,7 @@ pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: 
     operator.answers
 }
 
-/// Between whom a fault lets nothing pass, for certain and from its time on.
+/// The partition that a timed fault is certain to cause, if any.
 fn cut(fault: &ScheduledFault, nodes: &BTreeSet<NodeId>, zero: u64, end: u64) -> Option<Cut> {
     let groups = match &fault.injection {
         _ if fault.when.is_some() => return None,
@@ -215,7 +214,7 @@ impl Questioner {
         }
     }
 
-    /// Asks one node everything, until it does not answer.
+    /// Sends every query to one node, unless it fails to report its status.
     async fn ask_all(&mut self, node: NodeId) {
         if self.answered(node, "its status", async |client| client.status(TIMEOUT).await).await.is_none() {
             return;
@@ -230,7 +229,7 @@ impl Questioner {
         }
     }
 
-    /// An answer, if there is one. In calm weather there must be.
+    /// Sends a query and returns the response, if any. A timeout without an active fault is a violation.
     async fn answered<T>(
         &mut self,
         node: NodeId,
@@ -257,9 +256,9 @@ impl Questioner {
 
     fn is_calm(&self, from: u64, until: u64) -> bool {
         let is_over = |(begin, end): &(u64, u64)| *end < from || *begin > until;
-        // Whose engine has stopped writing waits for its operator.
+        // A poisoned engine stays stopped until an operator restarts it.
         let writes = |node| self.cluster.member(node).serving().is_none_or(|serving| serving.poisoned().is_none());
-        // The slowest frame takes four times as long as 99 of 100 do, and an answer takes two frames.
+        // The slowest frame takes four times p99, and a round trip takes two frames.
         let slowest_micros = 2 * 4 * self.plan.network.latency.p99_micros;
         slowest_micros < TIMEOUT.as_micros() as u64
             && self.plan.network.loss_ppm == 0
@@ -301,7 +300,7 @@ impl Questioner {
         Some(true)
     }
 
-    /// Nodes without a process, and how many they have had.
+    /// The nodes that are down, with their incarnation numbers.
     fn down(&self) -> BTreeMap<NodeId, u64> {
         let machines = self.cluster.nodes().map(|node| (node, &self.cluster.member(node).machine));
         machines.filter(|(_, machine)| !machine.is_running()).map(|(node, machine)| (node, machine.starts())).collect()
@@ -321,13 +320,13 @@ impl Questioner {
         }
     }
 
-    /// The rows of a table, and whether they can be right.
+    /// Reads a system table and checks its rows.
     async fn table(&mut self, node: NodeId, table: &'static str) -> Option<Vec<Value>> {
         let starts = self.cluster.member(node).machine.starts();
         let key = Bytes::from(key_name(self.rng.below(u64::from(self.plan.workload.key_count)) as u32));
         let rows = async |client: &mut Client<ClientWorld>| client.system_table(table, key, TIMEOUT).await;
         let rows = self.answered(node, table, rows).await?;
-        // What a process has said counts for that process alone.
+        // The node restarted, so the response may come from either process.
         if self.cluster.member(node).machine.starts() != starts {
             return None;
         }
@@ -354,7 +353,7 @@ impl Questioner {
         Some(rows)
     }
 
-    /// Counters of a process that was started as the `starts`-th of its machine.
+    /// Checks that no counter has decreased within incarnation `starts`.
     fn rise(&mut self, (node, starts): (NodeId, u64), now: Vec<(String, u64)>) {
         let (of, known) = self.risen.entry(node).or_default();
         if *of != starts {
@@ -375,7 +374,7 @@ impl Questioner {
         self.answers.wrong.push((at_micros, sentence));
     }
 
-    /// Asks every node until its troubles are over, and whether it knows what there is.
+    /// Polls every node until it reports no problems, then checks its output against the real state.
     async fn ask_at_rest(&mut self) {
         let deadline = self.laboratory.now_micros() + REST_MICROS;
         for node in self.cluster.nodes().collect::<Vec<_>>() {
@@ -393,11 +392,11 @@ impl Questioner {
         self.answers.told = self.tables_of(node).await;
     }
 
-    /// What is not as it should be, in a node's own words.
+    /// A problem that the node's summary reports, if any.
     async fn trouble(&mut self, node: NodeId) -> Option<String> {
         let Some(rows) = self.table(node, "summary").await else { return Some("nothing".to_string()) };
         let summary = rows.into_iter().next().unwrap_or_default();
-        // A clock that is wrong for good is a trouble that stays.
+        // A permanently wrong clock is reported permanently.
         let obstacles = summary["obstacles"].as_array().filter(|_| self.plan.clocks_in_step());
         let obstacles = obstacles.into_iter().flatten().filter_map(Value::as_str).collect::<Vec<_>>().join("; ");
         let text = |name: &str| summary[name].as_str().map(|text| format!("{name}: {text}"));
@@ -415,13 +414,13 @@ impl Questioner {
             .or_else(|| behind.map(|behind| format!("{behind} partitions have missed too much")))
     }
 
-    /// Whether a node knows who holds what, and what reading it costs.
+    /// Checks a node's reported placement and read explanations.
     async fn explained(&mut self, node: NodeId) {
         let placement = self.cluster.placement();
-        // That of the keyspace without a name: others may have more replicas, or fewer.
+        // The default keyspace's placement; other keyspaces may have other replication factors.
         let of_all = self.cluster.newest().unwrap_or_else(|| placement.clone());
         let rows = self.table(node, "partitions").await.unwrap_or_default();
-        // Data may go on moving.
+        // A rebalance may still be running.
         if placement.epoch() == self.cluster.placement().epoch() && !placement.is_moving() {
             for (partition, row) in of_all.all().zip(&rows) {
                 let replicas: Vec<String> = of_all.replicas(partition).iter().map(ToString::to_string).collect();
@@ -455,7 +454,7 @@ impl Questioner {
         }
     }
 
-    /// What a node says of its tables, if that does not change meanwhile.
+    /// A node's reported table statistics with a disk image; `None` if they changed meanwhile.
     async fn tables_of(&mut self, node: NodeId) -> Option<Told> {
         let before = self.table(node, "levels").await?;
         let disk = NodeAtRest { node, image: self.cluster.member(node).machine.disk().image() };
@@ -465,7 +464,7 @@ impl Questioner {
     }
 }
 
-/// The verdict on the answers; `None` where nobody has asked.
+/// The verdict row for the queries; `None` if no response was checked.
 pub(super) fn judge(answers: &Answers) -> Option<ExpectationFact> {
     if answers.examined == 0 {
         return None;
@@ -482,7 +481,7 @@ pub(super) fn judge(answers: &Answers) -> Option<ExpectationFact> {
     })
 }
 
-/// What is on a disk and was told otherwise. A disk that cannot be read is for others to judge.
+/// Compares the reported table statistics with the disk. Other checks cover unreadable disks.
 fn miscounted(told: &Told) -> Option<String> {
     let NodeAtRest { node, image } = &told.disk;
     let machine = SoloMachine::found(image, &image.everything(), DiskSettings::default(), 0);

@@ -1,4 +1,4 @@
-//! Keys whose writes are agreed on: clients read, write and delete them, and half of the time only if nobody has written meanwhile.
+//! The linearizable register workload: clients read, write and delete keys, and half of the changes are compare-and-sets.
 //!
 //! ```text
 //!   write v17 to k3   put v17 │ get k3 ─▶ v9 at 7@n1 ─▶ put v17 if the version is 7@n1 │ ... if the value is v9 │ put v17 if there is none
@@ -15,20 +15,20 @@ use super::sessions::{self, Order, key_name, outcome, value_text};
 use crate::check::linearizable::Swap;
 use crate::history::{OperationKind, Outcome};
 
-/// How the reason begins when a condition was refused that holds.
+/// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
 pub(super) const WRONGLY: &str = "refused although ";
 
-/// What a client saw, and what its coordinator told of it.
+/// An operation's outcome and the coordinator's consistency report.
 type Done = (Outcome, Option<ConsistencyReport>);
 
-/// Does one operation; returns also what it compared with.
+/// Performs one operation. For a compare-and-set, also returns the expected value.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     (read, write): (Level, Level),
     timeout: Duration,
 ) -> (Done, Option<Swap>) {
-    // Deletions have no number: every second key is deleted as it was found.
+    // Deletes have no value number, so the key decides: odd keys are deleted conditionally.
     let way = order.value.map_or(u64::from(order.key), |(number, _)| number) % 8;
     if order.kind == OperationKind::Read || way.is_multiple_of(2) {
         return (sessions::perform(client, order, write, timeout, true).await, None);

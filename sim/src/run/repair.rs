@@ -1,11 +1,11 @@
-//! After the faults every node is asked to compare its replicas, as an operator does with `stormglass repair`. What they say is equal
-//! must be so: the rows are looked at one by one, before any read of the laboratory's can have repaired them.
+//! Runs anti-entropy repair on every node after the faults, like `stormglass repair`, and verifies its claims. Replicas reported as
+//! equal are compared row by row, before any final read can trigger read repair.
 //!
 //! ```text
 //!   ClientRepair { begin } ─▶ each node ─▶ partition 7 equal up to 61.2 s ─▶ k3: n1 8f3a…, n2 8f3a…, n4 none    the claim is false
 //! ```
 //!
-//! A node that finds an obstacle, or no end in time, claims nothing.
+//! A node that reports an obstacle or times out claims nothing.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,18 +17,18 @@ use super::nodes::{Cluster, HeldRow, LOOK_MICROS};
 use super::sessions::key_name;
 use crate::world::{ClientWorld, Laboratory};
 
-/// What is younger may still be on its way, and is left out of comparisons.
+/// Repair skips writes younger than this, because they may still be in flight.
 const ON_THEIR_WAY_MICROS: u64 = 3_000_000;
 
-/// How long the nodes may take.
+/// The timeout for a round of repair.
 const END_MICROS: u64 = 20_000_000;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How often the nodes compare until no claim is false.
+/// The maximum number of rounds while false claims remain.
 const TRIES: u32 = 3;
 
-/// What the comparison came to.
+/// The result of repair.
 #[derive(Default)]
 pub(super) struct Compared {
     /// Claims that replicas are equal, when they are not.
@@ -37,8 +37,8 @@ pub(super) struct Compared {
     pub(super) unhealed: u64,
 }
 
-/// Has the nodes make their replicas equal, and looks whether they are. A write that was long on its way may come right behind a
-/// comparison: what is wrong with a claim is wrong with the next one, too.
+/// Runs repair and verifies the result. A delayed write may land just after a round, so a false claim counts only if further rounds
+/// also make one.
 pub(super) async fn compare(
     laboratory: &Laboratory,
     cluster: &Cluster,
@@ -82,7 +82,7 @@ async fn compare_once(
             }
         }
     }
-    // Where data has moved meanwhile the claims are about other nodes.
+    // If data moved meanwhile, the claims concern other replicas.
     if cluster.placement().epoch() != epoch {
         equal.clear();
     }
@@ -109,7 +109,7 @@ async fn compare_once(
     compared
 }
 
-/// What each replica has of a key; `None` when some cannot be asked.
+/// Each replica's row for a key; `None` if any replica cannot be read.
 async fn rows(
     cluster: &Cluster,
     keyspace: &str,

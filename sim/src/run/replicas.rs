@@ -1,16 +1,16 @@
-//! What the replicas of a key were like when an operation met them, as a number that leaves out who they were.
+//! Encodes the states of the replicas that an operation contacted as one number, without node identities.
 //!
 //! ```text
-//!   n1 holds 17.3, n2 holds 16.9, n3 said nothing      ──▶  1 newest, 1 older, 1 silent
-//!   bits   1 0 | 3 2 | 5 4 | ...                             how many of each kind, 3 for three and more
+//!   n1 holds 17.3, n2 holds 16.9, n3 did not respond   ──▶  1 newest, 1 older, 1 silent
+//!   bits   1 0 | 3 2 | 5 4 | ...                             the count of each state, saturating at 3
 //! ```
 
 use cluster::coordinator::{ConsistencyReport, Said};
 
-/// Most of a kind that are told apart.
+/// The count at which each state saturates.
 const MOST: u32 = 3;
 
-/// The number of a report.
+/// Encodes a consistency report.
 pub(super) fn state(report: &ConsistencyReport) -> u32 {
     let newest = report.answers.values().filter_map(|answer| match &answer.said {
         Said::Holds(version) => *version,

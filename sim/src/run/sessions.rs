@@ -1,4 +1,4 @@
-//! The clients of a run: arrivals at a stated rate, sessions that have one operation in flight, a history of it all.
+//! The clients of a run: open-loop arrivals, sessions with one operation in flight each, and the recorded history.
 //!
 //! ```text
 //!   arrivals ─▶ a node ─▶ an idle session there, or a new one ─▶ invoke ─▶ the real client code ─▶ ok │ fail │ unknown
@@ -6,9 +6,9 @@
 //!                                     ╰───────────────────── idle again ◀──────────────────────────╯
 //! ```
 //!
-//! Nothing makes the load lighter, of the whole or of a node: an arrival that finds nobody idle at its node opens another
-//! session there, also while the node is gone. Operations that the scenario lists go to the sessions it names instead. Values
-//! are unique (`v17`), stored with their length (`v17:100`) and padded up to it.
+//! Load never drops, in total or per node: an arrival that finds no idle session at its node opens a new one, even while the node is
+//! down. Explicitly listed operations go to the sessions that they name. Values are unique (`v17`), and are stored with their length
+//! (`v17:100`) and padded to it.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -36,10 +36,10 @@ use crate::history::{History, OperationId, OperationKind, Outcome, Recorder};
 use crate::scenario::{Plan, ReadBy, Target, near_node};
 use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
-/// Padding of values; no value's own text has it.
+/// The padding character, which never occurs in a value's name or length.
 const PADDING: char = '.';
 
-/// Of bytes that are no value, so many are shown.
+/// How many bytes of an unrecognized value are shown.
 const VALUE_NAME_BYTES_MAX: usize = 24;
 
 /// The network identity of a session.
@@ -58,32 +58,32 @@ struct Shared {
     plan: Arc<Plan>,
     zero: u64,
     recorder: Mutex<Recorder>,
-    /// Sessions that wait for orders, by the node that they are near.
+    /// Idle sessions, by near node.
     idle: Mutex<Vec<Vec<u32>>>,
-    /// What the replicas were like when an operation met them.
+    /// The encoded replica states, by operation.
     replica_states: Mutex<BTreeMap<u32, u32>>,
-    /// Failures that came before their time, with the reason (see `check::refusals`).
+    /// Premature failures, with the reason (see `check::refusals`).
     refused_early: Mutex<BTreeMap<u32, String>>,
-    /// What compare-and-sets compared with.
+    /// The expected value of each compare-and-set.
     swaps: Mutex<BTreeMap<u32, Swap>>,
-    /// What those who changed a cart had found in it.
+    /// The cart contents that each cart update read.
     rewrites: Mutex<Rewrites>,
-    /// What coordinators told of operations, for whoever wants to know.
+    /// Coordinators' consistency reports, if requested.
     reports: Option<Reports>,
 }
 
-/// What clients saw, and what follows from the reports of their coordinators, by operation.
+/// The client history, and per-operation data derived from responses.
 pub(super) struct Seen {
     pub(super) history: History,
-    /// What its replicas were like (see `replicas`).
+    /// The encoded replica states (see `replicas`).
     pub(super) replica_states: BTreeMap<u32, u32>,
-    /// Why it failed before its time, if it did (see `check::refusals`).
+    /// Premature failures, with the reason (see `check::refusals`).
     pub(super) refused_early: BTreeMap<u32, String>,
-    /// What it compared with, if it was a compare-and-set.
+    /// The expected value of each compare-and-set.
     pub(super) swaps: BTreeMap<u32, Swap>,
-    /// What it had found in a cart, if it changed one.
+    /// The cart contents that each cart update read.
     pub(super) rewrites: Rewrites,
-    /// What was wrong with the keyspaces that were changed meanwhile.
+    /// Violations found by the concurrent keyspace changes.
     pub(super) wrong: Vec<String>,
 }
 
@@ -135,7 +135,7 @@ pub(super) async fn run_workload(
     Seen { history, replica_states, refused_early, swaps, rewrites, wrong }
 }
 
-/// Changes the keyspace and others while clients are busy, where the workload is about that; ends with what was wrong.
+/// Starts the concurrent keyspace changes of workloads that have them. The task returns the violations found.
 fn begin_changes(
     laboratory: &Laboratory,
     cluster: &Cluster,
@@ -153,7 +153,7 @@ fn begin_changes(
     }
 }
 
-/// Sends what the seed draws, each operation to an idle session or a new one.
+/// Sends randomly generated operations, each to an idle session or a new one.
 async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sessions, progress: &Progress) {
     let (laboratory, plan) = (&shared.laboratory, &shared.plan);
     let mut arrivals = Arrivals::new(laboratory.rng(ARRIVALS), plan);
@@ -171,7 +171,7 @@ async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sess
     }
 }
 
-/// Sends what the scenario lists.
+/// Sends the explicitly listed operations.
 async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Sessions, progress: &Progress) {
     let (laboratory, workload) = (&shared.laboratory, &shared.plan.workload);
     for (operation, number) in workload.operations.iter().zip(1..) {
@@ -179,14 +179,14 @@ async fn send_listed(shared: &Arc<Shared>, cluster: &Cluster, sessions: &Session
         progress.store(operation.at_micros, Ordering::Relaxed);
         cluster.ledger.poll(cluster);
         let order = Order::listed(&shared.plan, operation, number);
-        // A client that was closed sends nothing more; one that is busy finds it in its queue.
+        // A closed client drops the operation; a busy one queues it.
         let _ = sessions.orders[&operation.client].send(order);
     }
-    // The last one is in flight before anybody asks whether something is.
+    // Let the last operation start before `drain` checks for operations in flight.
     laboratory.sleep_micros(1).await;
 }
 
-/// Waits until nothing is in flight: at most a client's timeout, its patience and a little.
+/// Waits until no operation is in flight, for at most the client timeout plus a second after the workload.
 async fn drain(shared: &Shared) {
     let last = shared.plan.workload.duration_micros + shared.plan.workload.client_timeout_micros + 1_000_000;
     while shared.laboratory.now_micros() < shared.zero + last {
@@ -210,7 +210,7 @@ impl Sessions {
         Self { orders: BTreeMap::new(), next: (0..node_count).collect() }
     }
 
-    /// The next session of whichever node has had the fewest.
+    /// The next session number of the node with the fewest sessions.
     fn next(&self) -> u32 {
         *self.next.iter().min().expect("a cluster has a node")
     }
@@ -267,7 +267,7 @@ async fn serve_session(
     }
 }
 
-/// How an operation ended, what its coordinator told of it, and what it compared with or made a new value of.
+/// An operation's outcome, its consistency report, and its compare-and-set or cart details.
 pub(crate) struct Asked {
     pub(crate) outcome: Outcome,
     pub(crate) report: Option<ConsistencyReport>,
@@ -287,7 +287,7 @@ impl From<((Outcome, Option<ConsistencyReport>), Option<Swap>)> for Asked {
     }
 }
 
-/// Does what a session of a plan is told, in any world. `now_micros` is the time of any clock.
+/// Performs a session's operation, in a simulated or real cluster. `now_micros` may read any clock.
 pub(crate) async fn ask<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
@@ -304,11 +304,11 @@ pub(crate) async fn ask<W: ClusterWorld>(
         (Target::Carts, _) => carts::perform(client, order, levels, timeout, now_micros).await,
         (Target::Registers, _) => registers::perform(client, order, levels, timeout).await.into(),
         (Target::Cells, _) => cells::perform(client, order, (session, level), timeout, &now_micros).await.into(),
-        // On the heap: sessions of all other workloads would carry its size along.
+        // Boxed, so that this large future does not inflate the sessions of other workloads.
         (Target::Documents, _) => Box::pin(documents::perform(client, order, levels, timeout, session)).await.into(),
         (_, ReadBy::Scan) if order.kind == OperationKind::Read => {
             let key = key_name(order.key);
-            // Some turn many small pages, some few large ones.
+            // Some sessions use many small pages, others a few large ones.
             let scan = if session.is_multiple_of(2) {
                 Scan { from: &key[..key.len() - 1], rows_a_page: 3 }
             } else {
@@ -320,7 +320,7 @@ pub(crate) async fn ask<W: ClusterWorld>(
     }
 }
 
-/// Why an operation failed before its time, if it did (see `check::refusals`).
+/// Why an operation failed prematurely, if it did (see `check::refusals`).
 pub(crate) fn refused_early(
     plan: &Plan,
     outcome: &Outcome,
@@ -332,13 +332,13 @@ pub(crate) fn refused_early(
     {
         return Some(reason.clone());
     }
-    // While its keys move, more nodes are asked than can answer.
+    // During a rebalance, the coordinator contacts more nodes than the replication factor; skip those reports.
     let failed =
         |report: &&ConsistencyReport| !outcome.is_ok() && report.answers.len() <= usize::from(plan.cluster.replication);
     report.filter(failed).and_then(|report| refusals::too_early(report, timeout.as_micros() as u64))
 }
 
-/// Sends one operation; returns how it ended, and what its coordinator told of it.
+/// Sends one operation and returns its outcome and consistency report.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
@@ -367,14 +367,14 @@ pub(super) async fn perform<W: ClusterWorld>(
 
 /// A scan that reads one key, page by page until it has passed it.
 struct Scan<'s> {
-    /// Where it begins: not behind the key.
+    /// The start key, at or before the wanted key.
     from: &'s str,
     rows_a_page: usize,
 }
 
 impl Scan<'_> {
-    /// Every page is asked for at the level of reads, all of them within one timeout. No page is told to end at the key: it
-    /// must be right however far it reaches.
+    /// All pages use the read consistency level and share one timeout. The scan has no end key, so a page must be correct however far
+    /// it extends.
     async fn find<W: ClusterWorld>(
         self,
         client: &mut Client<W>,
@@ -412,7 +412,7 @@ pub(crate) fn value_name(number: u64) -> String {
     format!("v{number}")
 }
 
-/// The bytes of a value: its name, its length, and padding up to that length, so that a value cut short is seen to be.
+/// A value's bytes: its name, its length, and padding up to that length, so that truncation is detectable.
 pub(crate) fn stored_value(number: u64, length: usize, compressible: bool) -> Bytes {
     let mut value = format!("{}:{length}", value_name(number)).into_bytes();
     assert!(value.len() <= length, "validation gives every value room for its name and length");
@@ -425,21 +425,20 @@ pub(crate) fn stored_value(number: u64, length: usize, compressible: bool) -> By
     Bytes::from(value)
 }
 
-/// Padding that no compression shortens: one padding letter, and then letters that follow from the value's name.
+/// Incompressible padding: one padding character, then random letters seeded by the value's name.
 fn noise(name: &str, length: usize) -> Vec<u8> {
     let mut rng = Rng::from_seed(u64::from(crc32fast::hash(name.as_bytes())));
     let letters = std::iter::repeat_with(|| rng.next_u64().to_le_bytes()).flatten().map(|byte| b'a' + byte % 26);
     std::iter::once(PADDING as u8).chain(letters).take(length).collect()
 }
 
-/// The name of a stored value. Bytes that no client wrote, or not all of what one wrote, are described instead, and no write
-/// explains them.
+/// The name of a stored value. Corrupt or truncated bytes yield a description instead, which matches no write.
 pub(crate) fn value_text(value: &[u8]) -> String {
     if let Some(name) = value.starts_with(b"{").then(|| documents::name_in(value)).flatten() {
         return name;
     }
     let (head, padding) = value.split_at(value.iter().position(|byte| *byte == PADDING as u8).unwrap_or(value.len()));
-    // All of it is looked at, without a stop: so the compiler compares many bytes at once.
+    // No early exit, so that the compiler can vectorize the loop.
     let is_blank = padding.iter().fold(true, |is_blank, byte| is_blank & (*byte == PADDING as u8));
     let is_padded = |name: &str| is_blank || padding == noise(name, padding.len());
     match std::str::from_utf8(head).ok().and_then(|text| text.rsplit_once(':')) {
@@ -452,7 +451,7 @@ pub(crate) fn value_text(value: &[u8]) -> String {
 }
 
 impl Shared {
-    /// A session waits for orders.
+    /// Marks a session idle.
     fn rest(&self, session: u32) {
         let mut idle = lock(&self.idle);
         let place = session as usize % idle.len();

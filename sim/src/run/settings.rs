@@ -1,6 +1,6 @@
-//! Clients of the metadata group: a key is a setting, and every operation is agreed on, reads too.
+//! The metadata workload: each key is a cluster setting, and every operation, including reads, goes through Raft.
 //!
-//! What they see is judged like any other history, by the same checks; only that nothing may ever be stale.
+//! The history gets the usual checks, and no read may ever be stale.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ pub(super) async fn perform<W: ClusterWorld>(
     client.metadata(&request, timeout).await.map_or_else(outcome, |_| Outcome::acknowledged())
 }
 
-/// The name of a setting's value, as of all writes before.
+/// A linearizable read of a setting. Returns the name of its value.
 pub(crate) async fn read<W: ClusterWorld>(
     client: &mut Client<W>,
     name: &str,
@@ -40,7 +40,7 @@ pub(crate) async fn read<W: ClusterWorld>(
     ask(client, name, timeout, false).await
 }
 
-/// The same as the asked node has it, which may be behind.
+/// A possibly stale read of a setting from the contacted node.
 #[cfg(feature = "tools")]
 pub(crate) async fn held_by<W: ClusterWorld>(
     client: &mut Client<W>,
@@ -60,7 +60,7 @@ async fn ask<W: ClusterWorld>(
     client.metadata(&request, timeout).await.map(|answer| value_of(answer, name))
 }
 
-/// The same as one node has it.
+/// A possibly stale read of a setting, directly from one simulated node.
 pub(super) async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<String>, String> {
     let serving = cluster.member(node).serving().ok_or("it does not serve")?;
     let group = serving.group().ok_or("it has no metadata group")?;

@@ -1,19 +1,19 @@
-//! After the faults: everything is healed, and the cluster must come to rest within a virtual deadline.
+//! The liveness phase: after all faults heal, the cluster must converge within a virtual deadline.
 //!
 //! ```text
-//!   all serve, new disks are filled ─▶ each answers a write ─▶ the nodes compare their replicas (repair.rs)
+//!   all nodes serve, rebuilds finish ─▶ each node answers a write ─▶ anti-entropy repair (repair.rs)
 //!     ─▶ are the replicas of every key equal? ──────────────── yes ─▶ read through two nodes
 //!        ▲                 │ no
-//!        ╰── read at `all` ╯   which repairs too, until the deadline
+//!        ╰── read at `all` ╯   which triggers read repair, until the deadline
 //! ```
 //!
-//! The write is of a key that no check knows. It may be refused, but must not end in silence: it comes before all reads,
-//! since whoever takes a restarted node's requests for copies of earlier ones stops doing so after enough of them.
+//! The write uses a key outside the checked workload. It may be rejected but must not time out. It precedes the reads because a peer
+//! that mistakes a restarted node's requests for duplicates stops doing so after enough requests.
 //!
-//! The reads at `all` are for what nodes could not compare, because some refuse, and for what is newer than they compare.
+//! The reads at `all` fix what repair could not compare because of node errors, and writes too recent for repair.
 //!
-//! A node that refuses to start, or a copy of a key that refuses to be read, is not waited for: it is told, and the key is
-//! read from as many copies as answer. Whether the refusal is right is for the verdict to say.
+//! A node that fails to start, or a replica that cannot read a key, is recorded instead of awaited, and the key is read from the
+//! remaining replicas. The verdict decides whether the error is acceptable.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -41,29 +41,29 @@ const REPAIR_MICROS: u64 = 500_000;
 /// How long a final read may take.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A read is made so often at least, also when the deadline has passed: some lost frames prove nothing.
+/// The minimum number of attempts per read, even after the deadline, because a few lost frames prove nothing.
 const READS_LEAST: u32 = 6;
 
-/// Within this much virtual time a node must answer a write, however often it is asked.
+/// The virtual time within which a node must answer a write, including retries.
 const WRITE_MICROS: u64 = 30_000_000;
 
-/// The identities of the laboratory's own clients begin here, out of the way of sessions.
+/// The first client id of the test harness's own clients.
 const FIRST_CLIENT: u64 = 1 << 40;
 
-/// The cluster at rest.
+/// The cluster's state after quiescence.
 #[derive(Default)]
 pub(super) struct Rest {
     /// Every key of the workload.
     pub(super) keys: BTreeMap<String, KeyAtRest>,
-    /// Why it did not come to rest; empty when it did.
+    /// Why it did not converge; empty if it did.
     pub(super) failures: Vec<String>,
-    /// Keys whose replicas differed after the nodes had compared them.
+    /// Keys whose replicas differed after anti-entropy repair.
     pub(super) unhealed: u64,
-    /// What single nodes refuse.
+    /// Errors that individual nodes still return.
     pub(super) refusals: Vec<Refusal>,
 }
 
-/// Waits for rest, and looks at it.
+/// Waits for convergence and reads the final state.
 pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Rest {
     // Operators may have worked long past the end of the workload.
     let deadline = (zero + plan.workload.duration_micros + REST_MICROS).max(laboratory.now_micros() + REST_MICROS / 2);
@@ -79,7 +79,7 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
         Err(Blocked::GroupLost) => return Rest { refusals, ..Rest::default() },
         Err(Blocked::Stuck(failure)) => return Rest { failures: vec![failure], refusals, ..Rest::default() },
     }
-    // A disk that was filled over a slow network has taken its part of the time.
+    // A rebuild over a slow network may have used up much of the time.
     let deadline = deadline.max(laboratory.now_micros() + REST_MICROS / 2);
     let (laboratory, cluster) = (laboratory.clone(), cluster.clone());
     let target = plan.workload.target;
@@ -92,13 +92,13 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
             readers.clients.insert(node, client);
         }
     }
-    // Where a node is missing, a write may wait for it in vain.
+    // With a node missing, a write may legitimately time out.
     if refusals.is_empty() {
         refusals.extend(readers.write_through_each().await);
     }
     let rows_of = (readers.keyspace, plan.workload.key_count);
     if readers.target == Target::Cells {
-        // What is too old while the first replica is looked at must be so for all of them.
+        // Let cells expire first, so that none expires between the reads of two replicas.
         readers.laboratory.sleep_micros(crate::check::cells::AGE_MICROS).await;
     }
     let repair::Compared { mut false_claims, unhealed } = match readers.target {
@@ -107,12 +107,12 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     };
     let mut keys = BTreeMap::new();
     let mut restless: Vec<u32> = (0..plan.workload.key_count).collect();
-    // Nobody has compared settings yet.
+    // Repair does not cover settings.
     let mut must_be_read = readers.target == Target::Settings;
     while !restless.is_empty() {
         if must_be_read {
             for key in &restless {
-                // The read is what repairs; what it returns is looked at when everything rests.
+                // This read only triggers read repair; values are checked after convergence.
                 readers.read(*key, *key as usize).await;
             }
             readers.laboratory.sleep_micros(REPAIR_MICROS).await;
@@ -155,7 +155,7 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     Rest { keys, failures: false_claims, unhealed, refusals: one_a_node(refusals) }
 }
 
-/// The first refusal of each node, which tells how many more there are.
+/// The first error of each node, annotated with the number of further errors.
 fn one_a_node(refusals: Vec<Refusal>) -> Vec<Refusal> {
     let nodes: BTreeSet<NodeId> = refusals.iter().map(|refusal| refusal.node).collect();
     let told = |node| {
@@ -170,24 +170,24 @@ fn one_a_node(refusals: Vec<Refusal>) -> Vec<Refusal> {
     nodes.into_iter().filter_map(told).collect()
 }
 
-/// The laboratory's own clients, one near each node that serves.
+/// The test harness's own clients, one near each serving node.
 struct Readers {
     laboratory: Laboratory,
     cluster: Cluster,
     target: Target,
-    /// Empty for the one without a name.
+    /// Empty for the default keyspace.
     keyspace: &'static str,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     deadline: u64,
 }
 
 impl Readers {
-    /// Reads a key at `all` through the `place`-th node (counted round) until it answers, or the deadline passes: a
-    /// network that loses frames also loses those of a healthy cluster. Where copies refuse, it reads at as many as answer.
+    /// Reads a key at `all` through node `place` (modulo the node count), retrying until the deadline because a lossy network also affects
+    /// a healthy cluster. If some replicas return errors, lowers the level to the number of readable replicas.
     async fn read(&mut self, key: u32, place: usize) -> (NodeId, FinalRead) {
         let count = self.clients.len();
         let (node, client) = self.clients.iter_mut().nth(place % count).expect("a cluster that serves has nodes");
-        // A node that does not serve will not answer, however long it is asked.
+        // A node that is not serving will never respond.
         let mut level = if count < self.cluster.nodes().count() {
             answering(&self.cluster, self.keyspace, key).await
         } else {
@@ -240,7 +240,7 @@ impl Readers {
         let mut silent = Vec::new();
         for (node, client) in &mut self.clients {
             let key = Bytes::from(format!("written at rest through {node}"));
-            // Where values are documents, this is one.
+            // A document keyspace needs valid JSON.
             let value = if self.target == Target::Documents { &b"\"rest\""[..] } else { b"rest" };
             let value = Bytes::from_static(value);
             let deadline = self.laboratory.now_micros() + WRITE_MICROS;
@@ -263,8 +263,8 @@ impl Readers {
 
     /// Reads a key through two different nodes, where there are two.
     ///
-    /// A change of a setting whose client gave up long ago may still be on a slow way, and be made between the two reads: they
-    /// are made again until they agree; so may a cell that grows too old.
+    /// A delayed setting change may be applied between the two reads, or a cell may expire. For those workloads, the reads are repeated
+    /// until they agree.
     async fn read_twice(&mut self, key: u32) -> BTreeMap<String, FinalRead> {
         loop {
             let mut reads = BTreeMap::new();
@@ -281,7 +281,7 @@ impl Readers {
     }
 }
 
-/// The level at which as many copies of a key are asked as can be read; all of them where all can.
+/// The level that matches the number of readable replicas of a key; `all` if every replica is readable.
 async fn answering(cluster: &Cluster, keyspace: &str, key: u32) -> Level {
     let (rows, unreadable) = rows(cluster, keyspace, key).await;
     if unreadable.is_empty() { Level::All } else { Level::Number(u8::try_from(rows.len()).unwrap_or(u8::MAX)) }
@@ -298,7 +298,7 @@ async fn read_setting(client: &mut Client<ClientWorld>, key: u32, laboratory: &L
     }
 }
 
-/// What every node has for a setting, and those that cannot say.
+/// Every node's local value of a setting, and the errors of the nodes that cannot read it.
 async fn settings_held(cluster: &Cluster, key: u32) -> (BTreeMap<String, Option<String>>, Vec<Refusal>) {
     let (mut held, mut unreadable) = (BTreeMap::new(), Vec::new());
     for node in cluster.nodes() {
@@ -310,7 +310,7 @@ async fn settings_held(cluster: &Cluster, key: u32) -> (BTreeMap<String, Option<
     (held, unreadable)
 }
 
-/// Each replica's own row, as a fingerprint, and those that cannot be read.
+/// A fingerprint of each replica's local row, and the errors of the replicas that cannot read it.
 async fn rows(cluster: &Cluster, keyspace: &str, key: u32) -> (BTreeMap<String, Option<String>>, Vec<Refusal>) {
     let name = key_name(key);
     let (mut rows, mut unreadable) = (BTreeMap::new(), Vec::new());

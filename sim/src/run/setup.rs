@@ -1,4 +1,4 @@
-//! What a plan means for the simulated world: links, disks, clocks, node configurations and the workload's keyspace.
+//! Translates a plan into simulator settings: links, disks, clocks, node configurations and the workload's keyspace.
 //!
 //! `nodes.rs` starts and controls the machines that are set up like this.
 
@@ -16,7 +16,7 @@ use super::{cells, defaults, documents};
 use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Member, Plan, SHORT_GC_GRACE_MICROS, Target};
 use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings};
 
-/// A member of the plan as the network knows it.
+/// The network identity of a plan's node or client.
 pub(super) fn peer(member: &Member) -> Peer {
     match member {
         Member::Node(node) => Peer::Node(*node),
@@ -46,7 +46,7 @@ pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
     }
 }
 
-/// The links that the plan gives settings of their own.
+/// The plan's per-link overrides.
 pub(super) fn plan_links(plan: &Plan, default: LinkSettings) -> BTreeMap<(Peer, Peer), LinkSettings> {
     let mut links = BTreeMap::new();
     for link in &plan.network.links {
@@ -76,8 +76,8 @@ pub(super) fn settings(plan: &Plan, node: NodeId) -> NodeSettings {
 /// Where a node keeps its data.
 pub(super) const DATA: &str = "/data";
 
-/// How a node compacts: unless the plan says, nodes differ. Levels are small, so that there are some; where the plan says,
-/// tables are as large as memtables, for what is looked at then is the bytes and not the price of a file.
+/// A node's compaction strategy; with `mixed`, it varies by node. Levels are small so that a run creates several. With an explicit
+/// strategy, tables are as large as memtables, because such scenarios measure bytes written and not per-file overhead.
 fn compaction(plan: &Plan, node: NodeId) -> Strategy {
     let table_bytes = match plan.cluster.compaction {
         Compaction::Mixed => 16 << 10,
@@ -99,7 +99,7 @@ fn compaction(plan: &Plan, node: NodeId) -> Strategy {
 /// The name of the wide keyspace.
 pub(super) const CELLS: &str = "cells";
 
-/// The name of the keyspace that clients use; empty for the one without a name.
+/// The name of the workload's keyspace; empty for the default keyspace.
 pub(crate) fn keyspace_of(plan: &Plan) -> &'static str {
     match plan.workload.target {
         Target::Keyspace => "users",
@@ -112,7 +112,7 @@ pub(crate) fn keyspace_of(plan: &Plan) -> &'static str {
     }
 }
 
-/// Creates the keyspace that clients use; `None` for the one that is always there.
+/// The command that creates the workload's keyspace; `None` for the default keyspace.
 pub(crate) fn create_keyspace(plan: &Plan) -> Option<metadata::Command> {
     let name = keyspace_of(plan).to_string();
     let conflict = match plan.workload.target {
@@ -132,8 +132,8 @@ pub(crate) fn create_keyspace(plan: &Plan) -> Option<metadata::Command> {
     Some(metadata::Command::CreateKeyspaceOfKind { name, keyspace, kind })
 }
 
-/// How many replicas keys have outside of the keyspace that clients use: in half of the clusters that do what is legal but rare it is
-/// another number, and data moves for both.
+/// The replication factor of the default keyspace. In half of the buggified runs that use a named keyspace it is random, so that
+/// rebalancing handles two different factors.
 pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Plan) -> usize {
     let mut rng = laboratory.rng("replication of others");
     let may_differ = plan.cluster.buggify && plan.cluster.metadata && !keyspace_of(plan).is_empty();

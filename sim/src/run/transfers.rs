@@ -22,9 +22,9 @@ const REBUILD_MICROS: u64 = 60_000_000;
 
 /// Why transfers did not end.
 pub(super) enum Blocked {
-    /// Faults took the metadata of most voters, so only `cluster recover` could bring the group back.
+    /// Faults destroyed the metadata of half the voters or more, so only `cluster recover` could bring the group back.
     GroupLost,
-    /// They should have.
+    /// Transfers that should have finished did not.
     Stuck(String),
 }
 
@@ -37,7 +37,7 @@ pub(super) async fn accept_losses(cluster: &Cluster) {
     }
 }
 
-/// Waits until every new disk is filled and everything is handed over. Returns the corrupt nodes that had to be rebuilt for that.
+/// Waits until all rebuilds and hand-overs finish. Returns the corrupt nodes that had to be wiped and rebuilt to unblock them.
 pub(super) async fn finish(
     laboratory: &Laboratory,
     cluster: &Cluster,

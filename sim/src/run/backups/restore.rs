@@ -1,6 +1,6 @@
 //! Restores a backup into stopped nodes at the end of a run, as `stormglass cluster restore` does, and reads it back.
 //!
-//! The nodes get data directories of their own on the same machines. One that the backup leaves out starts with an empty one.
+//! The nodes get new data directories on the same machines. A node excluded from the backup starts with an empty one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -23,30 +23,29 @@ use crate::run::{carts, cells, cold, settings};
 use crate::scenario::Target;
 use crate::world::{NodeWorld, SimulatedTask, Survival};
 
-/// Where nodes keep their backups, each in a folder of its name: beside their data.
+/// The backup directory, with one subdirectory per node.
 const BACKUPS: &str = "/backups";
 
 /// Within this much virtual time a restored cluster must serve every key, and be backed up again.
 const REST_MICROS: u64 = 60_000_000;
 
-/// So many keys of the workload are read of what was restored.
+/// The maximum number of workload keys read back after a restore.
 const KEYS_MOST: u32 = 64;
 
-/// What became of the backups of a run.
+/// The result of restoring a run's backup.
 #[derive(Debug, Clone, Default)]
 pub(in crate::run) struct Restored {
-    /// Which one was restored of each node.
+    /// The backup number restored on each node.
     pub(super) numbers: BTreeMap<NodeId, u32>,
     pub(super) made: Made,
-    /// What keys hold in the new cluster, those of each cold keyspace, and when they were read.
+    /// The values read from the restored workload keyspace and from each cold keyspace, and when they were read.
     pub(super) values: FinalValues,
     pub(super) cold: Vec<FinalValues>,
     pub(super) read_micros: u64,
-    /// What did not go as it should.
     pub(super) failures: Vec<String>,
 }
 
-/// Makes a new cluster of a backup, where there is one and nothing was damaged.
+/// Restores a backup into a new cluster, if there is a backup and nothing was damaged.
 pub(in crate::run) async fn restore(
     keeping: Option<SimulatedTask<Keeper>>,
     is_whole: bool,
@@ -74,7 +73,7 @@ impl Keeper {
         }
         let chosen = self.choose(&nodes).await?;
         let made = chosen.values().map(|number| self.made.get(number).cloned().unwrap_or_default()).reduce(Made::and);
-        // The manual's limit: parts that are further apart than half the GC grace period can bring deleted keys back.
+        // Documented limit: node backups more than half the GC grace period apart can resurrect deleted keys.
         let limit = self.cluster.forgets_deletions().then(|| self.cluster.gc_grace.as_micros() as u64 / 2);
         let is_close = |made: &Made| {
             limit.is_none_or(|limit| made.ended_micros.is_some_and(|end| end - made.began_micros < limit))
@@ -126,7 +125,7 @@ impl Keeper {
             failure.map_or(Ok(()), Err)?;
         }
         let deadline = self.laboratory.now_micros() + REST_MICROS;
-        // A node whose clock is wrong for good takes none.
+        // A node with a permanently wrong clock rejects writes.
         if self.plan.clocks_in_step() {
             self.write_through_each(deadline).await?;
         }
@@ -182,8 +181,8 @@ impl Keeper {
         }
     }
 
-    /// One that left nodes out, or the latest that all nodes have, or of each node any one of its own. Only backups with the same
-    /// partition owners are mixed: one from before a partition arrived and one from after it left have no copy of it between them.
+    /// Picks a backup that excluded nodes, the latest common to all nodes, or a random one per node. Only backups with the same partition
+    /// owners are mixed: one from before a partition arrived and one from after it left would contain no copy of it.
     async fn choose(&mut self, nodes: &[NodeId]) -> Result<BTreeMap<NodeId, u32>, String> {
         let mut found = BTreeMap::new();
         for node in nodes {
@@ -215,7 +214,7 @@ impl Keeper {
         Ok(found.iter().map(choose).collect())
     }
 
-    /// Makes a data directory of a backup; now and then the power goes meanwhile, and another directory is made.
+    /// Restores a backup into a new data directory. Sometimes a power loss interrupts it, and it is retried in another directory.
     async fn restore_one(&mut self, node: NodeId, number: u32) -> Result<PathBuf, String> {
         let interruptions = if self.rng.chance(1, 4) { 1 } else { 0 };
         for attempt in 0.. {
@@ -247,7 +246,7 @@ impl Keeper {
         done
     }
 
-    /// What a key holds, through any node.
+    /// Reads a key through random nodes, retrying until the deadline.
     async fn read(&mut self, key: u32, deadline: u64) -> Result<Option<String>, String> {
         let (target, keyspace) = (self.plan.workload.target, keyspace_of(&self.plan));
         let (laboratory, count) = (self.laboratory.clone(), self.clients.len());

@@ -1,6 +1,6 @@
-//! Judges a restored backup: the history is checked as if it had ended with the backup, by the same checks as any other.
+//! Checks a restored backup by applying the usual checks to the history as if it had ended at the backup.
 //!
-//! A backup that left nodes out answers only for the write levels that it claims to cover.
+//! A backup that excluded nodes is checked only for the write consistency levels that it claims to cover.
 
 use cluster::coordinator::Level;
 use reports::facts::{ExpectationFact, Held};
@@ -12,7 +12,7 @@ use crate::run::setup::keyspace_of;
 use crate::run::{Observed, budget};
 use crate::scenario::{Budget, Plan, Target};
 
-/// Why an operation that ended after a backup began may be in it or not.
+/// The reason given to operations that overlap the backup, which may or may not contain them.
 const LATER: &str = "it ended after the backup had begun";
 
 impl Made {
@@ -27,7 +27,7 @@ impl Made {
     }
 }
 
-/// The history as a backup may have it: what had ended when it began, and perhaps what came before it was done.
+/// The history as of the backup: earlier operations are kept, overlapping successes become unknown, and later ones are dropped.
 fn as_backed_up(history: &History, made: &Made) -> History {
     let is_early = |operation: &&Operation| made.ended_micros.is_none_or(|ended| operation.invoked_micros <= ended);
     let as_known = |operation: &Operation| {
@@ -58,7 +58,7 @@ fn lost_cold_writes(observed: &Observed) -> Vec<String> {
     lost
 }
 
-/// The verdict on what was restored; `None` where nothing was.
+/// The verdict row for the restore; `None` if nothing was restored.
 pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact> {
     let Restored { numbers, made, values, cold, read_micros, failures } = &observed.restored;
     if numbers.is_empty() && failures.is_empty() {
@@ -77,7 +77,7 @@ pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<Expectat
         }
         _ => (lost_writes::check(&Index::of(&history), values, *read_micros), Default::default()),
     };
-    // Where clocks are out of step, the last write may not win.
+    // With skewed clocks, the last write may not win.
     let in_step = plan.clocks_in_step() || plan.needs_no_clocks();
     let levels = plan.workload.consistency;
     let is_covered = [levels.write, levels.delete].into_iter().all(|level| made.covers(keyspace_of(plan), level));

@@ -1,5 +1,5 @@
-//! Faults of disks, done and undone. Whatever a fault sets it puts back as it was; validation gives each setting one owner
-//! at a time.
+//! Injects and heals disk faults. Each fault restores the settings that it changed; validation ensures that only one fault at a time
+//! controls a setting.
 
 use cluster::world::NodeId;
 
@@ -8,7 +8,7 @@ use crate::scenario::Injection;
 use crate::world::{DiskRule, DiskSettings, FileKind};
 
 impl Injector {
-    /// Does a fault of a disk; `None` for one that is none.
+    /// Injects a disk fault and returns its hit count; `None` for other faults.
     pub(super) async fn inject_disk(&self, injection: &Injection, end: u64) -> Option<u64> {
         Some(match injection {
             Injection::SlowDisk { node, factor } => self.slow_disk(*node, *factor, end).await,
@@ -74,7 +74,7 @@ impl Injector {
         disk.take_down(id)
     }
 
-    /// Waits until the end; returns how many calls the disk refused or spoilt meanwhile.
+    /// Waits until `end` and returns how many disk calls failed or were corrupted meanwhile.
     async fn refused_until(&self, node: NodeId, end: u64) -> u64 {
         let machine = &self.cluster.member(node).machine;
         let before = machine.counters().disk.faults_injected;

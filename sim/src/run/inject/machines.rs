@@ -1,7 +1,7 @@
-//! Faults of clocks and of whole machines, done and undone.
+//! Injects and heals clock and machine faults.
 //!
-//! A node is crashed by one fault at a time. The schedule sees to that for faults that have a time; one that waits for
-//! something to happen may find its node gone, and then leaves it alone.
+//! Only one fault at a time may crash a node. The schedule ensures this for timed faults; a triggered fault skips a node that is
+//! already down.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::scenario::{Injection, Power, Turn, Victim, after_crash};
 use crate::world::{DiskCopy, Hit, Mark, NetworkRule, NetworkVerdict};
 
 impl Injector {
-    /// Does a fault of a clock or of machines; `None` for one that is none.
+    /// Injects a clock or machine fault and returns its hit count; `None` for other faults.
     pub(super) async fn inject_machine(&self, injection: &Injection, end: u64) -> Option<u64> {
         Some(match injection {
             Injection::Crash { power, victims } => self.crash(*power, victims).await,
@@ -58,7 +58,7 @@ impl Injector {
         machine.counters().messages_sent - sent
     }
 
-    /// Crashes the victims at once; each comes back by itself.
+    /// Crashes the victims simultaneously and restarts each on its own schedule.
     async fn crash(&self, power: Power, victims: &[Victim]) -> u64 {
         let before = self.laboratory.counters();
         let victims: Vec<&Victim> = victims.iter().filter(|victim| self.cluster.leaves(victim.node)).collect();
@@ -85,7 +85,7 @@ impl Injector {
     /// Restarts nodes one after the other.
     async fn roll(&self, power: Power, turns: &[Turn]) -> u64 {
         let (begin, mut met) = (self.laboratory.now_micros(), 0);
-        // As operators do, who tell each node to stop.
+        // Sometimes shut down gracefully, as an operator would.
         let is_told = power == Power::Kept && self.cluster.is_buggified && self.rng.fork("told to stop").chance(1, 2);
         for turn in turns {
             self.laboratory.sleep_until_micros(begin + turn.after_micros).await;
@@ -99,7 +99,7 @@ impl Injector {
         met
     }
 
-    /// Has a node close its data, and starts it again.
+    /// Shuts a node down gracefully and restarts it.
     async fn restart_in_order(&self, turn: &Turn) -> u64 {
         if !self.cluster.leaves(turn.node) {
             return 0;
@@ -123,7 +123,7 @@ impl Injector {
         self.laboratory.mark(Mark::Restart(Some(node)));
     }
 
-    /// Takes a node's power and its disk; it comes back with an empty one, or with the copy.
+    /// Cuts a node's power and restarts it with an empty disk or with the snapshot.
     async fn replace(&self, node: NodeId, with_copy: bool, down_micros: u64) -> u64 {
         let (copy, starts) = self.copy.as_ref().map(|(copy, starts)| (copy, *starts)).unzip();
         if with_copy != copy.is_some() || !self.cluster.leaves(node) {
@@ -139,7 +139,7 @@ impl Injector {
         lost
     }
 
-    /// Takes a node's power and replaces its disk. Returns the old disk, and how many files are gone or changed.
+    /// Cuts a node's power and replaces its disk. Returns the old disk and the number of files removed or changed.
     fn swap_disk(&self, node: NodeId, new: Option<&DiskCopy>, cause: Cause) -> (DiskCopy, u64) {
         self.cluster.ledger.destroy(&self.cluster, node, cause, || {
             self.cluster.power_loss(node);
@@ -148,7 +148,7 @@ impl Injector {
         })
     }
 
-    /// Has a node run on an empty disk until the end, and on its own again then.
+    /// Runs a node on an empty disk until `end`, then restarts it on its original disk.
     async fn unmount(&self, node: NodeId, end: u64) -> u64 {
         if !self.cluster.leaves(node) {
             return 0;
@@ -162,14 +162,14 @@ impl Injector {
         met
     }
 
-    /// Lets a node stand still until the end, its clocks with it if they are to.
+    /// Pauses a node until `end`, also freezing its clocks if `with_clocks`.
     pub(super) async fn pause(&self, node: NodeId, end: u64, with_clocks: bool) -> u64 {
         let machine = &self.cluster.member(node).machine;
         let (since, starts) = (self.laboratory.now_micros(), machine.starts());
         let delivered = machine.counters().messages_delivered;
         machine.pause();
         self.wait_until(end).await;
-        // A process that was started meanwhile has seen the clocks go on.
+        // A process started meanwhile has already seen the clocks advance.
         if with_clocks && machine.starts() == starts {
             machine.clock().stood_still_since(since);
         }
@@ -192,7 +192,7 @@ impl Injector {
         machine.counters().messages_sent - sent
     }
 
-    /// Slows a node's disk and everything that it hears and says; a slow processor looks like that from outside.
+    /// Slows a node's disk and all its traffic, which approximates a slow CPU.
     async fn slow_node(&self, node: NodeId, factor: u32, end: u64) -> u64 {
         let machine = &self.cluster.member(node).machine;
         let before = machine.counters().disk.operations();

@@ -1,8 +1,8 @@
-//! What befalls the metadata group: its leader, whoever that is at the time, and what operators ask of it.
+//! Injects faults into the metadata Raft group: failures of the current leader, and operator commands.
 //!
 //! ```text
-//!   the leader crashes, stands still, is cut off ─▶ undone at the end
-//!   leadership passed on, a new epoch, a node that leaves and stays after all, data that moves: asked for until it is done
+//!   leader crash, pause or isolation ─▶ healed at the end
+//!   leadership transfer, new epoch, drain and resume, rebalance: retried until applied
 //! ```
 
 use std::time::Duration;
@@ -13,14 +13,14 @@ use cluster::world::NodeId;
 use super::Injector;
 use crate::scenario::{Injection, MetadataFault, Power};
 
-/// How long one try of an operator may take.
+/// The timeout of one operator request.
 const TRY: Duration = Duration::from_millis(500);
 
-/// How long it may take to undo something.
+/// The timeout for undoing a change.
 const LATE_MICROS: u64 = 30_000_000;
 
 impl Injector {
-    /// Does it, undoes it at the end, and says what it met; nothing where there is no leader, or nothing could be done.
+    /// Injects the fault, heals it at `end`, and returns its hit count: 0 if there was no leader or the command had no effect.
     pub(super) async fn inject_metadata(&self, fault: MetadataFault, end: u64) -> u64 {
         match fault {
             MetadataFault::CrashLeader => {
@@ -74,7 +74,7 @@ impl Injector {
                 let left = self.operate(Request::Change(Command::DrainNode { node }), end).await;
                 self.wait_until(self.now() + self.micros_until(end) / 2).await;
                 if rng.chance(1, 4) {
-                    // Whether something is on its way just now or not.
+                    // Sent whether or not a move is in progress.
                     self.operate(Request::Change(Command::GiveUpMoving), end).await;
                 }
                 let met = self.resume(node).await || left;
@@ -86,13 +86,13 @@ impl Injector {
         }
     }
 
-    /// Keeps a node that was to leave: the run must end with the members that it began with. Whoever was refused may have been heard
-    /// before, when the answer was lost; so this is asked for whatever the group said, and is refused where nobody leaves.
+    /// Cancels a drain, because the run must end with its initial members. A drain that appeared to fail may have been applied with its
+    /// response lost, so this is always sent; the group rejects it if the node is not draining.
     async fn resume(&self, node: NodeId) -> bool {
         self.operate(Request::Change(Command::ResumeNode { node }), self.now() + LATE_MICROS).await
     }
 
-    /// Whoever leads, as soon as somebody does.
+    /// Waits for a leader until `end`.
     async fn leader(&self, end: u64) -> Option<NodeId> {
         while self.now() < end {
             if let Some(leader) = self.cluster.metadata_leader() {
@@ -103,7 +103,7 @@ impl Injector {
         None
     }
 
-    /// Everybody goes on holding what he holds, in the next epoch.
+    /// Starts a new epoch with the same placement.
     async fn new_epoch(&self, end: u64) -> bool {
         let read = Request::Read { prefix: "placement".to_string(), after: String::new(), stale: false };
         while self.now() < end {
@@ -122,7 +122,7 @@ impl Injector {
         false
     }
 
-    /// Asks until it is done, refused, or over.
+    /// Retries until the request succeeds, is rejected, or `end` passes.
     async fn operate(&self, request: Request, end: u64) -> bool {
         while self.now() < end {
             match self.cluster.operate(request.clone(), TRY).await {

@@ -1,5 +1,5 @@
-//! Faults of the network, done and undone. The end of each is a heal, which triggers may wait for.
-//! Each begins, waits for its end, is undone, and says how many frames it met.
+//! Injects and heals network faults. Each reports how many frames it affected.
+//! The end of each fault is a heal event, which triggers can wait for.
 
 use cluster::world::Peer;
 
@@ -10,7 +10,7 @@ use crate::scenario::{Injection, Member, MessageVerdict, TimeRange, WayVerdict};
 use crate::world::{Hit, Mark, NetworkRule, NetworkVerdict, PartitionId};
 
 impl Injector {
-    /// Does a fault of the network; `None` for one that is none.
+    /// Injects a network fault and returns its hit count; `None` for other faults.
     pub(super) async fn inject_network(&self, injection: &Injection, end: u64) -> Option<u64> {
         let network = self.laboratory.network();
         Some(match injection {
@@ -73,7 +73,7 @@ impl Injector {
         self.laboratory.network().unblock(partition)
     }
 
-    /// Puts rules up until the end; returns how many frames they struck.
+    /// Installs rules until `end` and returns their total hit count.
     pub(super) async fn rules(&self, rules: Vec<NetworkRule>, end: u64) -> u64 {
         let network = self.laboratory.network();
         let put_up = |(place, rule)| network.put_up(rule, self.rng.fork(&format!("rule {place}")));
@@ -82,7 +82,7 @@ impl Injector {
         ids.into_iter().map(|id| network.take_down(id)).sum()
     }
 
-    /// Cuts and heals by turns, until the end.
+    /// Alternately partitions and heals until `end`.
     async fn flap(&self, groups: &[Vec<Member>], cut: TimeRange, whole: TimeRange, end: u64) -> u64 {
         let (network, groups, mut rng) = (self.laboratory.network(), groups_of_peers(groups), self.rng.clone());
         let mut met = 0;
@@ -96,8 +96,8 @@ impl Injector {
         met
     }
 
-    /// Changes the whole network until the end, beside whatever else changes it. Every declared change must have met
-    /// something, so the least of them counts.
+    /// Changes the whole network until `end`, on top of other active changes. Every declared setting must have an effect, so the
+    /// smallest hit count is returned.
     async fn change_network(&self, change: Change, end: u64) -> u64 {
         let before = self.laboratory.counters();
         self.change_links(Scope::Network, change, end).await;
@@ -110,7 +110,7 @@ impl Injector {
         met.into_iter().flatten().min().unwrap_or(0)
     }
 
-    /// Puts a change in force until the end; returns how many frames met it, for links of their own.
+    /// Applies a change until `end`. Returns the number of frames sent on the links that it names.
     async fn change_links(&self, scope: Scope, change: Change, end: u64) -> u64 {
         let number = self.links.begin(&self.laboratory, scope, change);
         self.wait_until(end).await;

@@ -88,7 +88,7 @@ fn placements(snapshot: &Snapshot, replication: Option<usize>) -> Vec<Arc<Placem
 struct Opened<'s> {
     snapshot: &'s Snapshot,
     disks: BTreeMap<NodeId, Rc<Rows>>,
-    /// What the node that lost copies held before.
+    /// The rows of the affected node before the loss.
     before: Option<(NodeId, Cause, Rc<Rows>)>,
 }
 

@@ -1,4 +1,4 @@
-//! Takes the ledger's snapshots inside the simulated world. It starts no task, sets no timer and draws nothing, so traces do not change.
+//! Takes the ledger's snapshots inside the simulation. It uses no tasks, timers or random numbers, so it does not change traces.
 //!
 //! ```text
 //!   always        when a fault or an operator takes copies away, and at the end
@@ -97,7 +97,7 @@ impl Recorder {
         result
     }
 
-    /// Takes a node's power. That excuses nothing if writes are synced before they are acknowledged.
+    /// Cuts a node's power. This excuses no loss if writes are synced before they are acknowledged.
     pub(in crate::run) fn power_loss(&self, cluster: &Cluster, node: NodeId) -> u64 {
         if !self.syncs_every_write {
             return self.destroy(cluster, node, Cause::Unsynced, || cluster.power_loss(node));
@@ -115,7 +115,7 @@ impl Recorder {
         }
     }
 
-    /// Awaits the answer to an operator's request. One that gives a disk up counts unless it certainly had no effect.
+    /// Awaits an operator's request. One that abandons a disk is recorded as a loss unless it definitely failed.
     pub(in crate::run) async fn operate(
         &self,
         cluster: &Cluster,

@@ -34,7 +34,7 @@ pub(super) type Rows = BTreeMap<String, Stored>;
 /// The protobuf tags that lead from a stored row to the values of its siblings. [`Row::decode`] returns only the newest.
 const SIBLING_TAGS: [u64; 3] = [4, 2, 5];
 
-/// Opens images. It remembers the last one of each node, which often comes again.
+/// Opens disk images. Caches the last result per node, because consecutive images are often identical.
 pub(super) struct Reader<'p> {
     plan: &'p Plan,
     models: Models,
