@@ -1,13 +1,13 @@
-//! One drawn scenario in twenty-four has a node away for so long that the others have compared all they have, twice.
+//! In one generated scenario in 24, a node is down long enough for the others to complete two rounds of anti-entropy repair.
 //!
 //! ```text
-//!   k put on n1 n2 n3 ─▶ n2 leaves ─▶ k deleted on n1 n3, which compare again and again ─▶ n2 is back, and still has k
-//!   0 s                  6 s          the deletion must not leave their disks              30 s
+//!   k put on n1 n2 n3 ─▶ n2 leaves ─▶ k deleted on n1 n3, which repair repeatedly ─▶ n2 returns and still has k
+//!   0 s                  6 s          the tombstone must not be purged               30 s
 //! ```
 //!
-//! Most such runs have a GC grace period of seconds, so that tombstones leave the disks as soon as all replicas have had
-//! them. Hints get lost, as they do where there is no room for them. Keys are so many that most are not written again. Mostly nothing
-//! else goes wrong, since deletions stay while replicas cannot be compared.
+//! Most such runs have a GC grace period of seconds, so tombstones are purged as soon as all replicas have seen them. Hints are
+//! dropped, as when hint storage is full. There are enough keys that most are never rewritten. Usually there are no other faults,
+//! since tombstones are retained while repair cannot run.
 
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
@@ -24,7 +24,7 @@ const ONE_IN: u64 = 24;
 
 const DURATION_MICROS: u64 = 34_000_000;
 
-/// Has a node miss deletions in some plans that bear it. The others are as if there were none.
+/// Makes a node miss deletes in some eligible plans. Other plans are unchanged.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let are_rows = matches!(plan.workload.target, Target::Rows | Target::Keyspace);
     if !rng.chance(1, ONE_IN) || !are_rows || plan.cluster.replication < 3 {

@@ -1,10 +1,11 @@
-//! One drawn scenario in twelve has documents, and one in twelve rows of cells; both need a metadata group. Of the others one in five uses
-//! its features. In half of those the clients read and write its settings, in a quarter the rows of a keyspace, whose writes are agreed on
-//! in every second one and whose own levels count in every fourth. In the others they put things into carts, and mostly take some out.
-//! The rest use the default keyspace, mostly with a group too: at least nine scenarios in ten have one.
+//! Chooses the keyspace kind and whether the cluster has a metadata Raft group.
 //!
-//! A group outlives crashes, and one lost or corrupt disk at a time. It cannot outlive a disk that silently forgets what it has promised:
-//! no protocol of this family can, and such faults are left out here.
+//! One scenario in twelve uses documents and one in twelve rows of cells; both need a group. One in five of the rest uses other group
+//! features: half use cluster settings, a quarter a named keyspace (half of those linearizable, a quarter with keyspace-default consistency
+//! levels), and a quarter carts, usually with removals. The remainder use the default keyspace. At least 90% of scenarios have a group.
+//!
+//! A group survives crashes, and one lost or corrupt disk at a time. No consensus protocol of this family survives a disk that silently
+//! loses acknowledged writes, so such faults are removed here.
 
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
@@ -29,7 +30,7 @@ pub(super) const REBUILD_MICROS: u64 = 8_000_000;
 
 /// Gives most plans a metadata group, and chooses the kind of keyspace.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    // Where the members are fixed nobody can tell a new disk from a new cluster.
+    // With static membership, a wiped disk is indistinguishable from a new cluster.
     let loses_a_disk = plan.faults.iter().any(|fault| fault.action.loses_a_disk());
     if loses_a_disk && plan.cluster.node_count >= 3 {
         (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
@@ -54,7 +55,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     }
     (plan.cluster.metadata, plan.cluster.durability) = (true, Durability::Always);
     if rng.chance(1, 2) {
-        // What is agreed on is all there is: let it be cut, sent and compared often.
+        // Only Raft is under test: buggify makes log compaction, snapshot transfer and state comparison frequent.
         (plan.workload.target, plan.cluster.buggify) = (Target::Settings, true);
         (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
         plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
@@ -64,23 +65,23 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     } else if rng.chance(1, 2) {
         plan.workload.target = Target::Keyspace;
         if rng.fork("registers").chance(1, 2) {
-            // Whatever the level, it is a majority.
+            // Registers always use a majority, regardless of the level.
             plan.workload.target = Target::Registers;
             (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
             plan.workload.consistency = PerKind { read: Level::Quorum, write: Level::Quorum, delete: Level::Quorum };
             if plan.workload.key_count < 8 {
-                // Where nothing is deleted values are unique, and any number of calls that overlap can be judged.
+                // Without deletes all values are unique, so the checker can handle any number of concurrent operations.
                 plan.workload.mix.delete = 0;
             }
         } else if rng.fork("defaults").chance(1, 2) {
             plan.workload.target = Target::Defaults;
         }
     } else {
-        // Whoever puts something in reads and writes all that there is.
+        // Adding an item reads and rewrites the whole cart.
         plan.workload.target = Target::Carts;
         (plan.workload.read_by, plan.workload.read_all_one_in) = (ReadBy::Get, 0);
         plan.workload.operations_per_second = plan.workload.operations_per_second.min(60);
-        // Some also take things out.
+        // Some workloads also remove items.
         let delete = if rng.fork("things taken out").chance(2, 3) { 20 } else { 0 };
         plan.workload.mix = PerKind { read: 40, write: 60 - delete, delete };
     }
@@ -104,7 +105,7 @@ fn draw_for_rows(plan: &mut Plan, rng: &mut Rng) {
     }
 }
 
-/// Some messages take so long that nodes ask again, and others change the same few settings before the first copy arrives.
+/// Delays some messages until nodes retry, so that the same few settings change again before the first copy arrives.
 fn send_late_copies(plan: &mut Plan) {
     plan.workload.key_count = plan.workload.key_count.min(3);
     plan.network.latency.p99_micros = 700_000;
@@ -136,7 +137,7 @@ fn draw_documents(plan: &mut Plan) {
     }
 }
 
-/// A node loses power between two syncs: those that belong together are so close that a time would hardly ever part them.
+/// Cuts a node's power at a WAL sync. Related syncs are so close together that a timed fault would rarely land between them.
 fn power_loss_at_a_sync(plan: &Plan, rng: &mut Rng) -> FaultPlan {
     let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     let node = one_of(rng, &nodes);
@@ -152,7 +153,7 @@ fn power_loss_at_a_sync(plan: &Plan, rng: &mut Rng) -> FaultPlan {
 pub(super) fn relax_durability(plan: &mut Plan, rng: &mut Rng) {
     // These workloads have checks of their own that allow no loss.
     let is_strict = matches!(plan.workload.target, Target::Settings | Target::Documents);
-    // The fault budget cannot tell whose power this takes.
+    // The fault budget cannot tell which node this fault will hit.
     let crashes_leader = plan.faults.iter().any(|fault| fault.action == Action::Metadata(MetadataFault::CrashLeader));
     if plan.cluster.metadata && !is_strict && !crashes_leader && rng.chance(1, 5) {
         let interval = Durability::Interval { micros: one_of(rng, &[1_000, 10_000, 200_000]) };
@@ -175,12 +176,12 @@ pub(super) fn is_recognisably_old_copy(plan: &Plan, fault: &FaultPlan) -> bool {
     plan.cluster.metadata && *victims == Victims::One(node) && micros > taken_micros && others.iter().all(is_later)
 }
 
-/// Leaves out the faults that no group outlives.
+/// Removes the faults that a Raft group cannot survive.
 pub(super) fn keep_to_what_a_group_bears(plan: &mut Plan) {
     if !plan.cluster.metadata {
         return;
     }
-    // What a fault does depends on the others: a sync that lies does no harm where the power stays.
+    // A fault's damage depends on the other faults: a lying sync is harmless without a power loss.
     let (mut drawn, mut may_lose_a_disk) = (plan.clone(), plan.cluster.node_count >= 3);
     // The metadata log is always synced, whatever the durability of rows.
     drawn.cluster.durability = Durability::Always;

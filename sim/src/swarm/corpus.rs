@@ -1,13 +1,13 @@
-//! Scenarios that grow out of earlier ones: whatever reached something new is kept, varied, and crossed with others.
+//! Coverage-guided scenario generation: plans that reach new states are kept, mutated and crossed with each other.
 //!
 //! ```text
-//!   seed ─▶ one of four: drawn anew
-//!           else: a kept one (of two, the one that had reached more) with one thing changed, and faults of another now and then
-//!   run ─▶ reached states that nothing had? ─▶ kept, from the next generation on
+//!   seed ─▶ one in four: a fresh random plan
+//!           otherwise: the better of two kept plans, with one to three mutations, sometimes with another plan's faults
+//!   run ─▶ reached new states? ─▶ kept, starting with the next generation
 //! ```
 //!
-//! Within a generation nothing changes, so a campaign is the same however many runs go at once, and one that is resumed
-//! grows what it had grown before. This is the loop of coverage-guided fuzzers (AFL), over scenarios instead of bytes.
+//! The corpus is fixed within a generation, so a campaign does not depend on its parallelism, and a resumed campaign generates
+//! the same plans. This is the loop of coverage-guided fuzzers (AFL), applied to scenarios instead of bytes.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -18,16 +18,16 @@ use super::{complete, draw, extras, faults, setting};
 use crate::fault::dice::one_of;
 use crate::scenario::{FaultPlan, Plan, Times};
 
-/// What results call scenarios that grow.
+/// The name of mutated scenarios in results.
 pub const GROWN: &str = "grown";
 
-/// Runs of a generation.
+/// Runs per generation.
 const GENERATION: u64 = 100;
 
-/// Plans of failures that are remembered.
+/// The maximum number of failing plans retained.
 const FAILING_MAX: usize = 1_000;
 
-/// What grows in a campaign.
+/// A campaign's corpus of plans.
 #[derive(Debug, Default)]
 pub struct Corpus {
     state: Mutex<State>,
@@ -35,18 +35,18 @@ pub struct Corpus {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Plans that reached something new, and how much.
+    /// Plans that reached new states, each with the number it reached.
     kept: Vec<(u64, Plan)>,
-    /// Those of this generation.
+    /// Plans to add when this generation ends.
     waiting: Vec<(u64, Plan)>,
-    /// Runs that were learned from.
+    /// The number of runs reported.
     runs: u64,
-    /// By their seeds.
+    /// Failing plans by seed.
     failing: BTreeMap<u64, Plan>,
 }
 
 impl Corpus {
-    /// The plan of a seed, as this generation has it, or as it was when it failed.
+    /// The plan for a seed in this generation, or the retained plan if that seed failed.
     pub fn plan(&self, seed: u64) -> Plan {
         let state = self.lock();
         state.failing.get(&seed).cloned().unwrap_or_else(|| state.plan(seed))
@@ -57,7 +57,7 @@ impl Corpus {
         GENERATION - self.lock().runs % GENERATION
     }
 
-    /// Takes in what the run of a seed reached first, and whether it failed. Runs are told in their order.
+    /// Records how many new states a run reached and whether it failed. Runs must be reported in order.
     pub fn learn(&self, seed: u64, new_states: u64, fails: bool) {
         let mut state = self.lock();
         if new_states > 0 || fails {
@@ -94,10 +94,10 @@ impl State {
     }
 }
 
-/// A plan with a thing or two changed.
+/// Applies one to three mutations to `parent`.
 fn vary(parent: &Plan, other: &Plan, seed: u64, rng: &mut Rng) -> Plan {
     let mut plan = parent.clone();
-    // No seed alone draws it: only its file replays it.
+    // The seed alone does not reproduce this plan; replay needs its file.
     (plan.name, plan.file) = (format!("what had grown at seed {seed}"), GROWN.to_string());
     plan.seed = seed;
     for _ in 0..rng.within(1..4) {
@@ -112,10 +112,10 @@ fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
         0 | 1 => plan.faults.push(faults::any(plan, rng)),
         2 if !plan.faults.is_empty() => drop(plan.faults.remove(place)),
         3 if !plan.faults.is_empty() => move_in_time(&mut plan.faults[place], rng),
-        // Any part of the other's: storms come together with storms.
+        // Crossover: take a random subset of the other plan's faults, so that fault storms combine.
         4 | 5 => plan.faults.extend(other.faults.iter().filter(|_| rng.chance(1, 2)).cloned()),
         6 => {
-            // Whatever names no node and no client fits every plan.
+            // Settings that name no node or client are valid in any plan.
             let drawn = setting::draw(seed, &mut rng.fork("change"));
             plan.network = drawn.network;
             plan.disk.latency = drawn.disk.latency;
@@ -137,7 +137,7 @@ fn change(plan: &mut Plan, other: &Plan, seed: u64, rng: &mut Rng) {
     }
 }
 
-/// A fault earlier or later, by little more often than by much.
+/// Moves a fault earlier or later, favouring small shifts.
 fn move_in_time(fault: &mut FaultPlan, rng: &mut Rng) {
     if let Times::At { micros } = &mut fault.times {
         let by = one_of(rng, &[1_000, 20_000, 300_000, 3_000_000]);

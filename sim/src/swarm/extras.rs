@@ -1,4 +1,4 @@
-//! Draws what goes on beside the workload: tombstone GC, buggify sites, cold keyspaces, backups and accepted losses.
+//! Generates background activity: tombstone GC, buggify sites, cold keyspaces, backups and accepted losses.
 //!
 //! Each choice is written into the plan, so a saved scenario means the same with every seed. What a theme has chosen stays.
 
@@ -26,7 +26,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
     });
 }
 
-/// One site in four is active, so that sites do not drown each other.
+/// Activates one site in four, so that sites do not mask each other.
 pub(super) fn draw_sites(plan: &mut Plan, rng: &Rng) {
     let sites = BUGGIFY_SITES.iter().filter(|site| rng.fork(site).chance(1, 4)).map(ToString::to_string);
     let sites = plan.cluster.buggify.then(|| sites.collect());

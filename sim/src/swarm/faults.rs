@@ -1,11 +1,11 @@
-//! What goes wrong in a drawn scenario: a few kinds of fault, and some faults of each.
+//! Generates a scenario's faults: a few fault kinds, and some faults of each.
 //!
 //! ```text
-//!   all kinds ─▶ this run's own, three or so ─▶ some faults: when, how long, whose ─▶ within the fault budget, mostly
+//!   all kinds ─▶ about three for this run ─▶ faults: time, duration, target ─▶ usually within the fault budget
 //! ```
 //!
-//! How each kind is drawn stands in its declaration, in `fault`. A run whose faults have destroyed more copies than the levels can bear may promise next to nothing, so it proves little:
-//! nine of ten faults that would go that far are left out.
+//! Each kind's generator is in its declaration in `fault`. A run that destroys more replicas than its consistency levels tolerate
+//! has almost no guarantees to check, so nine in ten faults that would exceed the budget are dropped.
 
 use cluster::world::NodeId;
 use engine::world::Rng;
@@ -16,14 +16,13 @@ use crate::fault::{self, Draw, Drawn, FIRST};
 use crate::scenario::{Budget, Event, FaultPlan, Happening, Member, Plan, Times, Trigger};
 use crate::world::{FileKind, FileOperation};
 
-/// How many faults a run may have: mostly a few, which leave room for what follows from each; now and then a storm of short
-/// ones, which meet each other.
+/// Fault counts to choose from: usually a few, so that each has time to play out; occasionally a storm of short, overlapping ones.
 const COUNTS: [u64; 10] = [0, 1, 2, 3, 3, 4, 5, 6, 12, 25];
 
-/// In one run of so many a node loses its disk whatever else goes wrong.
+/// One run in this many adds a disk-loss fault kind to those already chosen.
 const LOST_DISKS_ONE_IN: u64 = 3;
 
-/// Nothing begins later, so that everything meets some traffic.
+/// The latest start of a fault, so that every fault overlaps some traffic.
 pub(super) const LAST_BEGIN_MICROS: u64 = DURATION_MICROS * 19 / 20;
 
 /// The faults of a plan that has none yet.
@@ -33,12 +32,12 @@ pub(super) fn draw(plan: &Plan, rng: &mut Rng) -> Vec<FaultPlan> {
         own => rng.fork(own).chance(1, 12),
     });
     if kinds.is_empty() || rng.chance(1, 3) {
-        // Processes die more often than anything else goes wrong.
+        // Crashes are the most common fault.
         kinds.push(|dice| dice.crash());
     }
     let mut own = rng.fork("lost disks");
     if own.chance(1, LOST_DISKS_ONE_IN) {
-        // Most of these go too far and are left out below, and the rules of replica sets are there for the rest.
+        // Most of these exceed the budget and are dropped below; the rest exercise the replica set rules.
         kinds.push(one_of(&mut own, &lost_disks()));
     }
     let mut drawn = plan.clone();
@@ -56,7 +55,7 @@ pub(super) fn draw(plan: &Plan, rng: &mut Rng) -> Vec<FaultPlan> {
     drawn.faults
 }
 
-/// Kinds after which a node has another disk than before.
+/// The fault kinds that replace a node's disk.
 fn lost_disks() -> Vec<Drawn> {
     let lost = fault::all().filter(|declared| ["wipe", "unmount", "restore_backup"].contains(&declared.key));
     let drawn = lost.filter_map(|declared| match declared.draw {
@@ -66,7 +65,7 @@ fn lost_disks() -> Vec<Drawn> {
     drawn.collect()
 }
 
-/// How the kinds are drawn that are chosen by their streams: first those that share one, then the newer ones.
+/// The generators of the kinds that `is_chosen` selects: first those that share the `FIRST` stream, then those with their own.
 fn kinds(mut is_chosen: impl FnMut(&str) -> bool) -> Vec<Drawn> {
     let (mut first, mut newer) = (Vec::new(), Vec::new());
     for declared in fault::all() {

@@ -1,21 +1,21 @@
-//! Whole scenarios out of a seed: cluster, knobs, workload, faults, and what may be demanded of them.
+//! Generates a complete scenario from a seed: cluster, settings, workload, faults and expectations.
 //!
 //! ```text
-//!   seed ─▶ setting   nodes, levels, durability, network, disks, clocks, keys, mix
-//!        ─▶ faults    a few kinds of all there are, then some faults of these kinds
-//!        ─▶ agreement a metadata group for some, and what befalls it
-//!        ─▶ absence   a node that misses deletions for long, now and then
-//!        ─▶ themes    timed combinations of faults that threaten durability, for some
+//!   seed ─▶ setting   nodes, consistency levels, durability, network, disks, clocks, keys, operation mix
+//!        ─▶ faults    a random subset of fault kinds, then some faults of those kinds
+//!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
+//!        ─▶ absence   occasionally, a node that misses deletes during a long outage
+//!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
 //!        ─▶ extras    GC grace period, buggify sites, cold keyspaces, backups
-//!        ─▶ promises  what levels, damage and clocks leave to be demanded ─▶ a plan, as a file could have it
-//!   corpus   the same, grown out of scenarios that reached something new
+//!        ─▶ promises  the guarantees that levels, damage and clocks allow ─▶ a plan that can be saved as a file
+//!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
 //!
-//! Leaving most kinds of fault out of each run finds more than a little of everything in all of them: kinds mask one
-//! another (Groce and others, Swarm Testing, ISSTA 2012). What is demanded follows from theory alone, by the same
-//! arithmetic that judges the library: a drawn run that fails is a bug, or a promise that nobody should have made.
+//! Omitting most fault kinds from each run finds more bugs than mixing all of them, because kinds mask one another (Groce et
+//! al., Swarm Testing, ISSTA 2012). Expectations are derived with the same fault budget as for the scenario library, so a
+//! failing run is either a bug or an unsound expectation.
 //!
-//! What it does not do: run anything.
+//! This module only generates plans; it does not run them.
 
 mod absence;
 mod agreement;
@@ -31,13 +31,13 @@ use engine::world::Rng;
 
 use crate::scenario::{self, PerKind, Plan, Recoveries};
 
-/// What results call the scenarios that are drawn, and what a command line names one by, with its seed.
+/// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
 
 /// How long clients send operations, in virtual time.
 const DURATION_MICROS: u64 = 10_000_000;
 
-/// The scenario of a seed. It is one that a file could have.
+/// Generates the scenario for a seed. The plan can be written as a scenario file.
 pub fn draw(seed: u64) -> Plan {
     let rng = Rng::from_seed(seed).fork(NAME);
     let mut plan = setting::draw(seed, &mut rng.fork("setting"));
@@ -53,7 +53,7 @@ pub fn draw(seed: u64) -> Plan {
     complete(plan)
 }
 
-/// Demands of a plan what can be demanded, and leaves out the faults that contradict each other.
+/// Derives a plan's expectations and removes conflicting faults.
 fn complete(mut plan: Plan) -> Plan {
     agreement::keep_to_what_a_group_bears(&mut plan);
     plan.expect = promises::of(&plan);
@@ -64,7 +64,7 @@ fn complete(mut plan: Plan) -> Plan {
     plan
 }
 
-/// A plan without cluster or faults that says where it is from.
+/// The name, description and file name of a generated plan.
 fn named(seed: u64) -> (String, String, String) {
     let name = format!("what seed {seed} draws");
     let about = "Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and \
@@ -72,7 +72,7 @@ fn named(seed: u64) -> (String, String, String) {
     (name, about.to_string(), NAME.to_string())
 }
 
-/// Nothing is asked of how much must have happened: a drawn fault may well meet nothing.
+/// No minimum activity is required, because a random fault may have no effect.
 const NOTHING_ASKED: (PerKind<u64>, Recoveries) =
     (PerKind { read: 0, write: 0, delete: 0 }, Recoveries { torn_tails: 0, interrupted: 0 });
 

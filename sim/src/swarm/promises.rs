@@ -1,18 +1,18 @@
-//! What may be demanded of a drawn scenario, and nothing beyond it: each demand with the condition that makes it a promise.
+//! Derives a generated scenario's expectations. Each is included only if the conditions that guarantee it hold.
 //!
 //! ```text
-//!   nothing lost                     D < W of the copies damaged            clocks in step (else last-write-wins drops some)
-//!   nothing stale                    F < R + W - N of them forget           clocks in step
-//!   linearizable                     the same, and reads ask a majority     (fewer write nothing back: of two reads
-//!                                                                           during a write the later may see less)
-//!   reads never go back              as for linearizable, or as for         in step (else a long read may find a write that
-//!                                    nothing lost where clients remember    a clock puts behind one it was too early for)
-//!   clients see their own writes     as for nothing lost, and they remember in step
-//!   all nodes agree in the end       no copy damaged
+//!   no lost writes      D < W replicas damaged                clocks in sync (otherwise last-write-wins drops some)
+//!   no stale reads      F < R + W - N replicas lose data      clocks in sync
+//!   linearizable        the same, and reads use a majority    (smaller reads do not write back, so during a write
+//!                                                             a later read may return an older value)
+//!   monotonic reads     as for linearizable, or as for no     clocks in sync (otherwise a long read may see a write
+//!                       lost writes with session tokens       timestamped before one that it missed)
+//!   read your writes    as for no lost writes, with tokens    clocks in sync
+//!   convergence         more than one node
 //! ```
 //!
-//! The arithmetic is that of the fault budget (`scenario::budget`); what every run must show stands beside it anyway: no
-//! value out of thin air, sound files, rest after healing.
+//! The arithmetic is that of the fault budget (`scenario::budget`). The checks that apply to every run remain: no values that
+//! were never written, intact files, and quiescence after healing.
 
 use cluster::coordinator::Level;
 
@@ -45,15 +45,15 @@ fn budget(plan: &Plan) -> Budget {
     Budget::of(&equivalent)
 }
 
-/// The demands on a plan, in the order in which files have them.
+/// A plan's expectations, in scenario file order.
 pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     if plan.workload.target == Target::Settings {
-        // Agreed on one by one: nothing depends on levels or clocks.
+        // Each setting goes through Raft, so levels and clocks do not matter.
         let strict = [Expectation::LostWrites(NONE), Expectation::StaleReads(NONE), Expectation::Linearizable(true)];
         let converged = (plan.cluster.node_count > 1).then_some(Expectation::Converged);
         return strict.into_iter().chain(converged).collect();
     }
-    // What a read returns is no single value.
+    // These reads return sets, not single values.
     let are_sets = matches!(plan.workload.target, Target::Carts | Target::Cells);
     let (budget, in_step) = (budget(plan), plan.clocks_in_step() || plan.needs_no_clocks());
     let (keeps, fresh) = (budget.keeps() && in_step, budget.is_fresh() && budget.keeps());
@@ -61,7 +61,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     let majority = budget.copies / 2 + 1;
     let writes_back = fresh && budget.read >= majority;
     let deletes = plan.workload.mix.delete > 0;
-    // A page of a scan has no token.
+    // Scan pages carry no session token.
     let remembers = plan.workload.remembers && plan.workload.read_by == ReadBy::Get;
     let are_cells = plan.workload.target == Target::Cells;
     let demands = [
@@ -72,11 +72,11 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
         (writes_back && in_step && are_cells, Expectation::MonotonicReads(NONE)),
         (keeps && remembers && !are_sets, Expectation::ReadYourWrites(NONE)),
         (writes_back && in_step && !are_sets, Expectation::Linearizable(true)),
-        // Two nodes are asked, so there must be two.
+        // The convergence check reads from two nodes.
         (plan.cluster.node_count > 1, Expectation::Converged),
     ];
     let promised: Vec<Expectation> =
         demands.into_iter().filter_map(|(holds, demand)| holds.then_some(demand)).collect();
-    // A scenario expects something, however little its one node promises.
+    // A scenario needs at least one expectation.
     if promised.is_empty() { vec![Expectation::Converged] } else { promised }
 }

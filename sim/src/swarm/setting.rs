@@ -1,7 +1,7 @@
-//! What there is before anything goes wrong: sizes, knobs, weather, and what the clients do.
+//! Generates the fault-free part of a scenario: cluster size, settings, network, disk and clock conditions, and workload.
 //!
-//! Usual values come most often and their extremes now and then: one node, one key, tables of a page, a link that loses one
-//! frame in twenty. A knob that is never turned hides whatever depends on it.
+//! Typical values are the most likely, with occasional extremes: one node, one key, one-page tables, a link that duplicates one
+//! frame in twenty. A setting that never varies hides the bugs that depend on it.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::scenario::{
     Plan, ReadBy, Survival, Target, WorkloadPlan,
 };
 
-/// A plan without faults and without demands.
+/// A plan without faults or expectations.
 pub(super) fn draw(seed: u64, rng: &mut Rng) -> Plan {
     let cluster = cluster(rng);
     let (name, about, file) = named(seed);
@@ -80,7 +80,7 @@ fn disk(cluster: &ClusterPlan, rng: &mut Rng) -> DiskPlan {
     }
 }
 
-/// Mostly none: clocks in step are what most promises stand on.
+/// Usually empty, because most guarantees require synchronized clocks.
 fn clocks(cluster: &ClusterPlan, rng: &mut Rng) -> Vec<ClockPlan> {
     if !rng.chance(1, 8) {
         return Vec::new();
@@ -104,7 +104,7 @@ fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadPlan {
     let outsiders =
         if cluster.replication < cluster.node_count { Coordinators::Outsiders } else { Coordinators::Owners };
     let patience = one_of(rng, &[100_000, 1_000_000, 1_000_000]);
-    // A scan reads all partitions, page after page: where reads are scans, there are few of both.
+    // A scan pages through all partitions, so scan workloads use few partitions and a low rate.
     let scans = cluster.partition_count <= 16 && rng.chance(1, 3);
     WorkloadPlan {
         client_count: rng.within(1..13) as u32,
@@ -132,7 +132,7 @@ fn workload(cluster: &ClusterPlan, rng: &mut Rng) -> WorkloadPlan {
     }
 }
 
-/// Values up to the largest that there may be, for one scenario in a hundred: what they cost in time is mostly copying.
+/// Allows maximum-size values in one scenario in a hundred. Their run time is mostly spent copying.
 pub(super) fn enlarge(workload: &mut WorkloadPlan, rng: &mut Rng) {
     if rng.chance(1, 100) {
         workload.value_bytes_most = MAX_VALUE_BYTES as u32;
@@ -149,7 +149,7 @@ pub(super) fn add_cold_keys(workload: &mut WorkloadPlan, rng: &mut Rng) {
     }
 }
 
-/// Puts the nodes of some clusters with a metadata group into zones, and has some clients ask only those near them.
+/// Assigns zones in some clusters with a metadata group, and switches some of those workloads to `local_quorum`.
 pub(super) fn spread(plan: &mut Plan, rng: &mut Rng) {
     if !plan.cluster.metadata || !rng.chance(1, 3) {
         return;

@@ -1,7 +1,7 @@
 //! Combinations of faults that threaten durability, and that independent draws would almost never line up.
 //!
 //! ```text
-//!   a drawn plan ─▶ at most one theme, which sets topology, workload and a few timed faults; other settings stay as drawn
+//!   a generated plan ─▶ at most one theme, which sets topology, workload and a few timed faults; other settings are kept
 //! ```
 
 mod backups;
@@ -22,7 +22,7 @@ use crate::scenario::Plan;
 /// Gives some plans a theme.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     match rng.below(48) {
-        // It has a long absence already.
+        // The plan already has a long outage from `absence`.
         _ if plan.workload.duration_micros != DURATION_MICROS => {}
         0..4 => moves::draw(plan, rng),
         4..6 => data_centres::draw(plan, rng),

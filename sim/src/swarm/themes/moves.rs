@@ -1,4 +1,4 @@
-//! Partitions move while the only nodes that hold some writes are away.
+//! Partitions move while the only nodes that hold some writes are unreachable.
 //!
 //! ```text
 //!   a minority is cut off and takes writes below a majority ─▶ it may crash ─▶ data moves ─▶ it returns with its disks intact

@@ -44,7 +44,7 @@ pub(super) fn run_through_gc(plan: &mut Plan) {
     (plan.network.latency.median_micros, plan.network.latency.p99_micros, plan.network.loss_ppm) = (200, 500, 0);
     (plan.workload.duration_micros, plan.workload.operations_per_second) = (40 * SECOND, 30);
     plan.workload.mix = PerKind { read: 25, write: 35, delete: 40 };
-    // A plan that demands results has no operators, whose restarts and moves would keep postponing GC.
+    // A plan with `at_least` minimums gets no simulated operators, whose restarts and moves would keep postponing GC.
     plan.at_least.write = 1;
 }
 
