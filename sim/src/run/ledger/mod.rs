@@ -73,7 +73,7 @@ fn model_of(kind: KeyspaceKind) -> Model {
     }
 }
 
-/// The placements of a snapshot for a cold keyspace with so many replicas, or for the workload's.
+/// A snapshot's placements at a cold keyspace's replication factor, or at the workload's for `None`.
 fn placements(snapshot: &Snapshot, replication: Option<usize>) -> Vec<Arc<Placement>> {
     let of_keyspace = |placement: &Arc<Placement>| match replication {
         Some(replication) => {
