@@ -1,13 +1,13 @@
-//! What a run has reached, as abstract states: numbers that mean the same in every run, so that a campaign can count them.
+//! Coverage as abstract states: hashes that are comparable across runs, so that a campaign can count distinct states.
 //!
 //! ```text
 //!   operation    read │ ok │ 2 replicas newest, 1 older │ while "n2 stalled disk" │ which is the coordinator
-//!   faults       two that were in force at the same time
+//!   faults       a pair that was active at the same time
 //!   counters     name │ 0, 1, 2..3, 4..7, 8..15, ...
 //! ```
 //!
-//! A state says which fault met which operation and what the replicas of its key were like; keys, times and the numbers of
-//! nodes are left out. Lines of code would say less: a protocol's bugs are in states, not in lines.
+//! A state records which fault overlapped which operation, and the state of the key's replicas. It omits keys, times and node ids.
+//! Line coverage would be less useful, because protocol bugs depend on state.
 
 use std::collections::BTreeSet;
 use std::hash::Hasher as _;
@@ -18,10 +18,10 @@ use xxhash_rust::xxh3::Xxh3Default;
 use crate::history::{Operation, Outcome};
 use crate::run::Run;
 
-/// A fault that is over at once counts as there for so long.
+/// How long an instantaneous fault counts as active.
 const AFTERMATH_MICROS: u64 = 500_000;
 
-/// The states that a run reached, each once.
+/// The distinct states that a run reached.
 pub(super) fn states(run: &Run) -> Vec<u32> {
     let mut states = BTreeSet::new();
     let faults: Vec<&FaultFact> = run.facts.faults.iter().filter(|fault| fault.met > 0).collect();
@@ -69,7 +69,7 @@ fn outcome(outcome: &Outcome) -> u32 {
     }
 }
 
-/// The number of a state.
+/// Hashes a state to its id.
 fn state(one: &str, other: &str, words: &[u32]) -> u32 {
     let mut hasher = Xxh3Default::new();
     for text in [one, other] {

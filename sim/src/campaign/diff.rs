@@ -1,40 +1,40 @@
-//! Where two traces part: the last events that they share, and the first that they do not.
+//! Finds where two traces diverge: the last events that they share, and the first that differ.
 //!
 //! ```text
-//!      2040113 n2 deliver 1 2f           shared, `context` of them
-//!   a  2040113 n2 append 40 1c           then each its own, as many
+//!      2040113 n2 deliver 1 2f           `context` shared events
+//!   a  2040113 n2 append 40 1c           then `context` events from each trace
 //!   b  2040114 n2 append 40 1c
 //! ```
 //!
-//! Two runs of one seed that part are not deterministic, and this is the place to look. The traces come as streams of
-//! lines, from runs under way or from files; no more than the context is held, however long they are.
+//! If two runs of one seed diverge, the first difference points to the nondeterminism. Traces are streamed line by line from live
+//! runs or files, and only the context is kept in memory.
 
 use std::collections::VecDeque;
 
-/// Two traces that part.
+/// The point where two traces diverge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Parting {
-    /// How many events are the same.
+    /// Number of events in the common prefix.
     pub shared_count: u64,
-    /// The last of them.
+    /// The last events of the common prefix.
     pub shared: Vec<String>,
-    /// What the first does then; empty when it is over.
+    /// The next events of the first trace; empty if it has ended.
     pub first: Vec<String>,
-    /// What the second does then.
+    /// The next events of the second trace.
     pub second: Vec<String>,
 }
 
 /// How two traces compare.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Difference {
-    /// They are the same, event for event; so many.
+    /// The traces are identical and have this many events.
     None(u64),
-    /// They are not.
+    /// The traces diverge.
     Parting(Parting),
 }
 
-/// Compares two traces, an event a line, and keeps `context` lines before and after they part. Ends with the first line
-/// that cannot be read.
+/// Compares two traces with one event per line, keeping `context` lines before and after the divergence. Stops at the first
+/// read error.
 pub fn compare<E>(
     first: &mut dyn Iterator<Item = Result<String, E>>,
     second: &mut dyn Iterator<Item = Result<String, E>>,

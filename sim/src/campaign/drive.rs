@@ -1,19 +1,19 @@
-//! Work over all cores, its results in the order of the work.
+//! A worker pool that delivers results in input order.
 //!
 //! ```text
-//!   items ──▶ worker │ worker │ worker ──▶ early results wait ──▶ taken one after the other, as the items stand
-//!             never more than WINDOW items ahead of the first that is not taken yet
+//!   items ──▶ worker │ worker │ worker ──▶ reorder buffer ──▶ consumed in input order
+//!             at most WINDOW items ahead of the first unconsumed result
 //! ```
 //!
-//! Results in order make a campaign's file a prefix of the whole at every moment, which is all that resuming needs; and
-//! the window bounds what waits, however slow one run is. Threads live here and nowhere else in this room.
+//! Ordered delivery keeps the results file a prefix of the full campaign, which is all that resuming needs. The window bounds the
+//! buffer even if one run is slow. No other file in this module spawns threads.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 
-/// So many items may be under way or done before the first of them is taken.
+/// Maximum number of items that are running or finished but not yet consumed.
 const WINDOW: u64 = 1_024;
 
 /// What workers share.
@@ -21,17 +21,17 @@ struct Desk<I, Item, Result> {
     items: I,
     /// The number of the next item.
     next: u64,
-    /// The number of the next result to be taken.
+    /// The number of the next result to consume.
     taken: u64,
     early: BTreeMap<u64, (Item, Result)>,
-    /// Items that were begun and whose results are not here.
+    /// Number of items in flight.
     under_way: usize,
-    /// No further item is begun.
+    /// Whether workers must stop starting new items.
     closed: bool,
 }
 
-/// Runs `make` on every item, `jobs` at a time, and hands the results to `take` in the order of the items, on this thread.
-/// Ends early when `take` breaks, or when `goes_on` says no before an item; what was begun is still taken in that case.
+/// Runs `make` on every item, `jobs` at a time, and passes the results to `take` in input order on the calling thread. Stops
+/// early if `take` breaks, or if `goes_on` returns false before an item starts. In the latter case, in-flight results are delivered.
 pub(super) fn drive<Item: Copy + Send, Result: Send>(
     items: impl Iterator<Item = Item> + Send,
     jobs: usize,
@@ -45,7 +45,7 @@ pub(super) fn drive<Item: Copy + Send, Result: Send>(
         for _ in 0..jobs.max(1) {
             scope.spawn(|| work(&desk, &changed, goes_on, make));
         }
-        // Whatever ends this, no worker waits for it.
+        // Releases the workers on every exit path.
         let _closing = Closing { desk: &desk, changed: &changed };
         let mut state = lock(&desk);
         loop {
@@ -97,7 +97,7 @@ fn work<Item: Copy, Result>(
     }
 }
 
-/// Lets no further item begin once dropped.
+/// Stops workers from starting new items when dropped.
 struct Closing<'d, I, Item, Result> {
     desk: &'d Mutex<Desk<I, Item, Result>>,
     changed: &'d Condvar,
@@ -110,7 +110,7 @@ impl<I, Item, Result> Drop for Closing<'_, I, Item, Result> {
     }
 }
 
-/// Counts an item as over, and says so, when dropped.
+/// Marks an item as finished and wakes waiters when dropped.
 struct UnderWay<'d, I, Item, Result> {
     desk: &'d Mutex<Desk<I, Item, Result>>,
     changed: &'d Condvar,

@@ -1,12 +1,12 @@
-//! What a campaign leaves behind of each cause: a scenario file that fails, as small as it could be made in the time given.
+//! Writes a reproducer for each failure cause: a scenario file, shrunk as far as the time limit allows.
 //!
 //! ```text
-//!   DIR/failures/lost-writes-5f0c2a11.yaml            shrunk, where it could be; replay it with `storm run`
-//!   DIR/failures/lost-writes-5f0c2a11-as-found.yaml   the first seed that failed so, untouched
+//!   DIR/failures/lost-writes-5f0c2a11.yaml            shrunk if possible; replay it with `storm run`
+//!   DIR/failures/lost-writes-5f0c2a11-as-found.yaml   the first seed with this signature, unmodified
 //! ```
 //!
-//! One pair of files a cause, not a failure: a thousand seeds of one bug are one bug. The seeds of the others are in
-//! `results.jsonl`. Files that are there are left alone, so that a campaign that goes on does not shrink them again.
+//! There is one pair of files per cause; the other failing seeds are in `results.jsonl`. Existing files are kept, so a resumed
+//! campaign does not shrink them again.
 
 use std::time::{Duration, Instant};
 
@@ -18,34 +18,34 @@ use super::summary::{Cause, Summary};
 use super::{Campaign, Plan};
 use crate::scenario::write;
 
-/// Causes that get files; the most frequent ones.
+/// Only this many of the most frequent causes get files.
 const CAUSES_MAX: usize = 50;
 
 /// How failures are shrunk.
 pub struct Shrinking<'s> {
-    /// Makes a run.
+    /// Executes a run.
     pub tried: Tried<'s>,
-    /// How long each cause may take.
+    /// Time limit per cause.
     pub time: Duration,
-    /// How many runs each may take.
+    /// Run limit per cause.
     pub runs: u64,
-    /// Runs at a time.
+    /// Number of parallel runs.
     pub jobs: usize,
 }
 
-/// A cause and the file that shows it.
+/// A failure cause and its reproducer.
 #[derive(Debug, Clone)]
 pub struct Found {
     /// How it fails.
     pub signature: Signature,
-    /// The file, in the campaign's folder.
+    /// The file's path, relative to the campaign directory.
     pub file: String,
-    /// What became smaller; `None` where it was not shrunk, now or ever.
+    /// The shrink result; `None` if this call did not shrink it.
     pub shrunk: Option<Shrunk>,
 }
 
-/// Writes the files of all causes; shrinks those that are failures, where `shrinking` says how. `watch` is told of which
-/// cause it is at, and how far it has come.
+/// Writes a reproducer for each cause, and shrinks the failing ones if `shrinking` is given. `watch` receives the current cause
+/// and the shrinker's progress.
 pub fn write_failures(
     campaign: &Campaign<'_>,
     summary: &Summary,
@@ -69,7 +69,7 @@ pub fn write_failures(
             let deadline = Instant::now().checked_add(shrinking.time);
             let bounds = Bounds { runs: shrinking.runs, deadline, jobs: shrinking.jobs };
             let watch = &mut |standing: &Standing| watch(signature, standing);
-            // What does not fail a second time was not deterministic, and stays as it was found.
+            // A failure that does not reproduce is nondeterministic and is kept as found.
             shrink(&plan, first.seed, &bounds, shrinking.tried, watch).ok()
         });
         let text = match &shrunk {
@@ -98,7 +98,7 @@ fn told(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause) -> Vec<St
 }
 
 impl Shrunk {
-    /// What became of it, for the top of its file.
+    /// A summary of the shrinking, for the header comment of the scenario file.
     pub fn told(&self) -> Vec<String> {
         let (before, after) = (&self.before, &self.after);
         let mut lines = vec![format!(

@@ -1,15 +1,15 @@
-//! The folder of a campaign: what it is, what it has found so far, and how it goes on after it was interrupted.
+//! The campaign directory: stores the campaign's identity and results, and supports resuming after an interruption.
 //!
 //! ```text
-//!   DIR/campaign.json     which campaign: scenarios, seeds, shard, program; a folder of another one is refused
-//!   DIR/results.jsonl     a line a run, in the order of the work: always a prefix of the whole
-//!   DIR/junit.xml         the same for a CI, written when the campaign ends
-//!   DIR/failures/         a scenario file a cause, as found and shrunk
+//!   DIR/campaign.json     identity: scenarios, seeds, shard, build; another campaign's directory is rejected
+//!   DIR/results.jsonl     one line per run, in work order: always a prefix of the full campaign
+//!   DIR/junit.xml         the same results for CI, written when the campaign ends
+//!   DIR/failures/         scenario files for each cause, original and shrunk
 //! ```
 //!
-//! Whatever ends a campaign, the file holds the first runs of its work and perhaps half a line, which is cut off. Each line
-//! is held against the run that stands there, so that nothing of another campaign is believed. Reading goes line by line:
-//! neither a long campaign nor a garbage file costs memory.
+//! After an interruption, the results file holds a prefix of the runs and possibly a partial line, which is truncated. On resume,
+//! each line is checked against the run expected at that position, to reject results from another campaign. The file is read line
+//! by line, so memory use is bounded even for a long campaign or a corrupt file.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
@@ -19,25 +19,25 @@ use serde::{Deserialize, Serialize};
 
 use super::outcome::Outcome;
 
-/// No line of results is longer.
+/// Maximum length of a result line.
 const LINE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// What makes two campaigns the same.
+/// The properties that identify a campaign.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// Which program ran it, so that the results of two builds are not mixed.
+    /// The build that ran it, so that results from two builds are not mixed.
     pub program: String,
-    /// Its scenarios, as they were named.
+    /// The scenario names, as given.
     pub scenarios: Vec<String>,
-    /// A hash of what the scenarios say.
+    /// A hash of the scenarios' contents.
     pub fingerprint: String,
     /// The first seed and the last.
     pub seeds: String,
-    /// Which part of the whole it is.
+    /// The shard.
     pub shard: String,
 }
 
-/// Why a folder cannot serve a campaign.
+/// Why a directory cannot be used for a campaign.
 #[derive(Debug, thiserror::Error)]
 pub enum FolderError {
     /// It belongs to another campaign. Name another folder, or remove this one.
@@ -48,12 +48,12 @@ pub enum FolderError {
         /// What differs.
         difference: String,
     },
-    /// A file in it is not one of a campaign. Name another folder, or remove this one.
+    /// It contains an invalid results file. Use another directory, or remove this one.
     #[error("{file}:{line}: {problem}; name another directory, or remove this one")]
     NotResults {
         /// The file.
         file: String,
-        /// Counted from 1.
+        /// The line number, from 1.
         line: u64,
         /// What is wrong with it.
         problem: String,
@@ -64,12 +64,12 @@ pub enum FolderError {
         /// The folder.
         folder: String,
     },
-    /// The system refuses.
+    /// An I/O error.
     #[error("{path}: {source}")]
     System {
         /// The file or folder.
         path: String,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
 }
@@ -86,7 +86,7 @@ fn at(path: &Path) -> impl Fn(io::Error) -> FolderError + use<> {
     move |source| FolderError::System { path: path.clone(), source }
 }
 
-/// A campaign's folder, held by this process.
+/// A campaign directory, locked by this process.
 #[derive(Debug)]
 pub struct Folder {
     path: PathBuf,
@@ -94,7 +94,7 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// Opens or makes the folder of this campaign.
+    /// Opens or creates the campaign directory.
     pub fn open(path: &Path, identity: &Identity) -> Result<Self, FolderError> {
         fs::create_dir_all(path).map_err(at(path))?;
         let results_path = path.join("results.jsonl");
@@ -110,7 +110,7 @@ impl Folder {
         Ok(folder)
     }
 
-    /// Compares the campaign with the one that is written down, or writes it down.
+    /// Checks `identity` against `campaign.json`, or creates that file.
     fn identify(&self, identity: &Identity) -> Result<(), FolderError> {
         let path = self.path.join("campaign.json");
         match fs::read_to_string(&path) {
@@ -140,8 +140,8 @@ impl Folder {
         }
     }
 
-    /// Tells `each` every result that is there, cuts off half a line, and returns how many there are. `each` says what is
-    /// wrong with a result that does not belong where it stands.
+    /// Passes every stored result to `each`, truncates a trailing partial line, and returns the number of results. `each` returns
+    /// an error for a result that does not belong at its position.
     pub fn resume(&mut self, mut each: impl FnMut(u64, Outcome) -> Result<(), String>) -> Result<u64, FolderError> {
         let path = self.path.join("results.jsonl");
         let (mut whole_bytes, mut lines) = (0, 0);
@@ -173,7 +173,7 @@ impl Folder {
         Ok(lines)
     }
 
-    /// The results that are there, one after the other.
+    /// Iterates over the stored results.
     pub fn outcomes(&self) -> Result<impl Iterator<Item = io::Result<Outcome>> + use<>, FolderError> {
         let path = self.path.join("results.jsonl");
         let lines = BufReader::new(File::open(&path).map_err(at(&path))?).lines();
@@ -184,11 +184,11 @@ impl Folder {
     pub fn add(&mut self, outcome: &Outcome) -> Result<(), FolderError> {
         let mut line = serde_json::to_vec(outcome).expect("plain values");
         line.push(b'\n');
-        // One write: what kills this process leaves at most half a line.
+        // A single write, so that a kill leaves at most one partial line.
         self.results.write_all(&line).map_err(at(&self.path.join("results.jsonl")))
     }
 
-    /// Writes a file of this folder anew, or leaves the old one as it was.
+    /// Atomically replaces a file in this directory.
     pub fn write_whole(
         &self,
         name: &str,
@@ -206,7 +206,7 @@ impl Folder {
         written.map_err(at(&path))
     }
 
-    /// Writes a text file of this folder anew.
+    /// Atomically replaces a text file in this directory.
     pub fn write_text(&self, name: &str, text: &str) -> Result<(), FolderError> {
         self.write_whole(name, |file| file.write_all(text.as_bytes()))
     }

@@ -1,4 +1,4 @@
-//! `junit.xml`: a campaign for the test pages of a CI, a test case a run.
+//! Writes `junit.xml` for CI test reports, with one test case per run.
 //!
 //! ```text
 //!   <testsuites><testsuite name="storm fuzz" tests=".." failures=".." errors="..">
@@ -6,8 +6,8 @@
 //!     <testcase ...><failure type="lost_writes" message="..">what was not met, how to replay</failure></testcase>
 //! ```
 //!
-//! It is written from `results.jsonl`, line by line, after the campaign: memory does not grow with it. What could not be
-//! decided is `skipped`, which is what CIs have for neither good nor bad.
+//! The file is streamed from `results.jsonl` after the campaign, so memory use is constant. Undecided runs are reported as
+//! `skipped`, the JUnit status for neither passed nor failed.
 
 use std::io::{self, Write};
 
@@ -51,7 +51,7 @@ pub(super) fn end(file: &mut impl Write) -> io::Result<()> {
     writeln!(file, "  </testsuite>\n</testsuites>")
 }
 
-/// Text as it may stand in XML, in an attribute too. What XML has no way to say at all becomes a replacement character.
+/// Escapes XML text or an attribute value. Characters that XML cannot represent become U+FFFD.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {

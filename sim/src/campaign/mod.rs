@@ -1,18 +1,17 @@
-//! Campaigns: many seeds of many scenarios over all cores, what does not hold sorted by cause, each cause shrunk.
+//! Campaigns: run many seeds of many scenarios on all cores, group the failures by cause, and shrink each cause.
 //!
 //! ```text
-//!   work       scenarios x seeds, or a shard of them ─▶ drive  all cores, results in order ─▶ outcome  a line a run
-//!   coverage   what a run reached, as abstract states; scenarios that grow do so out of those that reached new ones
-//!   folder     results.jsonl, resumed after any interruption  ─▶ summary  causes by signature ─▶ junit
-//!   shrink     a failing plan ─▶ the smallest that fails the same way ─▶ failures/*.yaml
-//!   diff       where two traces part
+//!   work       scenarios x seeds, or one shard ─▶ drive  all cores, ordered results ─▶ outcome  one line per run
+//!   coverage   abstract states reached by a run; coverage-guided scenarios derive from runs that reached new states
+//!   folder     results.jsonl, resumable after any interruption ─▶ summary  causes by signature ─▶ junit
+//!   shrink     a failing plan ─▶ a minimal plan that fails the same way ─▶ failures/*.yaml
+//!   diff       where two traces diverge
 //! ```
 //!
-//! A campaign takes the run as a function from plan and seed to what it tells, so that everything here is tried without a
-//! single run of the database. One run in twenty is made twice and must give the same trace: a laboratory that is not
-//! deterministic finds nothing that anybody can mend.
+//! The runner is a function of plan and seed supplied by the caller, so this module can be tested without running the database.
+//! One run in twenty is executed twice and must produce the same trace, because a nondeterministic failure cannot be reproduced.
 //!
-//! What it does not do: spread over machines (that is what shards are for).
+//! A campaign runs on one machine. Use shards to distribute it.
 
 mod coverage;
 pub mod diff;
@@ -50,20 +49,20 @@ use crate::swarm::Corpus;
 /// Where the plans of a campaign come from.
 #[derive(Debug)]
 pub enum Source {
-    /// Scenario files: each with every seed.
+    /// Scenario files, each run with every seed.
     Files(Vec<Plan>),
-    /// Plans that a seed draws, cluster, workload, faults and all.
+    /// Plans generated from the seed, including the cluster, workload and faults.
     Drawn {
-        /// What results call it.
+        /// The scenario name used in results.
         name: String,
-        /// The plan of a seed.
+        /// Generates the plan for a seed.
         draw: fn(u64) -> Plan,
     },
-    /// Plans that grow out of those that reached something new.
+    /// Coverage-guided plans, derived from plans that reached new states.
     Grown {
-        /// What results call it.
+        /// The scenario name used in results.
         name: String,
-        /// What has grown so far.
+        /// The current corpus.
         corpus: Corpus,
     },
 }
@@ -77,12 +76,12 @@ impl Source {
         }
     }
 
-    /// Whether nobody wrote the scenarios.
+    /// Whether the scenarios are generated.
     fn is_drawn(&self) -> bool {
         !matches!(self, Self::Files(_))
     }
 
-    /// So many runs may go on before the first of them is learned from.
+    /// How many runs may start before their results must be fed back to the corpus.
     fn ahead(&self) -> u64 {
         match self {
             Self::Files(_) | Self::Drawn { .. } => u64::MAX,
@@ -90,14 +89,14 @@ impl Source {
         }
     }
 
-    /// Takes in what became of a run.
+    /// Feeds a run's outcome back to the corpus.
     fn learn(&self, outcome: &Outcome) {
         if let Self::Grown { corpus, .. } = self {
             corpus.learn(outcome.seed, outcome.new_states.len() as u64, outcome.signature.is_some());
         }
     }
 
-    /// What results call a scenario.
+    /// The name of a scenario in results.
     pub fn name(&self, place: usize) -> &str {
         match self {
             Self::Files(plans) => &plans[place].file,
@@ -114,7 +113,7 @@ impl Source {
         }
     }
 
-    /// A hash of what the scenarios say. What draws plans belongs to the program, which has its own.
+    /// A hash of the scenarios' contents. The plan generator is covered by the build's identity instead.
     fn fingerprint(&self) -> String {
         let text = match self {
             Self::Files(plans) => plans.iter().map(|plan| write(plan, &[])).collect(),
@@ -125,7 +124,7 @@ impl Source {
     }
 }
 
-/// Makes a run, and tells what a campaign wants to know of it.
+/// Executes a plan with a seed and returns the result.
 pub type Runner<'r> = &'r (dyn Fn(&Plan, u64) -> Ran + Sync);
 
 /// What is to be run, and how.
@@ -134,13 +133,13 @@ pub struct Campaign<'c> {
     pub source: &'c Source,
     /// The first seed and the last.
     pub seeds: (u64, u64),
-    /// Which of the runs are ours.
+    /// The shard to run.
     pub shard: Shard,
-    /// Runs at a time.
+    /// Number of parallel runs.
     pub jobs: usize,
-    /// No run begins after it.
+    /// No run starts after this time.
     pub deadline: Option<Instant>,
-    /// Makes a run.
+    /// Executes a run.
     pub runner: Runner<'c>,
 }
 
@@ -150,7 +149,7 @@ impl Campaign<'_> {
         Work { scenarios: self.source.count(), seeds: self.seeds, shard: self.shard }
     }
 
-    /// By what its folder knows it; `program` names the build that runs it.
+    /// The identity stored in the campaign directory. `program` identifies the build.
     pub fn identity(&self, program: String) -> Identity {
         Identity {
             program,
@@ -161,8 +160,8 @@ impl Campaign<'_> {
         }
     }
 
-    /// Runs what is not in the folder yet, and tells `watch` how it stands, before the first run and after each. With a
-    /// folder, the results of all runs are in it afterwards, in their order, and so is `junit.xml`.
+    /// Executes the runs that `folder` does not have yet, and calls `watch` before the first run and after each. Afterwards
+    /// `folder`, if given, holds all results in work order, and `junit.xml`.
     pub fn run(
         &self,
         mut folder: Option<&mut Folder>,
@@ -212,7 +211,7 @@ impl Campaign<'_> {
         Ok(summary)
     }
 
-    /// Makes a run, twice where that is its turn.
+    /// Executes a run, twice if it is sampled for the determinism check.
     fn make(&self, item: Item) -> (Outcome, Vec<u32>) {
         let started = Instant::now();
         let plan = self.source.plan(item);
@@ -225,7 +224,7 @@ impl Campaign<'_> {
                 ran = ran.differing_from(&again);
             }
         }
-        // Nobody chose what is drawn to prove anything: that a fault met nothing is no failure of it.
+        // A generated scenario has no specific purpose, so a fault without hits is not a failure.
         if self.source.is_drawn() && ran.judgement == Judgement::Vacuous {
             ran.signature = None;
         }
@@ -247,7 +246,7 @@ impl Campaign<'_> {
     }
 }
 
-/// A panic of the code under test is caught where it runs; one of the checks must not end a campaign either.
+/// Catches panics in the checkers so that they do not end the campaign. The simulator catches panics in the code under test.
 fn guarded(runner: Runner<'_>, plan: &Plan, seed: u64) -> Ran {
     catch_unwind(AssertUnwindSafe(|| runner(plan, seed))).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());

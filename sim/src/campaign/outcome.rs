@@ -1,12 +1,12 @@
-//! What a campaign keeps of one run: a line of `results.jsonl`, and what the run itself tells beside it.
+//! The result of one run: what the runner returns, and the line stored in `results.jsonl`.
 //!
 //! ```text
 //!   {"scenario":"scenarios/x.yaml","seed":17,"verdict":"fails","trace":"67c8...","signature":["lost_writes"],
 //!    "unmet":["lost_writes 3 instead of 0 (...)"],"virtual_micros":..,"wall_micros":..,"cpu_micros":..}
 //! ```
 //!
-//! A line says enough to make the run again (`storm run SCENARIO --seed N`) and to sort it; whoever wants more makes it
-//! again. Only the two times of the machine differ when it is made again.
+//! A line has enough information to classify the run and replay it (`storm run SCENARIO --seed N`) for more detail. Only the
+//! wall-clock and CPU times differ on replay.
 
 use reports::RunFacts;
 use reports::facts::{Held, Verdict};
@@ -17,24 +17,24 @@ use super::signature::Signature;
 use super::work::Item;
 use crate::run::Run;
 
-/// The judgement on one run of a campaign.
+/// The verdict for one run of a campaign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Judgement {
     /// Every expectation was met.
     Holds,
-    /// One was not.
+    /// At least one expectation was not met.
     Fails,
     /// Too little happened to prove anything.
     Vacuous,
-    /// A check reached its bound.
+    /// A checker reached its limit.
     Undecided,
-    /// The same seed, run twice, gave two traces: no seed can be trusted before that is mended.
+    /// Two runs of the same seed produced different traces. No result can be trusted until that is fixed.
     NotDeterministic,
 }
 
 impl Judgement {
-    /// In words.
+    /// The display name.
     pub fn words(self) -> &'static str {
         match self {
             Self::Holds => "holds",
@@ -45,7 +45,7 @@ impl Judgement {
         }
     }
 
-    /// Whether it counts as a failure; what is undecided is neither that nor the opposite.
+    /// Whether it counts as a failure. An undecided run neither fails nor passes.
     pub fn is_failure(self) -> bool {
         match self {
             Self::Fails | Self::Vacuous | Self::NotDeterministic => true,
@@ -65,27 +65,27 @@ impl From<Verdict> for Judgement {
     }
 }
 
-/// What one run tells a campaign, however it was made.
+/// The result that a runner returns for one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ran {
-    /// The judgement.
+    /// The verdict.
     pub judgement: Judgement,
     /// The trace hash, in hexadecimal digits.
     pub trace: String,
-    /// By which its failure is known; `None` when it holds.
+    /// The failure signature; `None` if the run passed.
     pub signature: Option<Signature>,
-    /// What was not met, in words.
+    /// Descriptions of the unmet expectations.
     pub unmet: Vec<String>,
-    /// How long the run was inside the sealed world.
+    /// Simulated duration.
     pub virtual_micros: u64,
-    /// Processor time.
+    /// CPU time.
     pub cpu_micros: u64,
-    /// The abstract states it reached, each once.
+    /// The distinct abstract states reached.
     pub states: Vec<u32>,
 }
 
 impl Ran {
-    /// What this run tells.
+    /// Extracts the result from a run.
     pub fn of(run: &Run) -> Self {
         Self {
             judgement: run.facts.verdict.into(),
@@ -98,7 +98,7 @@ impl Ran {
         }
     }
 
-    /// A run that broke the laboratory itself.
+    /// The result of a run in which the test harness panicked.
     pub fn broken_off(message: &str) -> Self {
         Self {
             judgement: Judgement::Fails,
@@ -111,7 +111,7 @@ impl Ran {
         }
     }
 
-    /// This run, when another of the same seed gave another trace.
+    /// Marks this run as nondeterministic: `other` had the same seed and a different trace.
     pub fn differing_from(self, other: &Ran) -> Self {
         let told = format!("the same seed gave the traces {} and {}", self.trace, other.trace);
         Self {
@@ -123,7 +123,7 @@ impl Ran {
     }
 }
 
-/// What a run did not meet, a sentence each.
+/// Describes each unmet expectation of a run.
 pub fn unmet(facts: &RunFacts) -> Vec<String> {
     let unmet = facts.expectations.iter().filter(|expectation| expectation.held != Held::Yes);
     unmet
@@ -140,37 +140,37 @@ pub fn unmet(facts: &RunFacts) -> Vec<String> {
 /// One line of `results.jsonl`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The scenario's file, or what else its plans come from.
+    /// The scenario file, or the name of the plan generator.
     pub scenario: String,
     /// The seed.
     pub seed: u64,
-    /// The judgement.
+    /// The verdict.
     pub verdict: Judgement,
     /// The trace hash, in hexadecimal digits.
     pub trace: String,
-    /// Whether it was run twice, to see that it is the same run.
+    /// Whether it was run twice to check determinism.
     pub twice: bool,
-    /// By which its failure is known.
+    /// The failure signature.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
-    /// What was not met, in words.
+    /// Descriptions of the unmet expectations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unmet: Vec<String>,
-    /// How long the run was inside the sealed world.
+    /// Simulated duration.
     pub virtual_micros: u64,
-    /// How long it took outside; of both runs where there were two.
+    /// Wall-clock time, including the second run if there was one.
     pub wall_micros: u64,
-    /// Processor time; likewise.
+    /// CPU time, including the second run if there was one.
     pub cpu_micros: u64,
     /// Abstract states that no earlier run of the campaign had reached.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub new_states: Vec<u32>,
 }
 
-/// One in so many runs is made twice.
+/// Sampling interval of the determinism check.
 const TWICE_ONE_IN: u64 = 20;
 
-/// Whether a run is one of those that are made twice: a function of its seed and its scenario's place.
+/// Whether a run is sampled for the determinism check. Depends only on the seed and the scenario index.
 pub(super) fn is_made_twice(item: Item) -> bool {
     let bytes: Vec<u8> = [item.seed, item.place as u64].iter().flat_map(|word| word.to_le_bytes()).collect();
     xxhash_rust::xxh3::xxh3_64(&bytes).is_multiple_of(TWICE_ONE_IN)

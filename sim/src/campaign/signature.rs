@@ -1,4 +1,4 @@
-//! A failure's signature: by which failures of many seeds are told apart, and two of one cause are known as such.
+//! Failure signatures, which group failures from different seeds by cause.
 //!
 //! ```text
 //!   lost_writes 3 instead of 0 (k7 = v81 ...)              ──▶ lost_writes
@@ -7,9 +7,9 @@
 //!   the code under test panicked at wal/mod.rs:120: ...    ──▶ panic at wal/mod.rs:120
 //! ```
 //!
-//! It names which expectations failed, by which kind of anomaly where one expectation has several, and why a cluster did
-//! not come to rest; no number, node, key or time, because those differ from seed to seed. Anomalies that the scenario
-//! did not ask about are left out: what is expected of a weak setting is no part of a failure.
+//! A signature lists the failed expectations, the anomaly type where an expectation has several, and the reasons the cluster did
+//! not converge. It omits numbers, nodes, keys and times, which vary between seeds. It also omits anomalies that the scenario does
+//! not check, because a weak configuration is expected to have some.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -18,7 +18,7 @@ use reports::RunFacts;
 use reports::facts::{ExpectationFact, Held, Verdict};
 use serde::{Deserialize, Serialize};
 
-/// Of the reasons why a cluster did not come to rest, so many are named.
+/// Maximum number of reasons listed for a cluster that did not converge.
 const REASONS_MAX: usize = 3;
 /// A part is cut at this length.
 const PART_LETTERS_MAX: usize = 160;
@@ -27,12 +27,12 @@ const PANIC: &str = "the code under test panicked at ";
 const REST: &str = "comes to rest";
 const CONVERGED: &str = "converged";
 
-/// What is the same of two failures of one cause.
+/// The symptoms shared by failures with the same cause.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Signature(BTreeSet<String>);
 
 impl Signature {
-    /// The signature of a run that did not hold; `None` when it held.
+    /// The signature of a run; `None` if it passed.
     pub fn of(facts: &RunFacts) -> Option<Self> {
         let held = match facts.verdict {
             Verdict::Holds => return None,
@@ -44,7 +44,7 @@ impl Signature {
         for expectation in facts.expectations.iter().filter(|expectation| expectation.held == held) {
             parts.extend(parts_of(expectation, facts));
         }
-        // What never came to rest did not converge either.
+        // Divergence is implied if the cluster never quiesced.
         if parts.iter().any(|part| part.starts_with(REST) || part.starts_with("panic")) {
             parts.retain(|part| !part.starts_with(CONVERGED));
         }
@@ -61,7 +61,7 @@ impl Signature {
         self.0.len()
     }
 
-    /// Whether it names nothing that `other` does not.
+    /// Whether its symptoms are a subset of those of `other`.
     pub fn is_within(&self, other: &Self) -> bool {
         self.0.is_subset(&other.0)
     }
@@ -92,7 +92,7 @@ impl fmt::Display for Signature {
     }
 }
 
-/// What an expectation that was not met adds.
+/// The signature parts for an unmet expectation.
 fn parts_of(expectation: &ExpectationFact, facts: &RunFacts) -> Vec<String> {
     let name = without_numbers(&expectation.name);
     let reasons = || reasons(&expectation.note).into_iter().map(|reason| cut(format!("{name}: {reason}")));
@@ -112,12 +112,12 @@ fn parts_of(expectation: &ExpectationFact, facts: &RunFacts) -> Vec<String> {
     }
 }
 
-/// What tells two failures of one expectation apart.
+/// Distinguishes different failures of the same expectation.
 fn symptom(expectation: &ExpectationFact, facts: &RunFacts) -> Option<String> {
     let kinds: &[&str] = match expectation.name.as_str() {
         CONVERGED => &["diverged replicas", "disagreeing reads"],
         "phantom_reads" => &["phantom read", "phantom final value"],
-        // An anomaly was demanded, and did not show.
+        // The scenario expected an anomaly that did not occur.
         _ if expectation.demanded == "false" => return Some("no violation".to_string()),
         name if expectation.demanded.starts_with('>') && !name.starts_with("availability") => {
             return Some("too few".to_string());
@@ -129,7 +129,7 @@ fn symptom(expectation: &ExpectationFact, facts: &RunFacts) -> Option<String> {
     (!seen.is_empty()).then(|| seen.join(", "))
 }
 
-/// `wal/mod.rs:120` of a note that tells a panic.
+/// Extracts the location, such as `wal/mod.rs:120`, from a panic note.
 fn panic_place(note: &str) -> Option<&str> {
     let (_, rest) = note.split_once(PANIC)?;
     Some(rest.split(": ").next().unwrap_or(rest))

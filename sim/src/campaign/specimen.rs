@@ -1,13 +1,13 @@
-//! Facts, outcomes and plans that somebody made up: what the tests of a campaign take for runs.
+//! Test fixtures: synthetic facts, outcomes and plans that stand in for runs in campaign tests.
 //!
-//! Only tests use it. It runs nothing.
+//! Only tests use this module. It does not run the simulator.
 
 use reports::RunFacts;
 use reports::facts::{ExpectationFact, Held, Verdict};
 
 use crate::scenario::Plan;
 
-/// Facts of a run of which only the expectations matter: it fails when there are some.
+/// Run facts in which only the expectations matter. The run fails if there are any.
 pub(crate) fn facts(expectations: Vec<ExpectationFact>) -> RunFacts {
     RunFacts {
         scenario: "made up".to_string(),

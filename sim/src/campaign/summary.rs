@@ -1,11 +1,11 @@
-//! What a campaign found, in the space of a page however many seeds it had: counts by scenario, failures by cause.
+//! A bounded-size summary of a campaign: counts by scenario, and failures by cause.
 //!
 //! ```text
 //!   17 x lost_writes       first: a.yaml seed 3; also seeds 9, 12, 40, 77
 //!    2 x panic at ...      first: b.yaml seed 8
 //! ```
 //!
-//! Two failures with one signature are one cause. A cause names its first seeds; the others are in `results.jsonl`.
+//! Failures with the same signature count as one cause. A cause lists its first seeds; the others are in `results.jsonl`.
 
 use std::collections::BTreeMap;
 
@@ -13,55 +13,55 @@ use super::outcome::{Judgement, Outcome};
 use super::signature::Signature;
 use super::work::Item;
 
-/// Seeds that are named of each cause, and of each scenario.
+/// Maximum number of seeds listed per cause and per scenario.
 pub const NAMED_MAX: usize = 5;
-/// Causes that are told apart; a campaign with more is of no use until the first are mended.
+/// Maximum number of distinct causes. More are not useful until the first ones are fixed.
 const CAUSES_MAX: usize = 1_000;
 
-/// A campaign so far.
+/// The results of a campaign so far.
 #[derive(Debug, Clone, Default)]
 pub struct Summary {
-    /// Runs that were made, each counted once.
+    /// Number of runs, excluding repeats.
     pub runs: u64,
-    /// Runs that were made twice.
+    /// Runs repeated for the determinism check.
     pub twice: u64,
-    /// Runs that held, and in which something that was drawn met nothing.
+    /// Generated runs that count as passed although they were vacuous.
     pub vacuous: u64,
     /// Virtual time of all runs.
     pub virtual_micros: u64,
-    /// Processor time of all runs.
+    /// CPU time of all runs.
     pub cpu_micros: u64,
-    /// Different abstract states that were reached.
+    /// Number of distinct abstract states reached.
     pub states: u64,
-    /// What did not hold, by cause.
+    /// Runs that did not pass, by signature.
     pub causes: BTreeMap<Signature, Cause>,
-    /// Runs that did not hold for causes beyond those that are told apart.
+    /// Runs that did not pass and whose cause exceeded the limit on distinct causes.
     pub causes_beyond: u64,
-    /// By the scenario's place.
+    /// Results by scenario index.
     pub scenarios: BTreeMap<usize, ScenarioSummary>,
 }
 
-/// The runs that did not hold in one way.
+/// The runs that share a signature.
 #[derive(Debug, Clone)]
 pub struct Cause {
-    /// How many.
+    /// Number of runs.
     pub count: u64,
-    /// Their judgement.
+    /// Their verdict.
     pub judgement: Judgement,
     /// The first of them.
     pub first: Vec<Item>,
-    /// What the first did not meet.
+    /// The unmet expectations of the first run.
     pub unmet: Vec<String>,
 }
 
 /// The runs of one scenario.
 #[derive(Debug, Clone, Default)]
 pub struct ScenarioSummary {
-    /// How many.
+    /// Number of runs.
     pub runs: u64,
-    /// How many of them held.
+    /// Number of runs that passed.
     pub held: u64,
-    /// The first that did not: seed, judgement, and what was not met.
+    /// The first runs that did not pass: seed, verdict and unmet expectations.
     pub named: Vec<(u64, Judgement, String)>,
 }
 
@@ -99,13 +99,13 @@ impl Summary {
         }
     }
 
-    /// Runs that failed; what is undecided is not among them.
+    /// Number of failed runs, excluding undecided ones.
     pub fn failures(&self) -> u64 {
         let failed = |cause: &&Cause| cause.judgement.is_failure();
         self.causes.values().filter(failed).map(|cause| cause.count).sum::<u64>() + self.causes_beyond
     }
 
-    /// The campaign's exit code: a failure is worse news than a run that was not decided.
+    /// The exit code: 1 if any run failed, otherwise 4 if any was undecided, otherwise 0.
     pub fn exit_code(&self) -> u8 {
         match (self.failures(), self.causes.is_empty()) {
             (0, true) => 0,

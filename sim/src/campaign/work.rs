@@ -1,21 +1,21 @@
-//! Which runs a campaign consists of, in which order, and which of them are one shard's.
+//! Enumerates a campaign's runs and assigns them to shards.
 //!
 //! ```text
-//!   seed      1            2            3          ...      scenarios a b c, every seed of the first before the second:
-//!   work      a1 b1 c1     a2 b2 c2     a3 b3 c3            a campaign that is cut short has seen all scenarios
-//!   shard     1  2  1      2  1  2      1  2  1             of two: place + seed, so that each shard gets every scenario
+//!   seed      1            2            3          ...      scenarios a b c, ordered by seed first,
+//!   work      a1 b1 c1     a2 b2 c2     a3 b3 c3            so an interrupted campaign covers all scenarios
+//!   shard     1  2  1      2  1  2      1  2  1             two shards, by index + seed, so each gets every scenario
 //! ```
 //!
-//! Everything here is a function of the numbers alone. So a matrix of a CI, an Indexed Job of Kubernetes or an array of
-//! Slurm needs no code of ours to spread a campaign: the shards are disjoint, and together they are the whole.
+//! The assignment is a pure function, and the shards are disjoint and cover the campaign. A CI matrix, a Kubernetes Indexed Job or
+//! a Slurm array can therefore distribute a campaign without coordination.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// One run to make: a scenario, by its place among the campaign's, and a seed.
+/// One run: a scenario and a seed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Item {
-    /// The scenario's place.
+    /// The scenario's index in the campaign.
     pub place: usize,
     /// The seed.
     pub seed: u64,
@@ -24,9 +24,9 @@ pub struct Item {
 /// One of several equal parts of a campaign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Shard {
-    /// Which, from 1.
+    /// The shard number, from 1.
     number: u64,
-    /// Of how many.
+    /// The number of shards.
     count: u64,
 }
 
@@ -47,7 +47,7 @@ impl fmt::Display for Shard {
     }
 }
 
-/// A shard that cannot be.
+/// A shard specification that could not be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{0}` is not a shard: write its number and how many there are, as in 1/4 (the first) or 4/4 (the last)")]
 pub struct InvalidShard(pub String);
@@ -59,7 +59,7 @@ impl FromStr for Shard {
         let invalid = || InvalidShard(text.to_string());
         let (number, count) = text.split_once('/').ok_or_else(invalid)?;
         let (number, count) = (number.parse().map_err(|_| invalid())?, count.parse().map_err(|_| invalid())?);
-        // Two numbers below it can be added.
+        // The bound prevents overflow when two remainders are added.
         if (1..=count).contains(&number) && count <= u64::from(u32::MAX) {
             Ok(Self { number, count })
         } else {
@@ -75,7 +75,7 @@ pub struct Work {
     pub scenarios: usize,
     /// The first seed and the last.
     pub seeds: (u64, u64),
-    /// Which of the runs are ours.
+    /// The shard to run.
     pub shard: Shard,
 }
 
@@ -87,7 +87,7 @@ impl Work {
         (first..=last).flat_map(of_seed).filter(move |item| self.shard.has(*item))
     }
 
-    /// How many runs there are; as many as can be counted when there are more.
+    /// The number of runs, saturating at `u64::MAX`.
     pub fn count(self) -> u64 {
         (0..self.scenarios).map(|place| self.count_of(place)).fold(0, u64::saturating_add)
     }
@@ -96,7 +96,7 @@ impl Work {
     pub fn count_of(self, place: usize) -> u64 {
         let (first, last) = self.seeds;
         let Shard { number, count } = self.shard;
-        // The first seed from `first` on that is ours, and every `count`-th after it.
+        // The first seed at or after `first` in this shard, and every `count`-th after it.
         let wanted = (number - 1 + count - place as u64 % count) % count;
         let ahead = (wanted + count - first % count) % count;
         match last.checked_sub(first).and_then(|span| span.checked_sub(ahead)) {

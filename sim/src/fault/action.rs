@@ -1,18 +1,18 @@
-//! The two enums of faults: [`Action`] as a plan has it, and [`Injection`] with nothing left open, as a run carries it out.
+//! The two fault enums: [`Action`] is a fault as planned, and [`Injection`] is the fully resolved fault that a run injects.
 //!
 //! ```text
 //!   SlowDisk of node { factor: u32 } = "slow_disk"
 //!     ├─▶ Action::SlowDisk    { node: NodeChoice, factor: u32 }      node: any
 //!     │     ╰── settled: the seed chooses the node ──╮
 //!     ├─▶ Injection::SlowDisk { node: NodeId, factor: u32 }  ◀───────╯
-//!     ╰─▶ both belong to the declaration of that key; a key that nothing declares does not compile
+//!     ╰─▶ both map to the declaration with that key; an undeclared key is a compile error
 //! ```
 //!
-//! Most faults differ between the two only in their node, so the macro below writes such a variant into both enums. Those that
-//! differ in more (who crashes, and when everybody is back) stand in one enum each, and `scenario::schedule` leads from one to
-//! the other.
+//! Most variants differ between the enums only in the type of their node, so the macro below generates them in both. Variants that
+//! differ in more (which nodes crash, and when they restart) are listed separately for each enum, and `scenario::schedule` converts
+//! them.
 //!
-//! A fault of a disk's calls needs no variant of its own: it is a [`DiskFault`], and [`Action::Disk`] carries it.
+//! A fault in a disk operation needs no variant: it is a [`DiskFault`] inside [`Action::Disk`].
 
 use cluster::world::NodeId;
 
@@ -22,7 +22,7 @@ use super::{declared, disks, network};
 use crate::world::{DiskFault, FileKind, Hit, MessageKind};
 use crate::yaml::{Latency, Member, TimeRange};
 
-/// The declaration of a variant: that of a key, found while compiling, or what an expression finds among its fields.
+/// Resolves a variant's declaration, either from a key at compile time or from an expression over its fields.
 macro_rules! declaration {
     ($key:literal) => {
         const { declared($key) }
@@ -32,8 +32,8 @@ macro_rules! declaration {
     };
 }
 
-/// Writes both enums, and what follows from their variants alone. `of node` stands for a field that is a [`NodeChoice`] in an
-/// action and a [`NodeId`] in an injection.
+/// Generates both enums and their per-variant methods. `of node` adds a field that is a [`NodeChoice`] in an action and a
+/// [`NodeId`] in an injection.
 macro_rules! faults {
     (
         both {$(
@@ -49,14 +49,14 @@ macro_rules! faults {
             $Settled:ident $({ $($settled:tt)* })? $(( $($settled_only:tt)* ))? = $settled_kind:tt
         )*}
     ) => {
-        /// What goes wrong.
+        /// A fault as specified in a scenario.
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub enum Action {
             $($(#[$about])* $Name { $(/** Which, or any. */ $node: NodeChoice,)? $($(#[$says])* $field: $Type),* },)*
             $($(#[$open_about])* $Open $({ $($open)* })? $(( $($open_only)* ))?,)*
         }
 
-        /// An [`Action`] with nothing left open.
+        /// An [`Action`] with all random choices resolved.
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[allow(missing_docs)] // The fields are those of `Action`.
         pub enum Injection {
@@ -65,7 +65,7 @@ macro_rules! faults {
         }
 
         impl Action {
-            /// What is declared of its kind.
+            /// The declaration of this fault type.
             #[allow(unused_variables)] // Few need their fields to know what they are.
             pub(crate) fn declaration(&self) -> &'static Declaration {
                 match self {
@@ -74,7 +74,7 @@ macro_rules! faults {
                 }
             }
 
-            /// The same with its node chosen; `None` where that fails, and for the variants that are open in more.
+            /// Resolves the node. Returns `None` if `choose` fails or the variant needs more than a node resolved.
             fn with_node(&self, mut choose: impl FnMut(NodeChoice) -> Option<NodeId>) -> Option<Injection> {
                 Some(match self.clone() {
                     $(Self::$Name { $($node,)? $($field),* } => {
@@ -84,7 +84,7 @@ macro_rules! faults {
                 })
             }
 
-            /// The node of a variant that stands in both enums.
+            /// The node of a variant shared by both enums.
             fn node_of_both(&mut self) -> Option<&mut NodeChoice> {
                 match self {
                     $(Self::$Name { $($node,)? .. } => None$(.or(Some($node)))?,)*
@@ -94,7 +94,7 @@ macro_rules! faults {
         }
 
         impl Injection {
-            /// What is declared of its kind.
+            /// The declaration of this fault type.
             #[allow(unused_variables)] // Few need their fields to know what they are.
             pub(crate) fn declaration(&self) -> &'static Declaration {
                 match self {
@@ -103,7 +103,7 @@ macro_rules! faults {
                 }
             }
 
-            /// The node of a variant that stands in both enums.
+            /// The node of a variant shared by both enums.
             fn node_of_both(&self) -> Option<NodeId> {
                 match self {
                     $(Self::$Name { $($node,)? .. } => None$(.or(Some(*$node)))?,)*
@@ -116,112 +116,112 @@ macro_rules! faults {
 
 faults! {
     both {
-        /// No frame passes between different groups. Whoever is in no group reaches everybody.
+        /// Blocks frames between groups. A member that is in no group can reach all others.
         Partition {
-            /// At least two; nobody is in two.
+            /// At least two disjoint groups.
             groups: Vec<Vec<Member>>,
         } = "partition"
-        /// No frame passes from the ones to the others; the other direction works.
+        /// Blocks frames from `from` to `to`; the other direction works.
         PartitionOneWay {
-            /// Who is not heard.
+            /// Senders.
             from: Vec<Member>,
-            /// Who does not hear; none of `from`.
+            /// Receivers, disjoint from `from`.
             to: Vec<Member>,
         } = "partition_one_way"
-        /// A node and all other nodes hear nothing of each other; its clients still reach it.
+        /// Partitions a node from all other nodes; its clients can still reach it.
         Isolate of node {} = "isolate"
-        /// A partition that comes and goes.
+        /// An intermittent partition.
         Flapping {
             /// As for a partition.
             groups: Vec<Vec<Member>>,
-            /// How long it is there; drawn anew each time.
+            /// Duration of each partitioned phase, sampled each time.
             cut: TimeRange,
-            /// How long it is gone.
+            /// Duration of each healed phase.
             whole: TimeRange,
         } = "flapping"
-        /// Frames from each of the ones to each of the others take this long instead.
+        /// Overrides the latency of the links from `from` to `to`.
         SlowLink {
             /// Senders.
             from: Vec<Member>,
-            /// Receivers; none of the senders.
+            /// Receivers, disjoint from `from`.
             to: Vec<Member>,
-            /// One way.
+            /// One-way latency.
             latency: Latency,
         } = "slow_link"
-        /// The whole network changes; at least one field is given, the others stay as they were.
+        /// Changes network-wide settings. At least one field is set; the other settings are unchanged.
         Network {
-            /// One way.
+            /// One-way latency.
             latency: Option<Latency>,
-            /// Frames lost, of a million.
+            /// Frame loss rate, in parts per million.
             loss_ppm: Option<u32>,
-            /// Frames that arrive twice, of a million.
+            /// Frame duplication rate, in parts per million.
             duplicate_ppm: Option<u32>,
         } = "network"
-        /// Certain frames fare as said.
+        /// Drops, delays, duplicates or corrupts matching messages.
         Messages {
-            /// What becomes of them.
+            /// The effect on matching messages.
             verdict: MessageVerdict,
-            /// Which messages; `None` for every frame.
+            /// The message type; `None` matches every frame.
             message: Option<MessageKind>,
-            /// Their senders; empty for anyone.
+            /// Senders; empty matches any.
             from: Vec<Member>,
-            /// Their receivers; empty for anyone.
+            /// Receivers; empty matches any.
             to: Vec<Member>,
-            /// How many of them.
+            /// Which of the matching messages are affected.
             hit: Hit,
         } = { network::of_messages(*verdict) }
-        /// Frames from the ones to the others are held up, or held back.
+        /// Throttles or blocks all frames from `from` to `to`.
         Way {
-            /// How.
+            /// The effect on the frames.
             verdict: WayVerdict,
             /// Senders.
             from: Vec<Member>,
-            /// Receivers; none of the senders.
+            /// Receivers, disjoint from `from`.
             to: Vec<Member>,
         } = { network::of_way(*verdict) }
-        /// Certain calls of a node's disk go wrong: see [`DiskFault`].
+        /// Injects a [`DiskFault`] into matching disk operations of a node.
         Disk of node {
-            /// What becomes of them, and so which call they are.
+            /// The fault, which also determines the operation.
             fault: DiskFault,
-            /// Only of files of this kind; `None` for every file (and for folders, which have no kind).
+            /// The file type; `None` matches every file, and directories, which have no type.
             file: Option<FileKind>,
-            /// How many of them.
+            /// Which of the matching operations are affected.
             hit: Hit,
         } = { disks::of_calls(*fault) }
-        /// A node's disk has little room left, as if something else had filled it.
+        /// Limits the free space on a node's disk, as if another process had filled it.
         FullDisk of node {
-            /// Bytes that still fit when it begins.
+            /// Free bytes when the fault starts.
             room_bytes: u64,
         } = "full_disk"
-        /// A node's disk transfers so many bytes a second.
+        /// Limits the throughput of a node's disk.
         ThrottledDisk of node {
-            /// Of reads, and of appends.
+            /// The limit for reads and appends.
             bytes_per_second: u64,
         } = "throttled_disk"
         /// Every disk operation of a node takes longer.
         SlowDisk of node {
-            /// How many times as long; at least 2.
+            /// Slowdown factor; at least 2.
             factor: u32,
         } = "slow_disk"
-        /// A node's disk reports nothing until it is over.
+        /// No disk operation of a node completes until the fault ends.
         StalledDisk of node {} = "stalled_disk"
-        /// A node's disk is mounted for reading only.
+        /// Makes a node's disk read-only.
         ReadOnlyDisk of node {} = "read_only_disk"
-        /// Bits flip in a node's files, on the medium: nothing undoes it.
+        /// Permanently flips bits in a node's files on the storage medium.
         BitRot of node {
-            /// In files of this kind; `None` for any of the engine's.
+            /// The file type; `None` for any engine file.
             file: Option<FileKind>,
-            /// In so many bytes, one bit each.
+            /// Number of bytes to corrupt, one bit in each.
             bytes: u64,
         } = "bit_rot"
-        /// A node's wall clock jumps, and nothing puts it back.
+        /// Steps a node's wall clock permanently.
         ClockStep of node {
-            /// Forward, or (negative) back; not 0.
+            /// Nonzero step; negative moves the clock back.
             by_micros: i64,
         } = "clock_step"
-        /// A node's wall clock is off, and is put right at the end.
+        /// Offsets a node's wall clock until the fault ends.
         ClockSkew of node {
-            /// Ahead, or (negative) behind; not 0.
+            /// Nonzero offset; negative puts the clock behind.
             by_micros: i64,
         } = "clock_skew"
         /// A node's clocks run too fast or too slow.
@@ -229,90 +229,90 @@ faults! {
             /// Parts per million; not 0.
             by_ppm: i64,
         } = "clock_drift"
-        /// A node's wall clock jumps to and fro.
+        /// A node's wall clock jumps back and forth.
         ClockStrobe of node {
-            /// How far, first this way; not 0.
+            /// Nonzero jump size; the sign gives the direction of the first jump.
             by_micros: i64,
-            /// How often it jumps.
+            /// Interval between jumps.
             every_micros: u64,
         } = "clock_strobe"
-        /// A node's tasks stand still, and go on afterwards as if nothing had been.
+        /// Pauses a node's tasks, which resume when the fault ends.
         Pause of node {} = "pause"
-        /// A node runs without its disk, which was not mounted, and gets it back at the end.
+        /// A node runs with an empty disk, as if its own were not mounted, until the fault ends.
         Unmount of node {} = "unmount"
-        /// A node's tasks and clocks stand still, as those of a virtual machine that is suspended.
+        /// Stops a node's tasks and clocks, as in a suspended virtual machine.
         Freeze of node {} = "freeze"
-        /// Everything about a node is slow: its disk, and whatever it hears and says.
+        /// Slows a node's disk and its inbound and outbound traffic.
         SlowNode of node {
-            /// How many times as slow; at least 2.
+            /// Slowdown factor; at least 2.
             factor: u32,
         } = "slow_node"
     }
     open {
-        /// The nodes fall into two halves that both reach this node, and not each other.
+        /// Partitions the other nodes into two halves that can both reach this node.
         Bridge {
-            /// Which; there are at least three nodes.
+            /// The bridge node. The cluster must have at least three nodes.
             node: NodeChoice,
         } = "bridge"
-        /// Each node reaches a majority of its own, none the same as another's; there are at least four.
+        /// Each node can reach a different majority. Requires at least four nodes.
         MajoritiesRing = "majorities_ring"
         /// A node loses power and its disk, and comes back with an empty one.
         Wipe {
-            /// Which. One that is already out of service is left alone.
+            /// The target. Skipped if it is already out of service.
             node: NodeChoice,
-            /// How long it is gone.
+            /// Downtime.
             down: TimeRange,
         } = "wipe"
-        /// A node loses power and its disk, and comes back with a copy of it that was taken earlier.
+        /// A node loses power and restarts with an earlier snapshot of its disk.
         RestoreBackup {
-            /// Which. One that is already out of service is left alone.
+            /// The target. Skipped if it is already out of service.
             node: NodeChoice,
-            /// When the copy was taken; before the fault.
+            /// Time of the snapshot, which precedes the fault.
             taken_micros: u64,
-            /// How long it is gone.
+            /// Downtime.
             down: TimeRange,
         } = "restore_backup"
-        /// Processes die and come back.
+        /// Processes crash and restart.
         Crash {
-            /// Whose. One that is already out of service at that time is left alone.
+            /// The targets. Nodes that are already out of service are skipped.
             victims: Victims,
-            /// What becomes of unsynced data.
+            /// Whether unsynced data can be lost.
             power: Power,
-            /// How long each is gone.
+            /// Downtime of each node.
             down: TimeRange,
             /// Crashes after the restart.
             again: Option<Again>,
         } = "crash"
         /// Every node is restarted, one after the other.
         RollingRestart {
-            /// What becomes of unsynced data.
+            /// Whether unsynced data can be lost.
             power: Power,
-            /// How long each is gone.
+            /// Downtime of each node.
             down: TimeRange,
-            /// How long after the restart of one the next one goes.
+            /// Delay between restarting one node and stopping the next.
             between: TimeRange,
         } = "rolling_restart"
-        /// Something befalls the metadata group.
+        /// A fault or operator action on the metadata Raft group.
         Metadata(MetadataFault) = "metadata"
     }
     settled {
-        /// The others fall into halves: no frame passes in these directions.
+        /// Splits the other nodes into halves by blocking the directions in `ways`.
         Bridge { node: NodeId, ways: Vec<(Vec<Member>, Vec<Member>)> } = "bridge"
-        /// Everybody has another majority: no frame passes in these directions.
+        /// Gives each node a different majority by blocking the directions in `ways`.
         MajoritiesRing { ways: Vec<(Vec<Member>, Vec<Member>)> } = "majorities_ring"
-        /// This node loses its disk and gets an empty one, or the copy that was taken then.
+        /// Replaces the node's disk with an empty one, or with the snapshot from `taken_micros`.
         ReplaceDisk { node: NodeId, taken_micros: Option<u64>, down_micros: u64 } = "wipe"
         /// These nodes crash at once.
         Crash { power: Power, victims: Vec<Victim> } = "crash"
         /// These nodes crash, one after the other.
         RollingRestart { power: Power, turns: Vec<Turn> } = "rolling_restart"
-        /// This befalls the metadata group.
+        /// A fault or operator action on the metadata Raft group.
         Metadata(MetadataFault) = "metadata"
     }
 }
 
 impl Action {
-    /// The one node that it is about, if it is about one.
+    /// The target node, if the fault has exactly one.
     pub fn node_mut(&mut self) -> Option<&mut NodeChoice> {
         match self {
             Self::Bridge { node }
@@ -333,12 +333,12 @@ impl Action {
         self.loses_a_disk() || matches!(self, Self::RestoreBackup { .. })
     }
 
-    /// Those whom it is about: one, or everybody.
+    /// The target node, or all nodes if there is no single target.
     pub(crate) fn victims(&self) -> Victims {
         self.clone().node_mut().map_or(Victims::All, |node| Victims::One(*node))
     }
 
-    /// How long a node is gone, of an action that takes one away; such an action lasts as long as that says.
+    /// The downtime, if the action takes a node down. It is also the duration of such an action.
     pub fn down_mut(&mut self) -> Option<&mut TimeRange> {
         match self {
             Self::Crash { down, .. }
@@ -349,7 +349,7 @@ impl Action {
         }
     }
 
-    /// Renames whomever it speaks of, or leaves them out; false when nothing is left of it.
+    /// Renames or removes the members that the action refers to. Returns false if the action no longer applies.
     pub fn rename(&mut self, renamed: &dyn Fn(Member) -> Option<Member>) -> bool {
         let group = |members: &mut Vec<Member>| *members = members.iter().copied().filter_map(renamed).collect();
         if let Some(node) = self.node_mut() {
@@ -374,20 +374,20 @@ impl Action {
                 let before = named(from, to);
                 group(from);
                 group(to);
-                // Nobody left of those named would be anyone.
+                // An emptied list would match any member.
                 before == named(from, to)
             }
             _ => true,
         }
     }
 
-    /// Whether it is the network that is faulty: its end is a heal.
+    /// Whether this is a network fault, which ends with a heal event.
     pub fn is_of_the_network(&self) -> bool {
         self.declaration().is_of_the_network()
     }
 
-    /// With nothing left open, once the node is chosen; `None` where no node can be, and for those that take nodes out of
-    /// service for times of their own.
+    /// Resolves the action to an injection. Returns `None` if no node can be chosen, and for actions that take nodes out of
+    /// service on their own schedule.
     pub(crate) fn settled(
         &self,
         nodes: &[NodeId],
@@ -406,7 +406,7 @@ impl Action {
 }
 
 impl Injection {
-    /// The one node that it is about, if it is about one.
+    /// The target node, if the fault has exactly one.
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Self::Bridge { node, .. } | Self::ReplaceDisk { node, .. } => Some(*node),
@@ -418,7 +418,7 @@ impl Injection {
         }
     }
 
-    /// Everybody who is gone for a while, or whose disk or clock it is about.
+    /// The nodes that go down or are otherwise targeted.
     pub(crate) fn nodes(&self) -> Vec<NodeId> {
         match self {
             Self::Crash { victims, .. } => victims.iter().map(|victim| victim.node).collect(),
@@ -427,17 +427,17 @@ impl Injection {
         }
     }
 
-    /// Whether it is the network that is faulty: its end is a heal.
+    /// Whether this is a network fault, which ends with a heal event.
     pub fn is_of_the_network(&self) -> bool {
         self.declaration().is_of_the_network()
     }
 
-    /// Whether it is over as soon as it has begun.
+    /// Whether the fault is instantaneous.
     pub fn is_instant(&self) -> bool {
         self.declaration().is_instant()
     }
 
-    /// Name and targets, as a timeline tells them.
+    /// The name and targets shown on a timeline.
     pub fn told(&self) -> (String, String) {
         let told = self.declaration().told(self);
         (told.name, told.targets)
@@ -445,7 +445,7 @@ impl Injection {
 }
 
 impl std::fmt::Display for Injection {
-    /// A short phrase for people: `crash n3 (power lost, back after 1.9s)`.
+    /// Formats as `crash n3 (power lost, back after 1.9s)`.
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let told = self.declaration().told(self);
         match told.phrase {

@@ -1,12 +1,12 @@
-//! Two faults that cannot both be: each would set the same thing of the same disk, and the end of one would undo the other; or
-//! one would crash a node that the other has crashed already.
+//! Rejects conflicting faults: two that override the same setting of a disk, where ending one would undo the other, or a crash
+//! of a node that is already down.
 //!
 //! ```text
 //!   full_disk       n2  ├─────────────────┤
-//!   full_disk       any          ├────────────────┤      refused: `any` may be n2
-//!   slow_disk       n2     ├──────────┤                  no setting of its own: factors multiply, and divide again
+//!   full_disk       any          ├────────────────┤      rejected: `any` may be n2
+//!   slow_disk       n2     ├──────────┤                  owns no setting: slowdown factors multiply
 //!   crash           n1  ├── down for at least 5s ──┤
-//!   crash           n1          ├──                      refused: nobody is left to crash
+//!   crash           n1          ├──                      rejected: n1 is already down
 //! ```
 
 use super::action::Action;
@@ -15,7 +15,7 @@ use super::parts::{NodeChoice, Victims};
 use crate::yaml::{Checker, Contradiction, FieldPath, units};
 
 impl Checker {
-    /// Refuses a second owner of a setting.
+    /// Rejects overlapping faults that own the same setting.
     pub(super) fn one_owner_a_setting(&mut self, read: &[(usize, FaultPlan)]) {
         for (place, (position, fault)) in read.iter().enumerate() {
             let Some((setting, node)) = owns(&fault.action) else { continue };
@@ -30,7 +30,7 @@ impl Checker {
         }
     }
 
-    /// Refuses to crash a node while it is certain to be down.
+    /// Rejects a crash of a node that is certain to be down.
     pub(super) fn somebody_to_crash(&mut self, read: &[(usize, FaultPlan)]) {
         for (position, fault) in read {
             let Some((at_micros, Victims::One(node @ NodeChoice::Named(_)), _)) = crash(fault) else { continue };
@@ -52,7 +52,7 @@ impl Checker {
         from < other_until && other_from < until
     }
 
-    /// From when to when a fault may be in force.
+    /// The interval in which a fault may be active.
     fn span(&self, fault: &FaultPlan) -> (u64, u64) {
         let lasts_micros = fault.lasts.map(|lasts| lasts.most_micros);
         match fault.times {
@@ -65,7 +65,7 @@ impl Checker {
     }
 }
 
-/// The setting that a fault sets and puts back, and whose it is.
+/// The setting that a fault overrides, and on which node.
 fn owns(action: &Action) -> Option<(&'static str, NodeChoice)> {
     let setting = action.declaration().effects.owns?;
     match action.victims() {
@@ -74,7 +74,7 @@ fn owns(action: &Action) -> Option<(&'static str, NodeChoice)> {
     }
 }
 
-/// When a crash happens whose time is known, to whom, and how long they are down at least.
+/// The time, targets and minimum downtime of a crash with a fixed start time.
 fn crash(fault: &FaultPlan) -> Option<(u64, Victims, u64)> {
     match (fault.times, &fault.action) {
         (Times::At { micros }, Action::Crash { victims, down, .. }) => Some((micros, *victims, down.least_micros)),

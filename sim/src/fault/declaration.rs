@@ -1,59 +1,59 @@
-//! What is declared of one kind of fault, as plain data and plain functions: everything but how a run carries it out.
+//! The declaration of a fault type: plain data and functions that define everything except how a run injects it.
 //!
 //! ```text
-//!   key, about, form, example     a scenario's author   ▶ scenarios/FAULTS.md, errors, tests
-//!   read, write                   scenario, shrinking   ▶ YAML and back
+//!   key, about, form, example     scenario authors      ▶ scenarios/FAULTS.md, errors, tests
+//!   read, write                   scenario, shrinker    ▶ YAML parsing and serialization
 //!   told                          run, reports          ▶ the timeline
-//!   draw                          swarm                 ▶ scenarios that nobody wrote
-//!   effects                       other faults          ▶ what contradicts it, what may wait for its end
-//!                                 the fault budget      ▶ what may still be demanded
+//!   draw                          swarm                 ▶ randomly generated scenarios
+//!   effects                       other faults          ▶ conflicts, and triggers that wait for its end
+//!                                 the fault budget      ▶ which guarantees still apply
 //! ```
 //!
-//! A declaration that lacks one of them does not compile. Effects may be said as the difference from [`HARMLESS`].
+//! All fields are required. Effects can be written as overrides of [`HARMLESS`].
 
 use super::action::{Action, Injection};
 use super::dice::Dice;
 use super::given::Given;
 
-/// One kind of fault.
+/// A fault type.
 pub struct Declaration {
     /// The key that names it in an entry under `faults`.
     pub key: &'static str,
-    /// What it does, for whoever writes a scenario.
+    /// Description for scenario authors.
     pub about: &'static str,
-    /// What stands behind the key.
+    /// The structure of the key's value.
     pub form: Form,
-    /// A value of it as a scenario has it, for five nodes. The tests try it in every way, and in a run.
+    /// An example YAML value for a five-node cluster. Tests use it as parser input and inject it in a run.
     pub example: &'static str,
-    /// Takes it out of a scenario; `None` when something that nothing can stand in for is missing or wrong.
+    /// Parses the fault. Returns `None` if a field that has no placeholder is missing or invalid.
     pub(super) read: fn(&mut Given<'_>) -> Option<Action>,
-    /// The value that reads back as this action.
+    /// Serializes the action to a YAML value; the inverse of `read`.
     pub(super) write: fn(&Action) -> String,
-    /// How people are told of it.
+    /// Describes an injection for timelines and reports.
     pub(super) told: fn(&Injection) -> Told,
-    /// How a drawn scenario comes by it.
+    /// How the scenario generator produces it.
     pub(crate) draw: Draw,
-    /// What it means to other faults, and to what may be demanded.
+    /// Its effects on other faults and on the fault budget.
     pub(super) effects: Effects,
 }
 
-/// What a fault means to other faults, and to what may be demanded of a run.
+/// How a fault interacts with other faults and with the guarantees checked in a run.
 pub(super) struct Effects {
     /// How long it lasts.
     pub(super) lasts: Lasts,
-    /// What its end is to others.
+    /// The event emitted when it ends.
     pub(super) ends: Ends,
-    /// The setting of a disk that it sets and puts back. Only one fault at a time can own it.
+    /// The disk setting that it overrides and later restores. Only one fault at a time can own a setting.
     pub(super) owns: Option<&'static str>,
-    /// What it does to what its victims have acknowledged; `None` when nothing.
+    /// The damage it does to acknowledged writes on the affected nodes, if any.
     pub(super) damage: fn(&Action, Circumstances) -> Option<Damage>,
-    /// Whether it takes the power of a machine.
+    /// Whether it causes a power loss.
     pub(super) takes_power: fn(&Action) -> bool,
-    /// Whether clocks are out of step while it lasts, or afterwards.
+    /// Whether it skews clocks, during the fault or afterwards.
     pub(super) moves_clocks: bool,
 }
 
-/// A fault that lasts as its entry says, and does nothing else of all this: say in which it differs.
+/// Default effects: the entry sets the duration, and there are no side effects.
 pub(super) const HARMLESS: Effects = Effects {
     lasts: Lasts::AsSaid,
     ends: Ends::Unnoticed,
@@ -63,54 +63,53 @@ pub(super) const HARMLESS: Effects = Effects {
     moves_clocks: false,
 };
 
-/// What stands behind the key of a fault.
+/// The structure of a fault's YAML value.
 pub enum Form {
     /// A map with these fields.
     Fields(&'static [Field]),
-    /// A value of its own kind, described.
+    /// A fault-specific value, with its description.
     Value(&'static str),
 }
 
 /// One field of a fault.
 pub struct Field {
-    /// Its name.
+    /// The field name.
     pub key: &'static str,
-    /// What it says, with an example that shows its unit.
+    /// Description, with an example that shows the unit.
     pub purpose: &'static str,
-    /// What holds when it is left out.
+    /// Behavior when the field is omitted.
     pub missing: Missing,
 }
 
-/// What holds when a field is left out.
+/// Behavior when a field is omitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Missing {
-    /// Nothing does: the scenario is refused.
+    /// The field is required, so the scenario is rejected.
     Refused,
-    /// This value.
+    /// This default value applies.
     Is(&'static str),
-    /// What no value says, in words.
+    /// A default that no value can express, described in prose.
     Means(&'static str),
-    /// It must be left out, because it belongs to a neighbour: the reason.
+    /// The field belongs to a related fault and must be omitted, for the given reason.
     Must(&'static str),
 }
 
 impl Field {
-    /// A field that must be there.
     pub(super) const fn required(key: &'static str, purpose: &'static str) -> Self {
         Self { key, purpose, missing: Missing::Refused }
     }
 
-    /// A field that has this value when it is left out.
+    /// A field with a default value.
     pub(super) const fn or(key: &'static str, default: &'static str, purpose: &'static str) -> Self {
         Self { key, purpose, missing: Missing::Is(default) }
     }
 
-    /// A field that says less than nothing does.
+    /// An optional field; `means` describes the behavior without it.
     pub(super) const fn optional(key: &'static str, means: &'static str, purpose: &'static str) -> Self {
         Self { key, purpose, missing: Missing::Means(means) }
     }
 
-    /// A field of a neighbour, which people try here.
+    /// A field of a related fault that users may try here by mistake.
     pub(super) const fn elsewhere(key: &'static str, reason: &'static str) -> Self {
         Self { key, purpose: "", missing: Missing::Must(reason) }
     }
@@ -125,54 +124,54 @@ pub(super) const COUNT: Field = Field::optional("count", "all", "only the first 
 
 /// How long a fault lasts.
 pub(super) enum Lasts {
-    /// As its entry says (`for: 10s`), or until the workload ends.
+    /// For the entry's duration (`for: 10s`), or until the workload ends.
     AsSaid,
-    /// As long as its own fields say; the sentence refuses `for`.
+    /// Its own fields set the duration. The string explains why `for` is rejected.
     OfItself(&'static str),
-    /// It is done at once, and nothing undoes it; the sentence refuses `for`.
+    /// It is instantaneous and never reverted. The string explains why `for` is rejected.
     AtOnce(&'static str),
 }
 
-/// What the end of a fault is to others, which may wait for it.
+/// The event emitted when a fault ends. Triggers of other faults can wait for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Ends {
-    /// The network is whole again.
+    /// The network heals.
     Healed,
-    /// Nodes are started again.
+    /// Nodes restart.
     Restarted,
-    /// Nothing that can be waited for.
+    /// No event.
     Unnoticed,
 }
 
-/// What became of a copy.
+/// The damage to a replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
-    /// It answers with errors.
+    /// It returns errors.
     Refuses,
-    /// It is gone with its disk, and is filled from the others before it answers.
+    /// It lost its disk, and is rebuilt from other replicas before it serves requests.
     Gone,
-    /// It may answer with something older than it acknowledged.
+    /// It may return data older than what it acknowledged.
     Forgets,
 }
 
-/// What else of a scenario decides whether a fault damages anything.
+/// Scenario properties that determine whether a fault does damage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Circumstances {
     /// Whether writes are acknowledged before they are synced.
     pub(crate) is_volatile: bool,
-    /// Whether some fault takes the power of a machine.
+    /// Whether any fault causes a power loss.
     pub(crate) loses_power: bool,
-    /// Whether the cluster fills new disks.
+    /// Whether the cluster rebuilds replicas on new disks.
     pub(crate) fills_disks: bool,
 }
 
-/// A fault as people are told of it.
+/// A human-readable description of a fault.
 pub(super) struct Told {
-    /// What happens, as a timeline names it.
+    /// The fault's name on a timeline.
     pub(super) name: String,
-    /// To whom.
+    /// The affected nodes or links.
     pub(super) targets: String,
-    /// Both in a phrase that says more; `None` for one after the other.
+    /// A fuller phrase that includes both; `None` to print the name followed by the targets.
     pub(super) phrase: Option<String>,
 }
 
@@ -181,7 +180,7 @@ impl Told {
         Self { name: name.into(), targets: targets.into(), phrase: None }
     }
 
-    /// Of a fault that is about one node.
+    /// Describes a fault that targets one node.
     pub(super) fn of_node(name: impl Into<String>, injection: &Injection) -> Self {
         Self::of(name, injection.node().map_or(String::new(), |node| node.to_string()))
     }
@@ -191,25 +190,25 @@ impl Told {
     }
 }
 
-/// Draws a fault of one kind.
+/// Generates a random fault of one type.
 pub(crate) type Drawn = fn(&mut Dice<'_>) -> Action;
 
-/// How a drawn scenario comes by a kind.
+/// How the scenario generator produces a fault type.
 #[derive(Clone, Copy)]
 pub(crate) enum Draw {
-    /// By this function, if the scenario has the kind at all, which is drawn from the stream of that name.
+    /// The named random stream decides whether a scenario includes this type; `kind` generates the fault.
     ///
-    /// The kinds that were there first share one, in the order of the table. A newer kind names a stream by its own key: a seed
-    /// that does not draw it then keeps the scenario that it always had.
+    /// The base types share one stream, in table order. Any additional type uses its key as the stream name, so seeds that do not
+    /// select it keep their scenarios.
     By { stream: &'static str, kind: Drawn },
-    /// It is drawn elsewhere.
+    /// Another module generates it.
     Elsewhere,
 }
 
-/// The stream of the kinds that were there first.
+/// The random stream shared by the base fault types.
 pub(crate) const FIRST: &str = "";
 
-/// For the kinds that were there first.
+/// Generates a base fault type from the shared stream.
 pub(super) const fn in_turn(kind: Drawn) -> Draw {
     Draw::By { stream: FIRST, kind }
 }
@@ -223,7 +222,7 @@ impl Declaration {
         matches!(self.effects.lasts, Lasts::AtOnce(_))
     }
 
-    /// Whether an entry may say `for`.
+    /// Whether an entry for this fault accepts `for`.
     pub fn lasts_as_said(&self) -> bool {
         matches!(self.effects.lasts, Lasts::AsSaid)
     }
@@ -236,7 +235,7 @@ impl Declaration {
         (self.told)(injection)
     }
 
-    /// The names of its fields, as errors list them.
+    /// Its fields, in the order used by error messages.
     pub(super) fn fields(&self) -> &'static [Field] {
         match self.form {
             Form::Fields(fields) => fields,
@@ -246,18 +245,18 @@ impl Declaration {
 }
 
 impl Action {
-    /// What it does to what its victims have acknowledged; `None` when nothing.
+    /// The damage it does to acknowledged writes on the affected nodes, if any.
     pub(crate) fn damage(&self, circumstances: Circumstances) -> Option<Damage> {
         (self.declaration().effects.damage)(self, circumstances)
     }
 
-    /// Whether it takes the power of a machine.
+    /// Whether it causes a power loss.
     pub(crate) fn takes_power(&self) -> bool {
         (self.declaration().effects.takes_power)(self)
     }
 }
 
-/// Takes an action or an injection apart by the one variant that a declaration is about.
+/// Builds a closure that destructures the one action or injection variant that a declaration handles.
 macro_rules! own {
     ($variant:pat => $then:expr) => {
         |fault| match fault {
@@ -268,7 +267,7 @@ macro_rules! own {
 }
 pub(super) use own;
 
-/// `n1 n2`, as people are told of several.
+/// Formats a list as `n1 n2`.
 pub(super) fn together<T: std::fmt::Display>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }

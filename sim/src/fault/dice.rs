@@ -1,7 +1,7 @@
-//! Draws the parts of faults as they fit a cluster: how a scenario that nobody wrote comes by them.
+//! Generates random fault parameters that fit a cluster, for randomly generated scenarios.
 //!
-//! Every draw takes from one stream, in the order in which it is asked: a declaration that asks in another order draws other
-//! faults for the same seed.
+//! All values come from one random stream in call order. Reordering the calls in a declaration changes the faults that a seed
+//! generates.
 
 use cluster::world::NodeId;
 use engine::world::Rng;
@@ -11,22 +11,22 @@ use super::parts::{Again, MessageVerdict, NodeChoice, Power, Victims};
 use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
 use crate::yaml::{Latency, Member, TimeRange};
 
-/// No tail is longer: at rest every key is read from every replica, and that must end.
+/// Cap on tail latency, so that the final read of every key from every replica finishes.
 const TAIL_MICROS_MAX: u64 = 100_000;
 
-/// One of them, each as likely as the next: what stands there twice comes twice as often.
+/// Picks uniformly. Repeat a value to increase its weight.
 pub(crate) fn one_of<T: Copy>(rng: &mut Rng, values: &[T]) -> T {
     *rng.pick(values).expect("there is something to choose from")
 }
 
-/// A time around one of the medians, with a tail of some length.
+/// A latency distribution with one of the given medians and a random tail.
 pub(crate) fn latency(rng: &mut Rng, medians_micros: &[u64]) -> Latency {
     let median_micros = one_of(rng, medians_micros);
     let tail_micros = (median_micros * one_of(rng, &[1, 2, 5, 5, 10, 50])).min(TAIL_MICROS_MAX);
     Latency { median_micros, p99_micros: tail_micros.max(median_micros) }
 }
 
-/// A stream, and whom the faults may be about.
+/// A random stream and the nodes and clients that faults can target.
 pub(crate) struct Dice<'d> {
     pub(crate) nodes: &'d [NodeId],
     pub(crate) client_count: u32,
@@ -46,7 +46,7 @@ impl Dice<'_> {
         if self.rng.chance(1, 3) { NodeChoice::Any } else { NodeChoice::Named(self.named_node()) }
     }
 
-    /// All nodes, and clients now and then, in an order that is drawn.
+    /// All nodes, and sometimes the clients, in random order.
     pub(crate) fn members(&mut self) -> Vec<Member> {
         let mut members: Vec<Member> = self.nodes.iter().copied().map(Member::Node).collect();
         if members.len() < 2 || self.rng.chance(1, 4) {
@@ -56,14 +56,14 @@ impl Dice<'_> {
         members
     }
 
-    /// Everybody in one of two groups.
+    /// Splits the members into two groups.
     pub(crate) fn groups(&mut self) -> Vec<Vec<Member>> {
         let mut one = self.members();
         let other = one.split_off(self.rng.within(1..one.len() as u64) as usize);
         vec![one, other]
     }
 
-    /// Some, and some others.
+    /// Builds an action from two disjoint, non-empty sets of members.
     pub(crate) fn ways(&mut self, action: impl FnOnce(Vec<Member>, Vec<Member>, &mut Rng) -> Action) -> Action {
         let members = self.members();
         let from = self.rng.within(1..members.len() as u64) as usize;
@@ -108,7 +108,7 @@ impl Dice<'_> {
     pub(crate) fn disk(&mut self, fault: DiskFault) -> Action {
         let file = match fault.operation() {
             FileOperation::SyncDir => None,
-            // Logs and manifests are read when a node starts, tables all the time.
+            // WALs and manifests are read only at startup; SSTables are read continuously.
             FileOperation::Read => one_of(self.rng, &[None, Some(FileKind::Table)]),
             _ => self.file(),
         };
@@ -125,7 +125,7 @@ impl Dice<'_> {
         Action::Messages { verdict, message, from, to, hit: self.hit() }
     }
 
-    /// One of those that a workload sends.
+    /// A message type that workloads produce.
     pub(crate) fn message(&mut self) -> MessageKind {
         use MessageKind::{ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack};
         one_of(self.rng, &[ClientGet, ClientPut, ClientReply, ReplicaGet, ReplicaPut, ReplicaReply, WriteBack])

@@ -1,13 +1,13 @@
-//! Faults of disks: calls that go wrong, a disk that is full, slow or read-only, and data that is gone.
+//! Disk faults: faulty operations, full, slow or read-only disks, and data loss.
 //!
 //! ```text
-//!   certain calls      disk_error  short_read  misdirected_read  misdirected_write  lost_write  lying_sync  stale_block
+//!   per operation      disk_error  short_read  misdirected_read  misdirected_write  lost_write  lying_sync  stale_block
 //!   the whole disk     full_disk  throttled_disk  slow_disk  stalled_disk  read_only_disk
-//!   what it holds      bit_rot  wipe  restore_backup
+//!   stored data        bit_rot  wipe  restore_backup
 //! ```
 //!
-//! The first are all one action, [`Action::Disk`]: the simulated disk knows them by their [`DiskFault`], and a new one needs
-//! nothing but a value of that, and its declaration here.
+//! The per-operation faults all use [`Action::Disk`], and the simulated disk distinguishes them by [`DiskFault`]. A new one needs
+//! only a variant of that enum and a declaration here.
 
 use super::action::{Action, Injection};
 use super::declaration::{
@@ -27,10 +27,10 @@ const NO_OPERATION: Field = Field::elsewhere("operation", "this fault says by it
 
 const DOWN_LASTS: Lasts = Lasts::OfItself("it lasts as long as its own `down` says");
 
-/// Of a fault that leaves something wrong in files: whoever reads them finds out, or not.
+/// Effects of a fault that corrupts files, whether or not a reader detects it.
 const SPOILS_FILES: Effects = Effects { damage: of_file, ..HARMLESS };
 
-/// Of a fault that takes a disk away.
+/// Effects of a fault that replaces a disk.
 const REPLACES: Effects = Effects {
     lasts: DOWN_LASTS,
     ends: Ends::Restarted,
@@ -39,13 +39,13 @@ const REPLACES: Effects = Effects {
     ..HARMLESS
 };
 
-/// Of a fault after which a disk is empty.
+/// Effects of a fault that leaves a node with an empty disk.
 const LOSES_A_DISK: Effects = Effects {
     damage: |_, circumstances| Some(if circumstances.fills_disks { Damage::Gone } else { Damage::Forgets }),
     ..REPLACES
 };
 
-/// In the order in which errors list them and seeds draw them.
+/// Listed in the order used by error messages and random generation.
 pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "disk_error",
@@ -85,7 +85,7 @@ pub(super) const DECLARED: &[Declaration] = &[
             dice.disk(fault)
         }),
         effects: Effects {
-            // Nothing was acknowledged on what failed, unless acknowledgements do not wait for syncs.
+            // A failed write is not acknowledged, unless acknowledgements do not wait for syncs.
             damage: |action, circumstances| {
                 let Circumstances { is_volatile, loses_power, .. } = circumstances;
                 let of_syncs = matches!(action, Action::Disk { fault: DiskFault::SyncError, .. });
@@ -184,7 +184,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         write: write_calls,
         told: |injection| told_calls("stale blocks", injection),
         draw: Draw::By { stream: "stale_block", kind: |dice| dice.disk(DiskFault::StaleBlock) },
-        // The medium lacks the block at once, whether or not the power goes in this run.
+        // The block is missing from the medium immediately, whether or not this run loses power.
         effects: SPOILS_FILES,
     },
     Declaration {
@@ -336,7 +336,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
 ];
 
-/// The fault that does this to certain calls.
+/// The declaration for a per-operation disk fault.
 pub(super) fn of_calls(fault: DiskFault) -> &'static Declaration {
     match fault {
         DiskFault::ReadError | DiskFault::AppendError | DiskFault::SyncError => const { declared("disk_error") },
@@ -375,8 +375,8 @@ fn told_replacement(injection: &Injection) -> Told {
     Told::of_node(name, injection)
 }
 
-/// A table has checksums and is refused. The end of a log is nowhere proven: what is wrong there counts as torn, and is
-/// cut off.
+/// SSTable corruption fails a checksum and causes errors. Nothing records where a log ends, so corruption in its tail is
+/// treated as a torn write and truncated.
 fn of_file(action: &Action, _: Circumstances) -> Option<Damage> {
     match action {
         Action::Disk { file: Some(FileKind::Table), .. } | Action::BitRot { file: Some(FileKind::Table), .. } => {

@@ -1,12 +1,12 @@
-//! One entry under `faults`: when, how long, and exactly one fault that is declared; from YAML, and back.
+//! Parses and serializes one entry under `faults`: a start condition, a duration and exactly one declared fault.
 //!
 //! ```text
 //!   { at: 5s, for: 1s, disk_error: { node: n2, operation: sync, file: wal, nth: 3 } } ◀──▶ FaultPlan
-//!     ╰─ the entry's own keys    ╰─ a key of the table, whose declaration reads the rest
+//!     ╰─ timing keys   ╰─ a fault key; its declaration parses the value
 //! ```
 //!
-//! A fault that might never fire is refused here, because a run without it would be `vacuous`. So is one that overlaps
-//! itself: ending the first occurrence would end the second.
+//! A fault that might never fire is rejected, because a run without it would be `vacuous`. A fault that overlaps itself is also
+//! rejected, because ending the first occurrence would end the second.
 
 use super::action::Action;
 use super::declaration::{Declaration, Lasts};
@@ -18,7 +18,7 @@ use crate::yaml::{self, Checker, Contradiction, FieldPath, Node, Text, TimeRange
 const OCCURRENCES_MAX: u64 = 100_000;
 const EVERY_MICROS_LEAST: u64 = 1_000;
 
-/// The keys of an entry beside the one that says what goes wrong.
+/// The timing keys that an entry accepts besides the fault key.
 const OWN_KEYS: [&str; 6] = ["at", "every", "from", "until", "when", "for"];
 
 /// One entry under `faults`.
@@ -26,7 +26,7 @@ const OWN_KEYS: [&str; 6] = ["at", "every", "from", "until", "when", "for"];
 pub struct FaultPlan {
     /// When it begins.
     pub times: Times,
-    /// How long it lasts; `None` until the workload ends (or for as long as the action itself says).
+    /// Duration. With `None`, the fault lasts until the workload ends, unless the action sets its own duration.
     pub lasts: Option<TimeRange>,
     /// What it does.
     pub action: Action,
@@ -37,24 +37,24 @@ pub struct FaultPlan {
 pub enum Times {
     /// Once.
     At {
-        /// Before the workload's end.
+        /// Start time, before the workload ends.
         micros: u64,
     },
-    /// Again and again: the first time `every` after `from`, then `every` after the time before.
+    /// Repeatedly: first at `from` + `every`, then at intervals of `every`.
     Every {
-        /// At least a millisecond; drawn anew each time.
+        /// The interval, sampled each time; at least 1 ms.
         every: TimeRange,
-        /// Nothing happens before.
+        /// Start of the window.
         from_micros: u64,
-        /// Nothing begins after; not after the workload's end.
+        /// Latest start time; no later than the end of the workload.
         until_micros: u64,
     },
-    /// Once, at the very moment at which something happens.
+    /// Once, at the moment a trigger fires.
     When(Trigger),
 }
 
 impl Times {
-    /// Nothing begins before.
+    /// A lower bound on the start time.
     pub fn from_micros(&self) -> u64 {
         match self {
             Self::At { micros } => *micros,
@@ -64,7 +64,7 @@ impl Times {
     }
 }
 
-/// When and how long, as an entry has it.
+/// The unparsed timing fields of an entry.
 #[derive(Default)]
 struct Timing {
     at: Option<Text>,
@@ -76,7 +76,7 @@ struct Timing {
 }
 
 impl Checker {
-    /// Every fault of a scenario.
+    /// Parses and validates a scenario's faults.
     pub(crate) fn faults(&mut self, entries: &[Node]) -> Vec<FaultPlan> {
         let path = FieldPath::root().key("faults");
         let read: Vec<(usize, FaultPlan)> = entries
@@ -138,7 +138,7 @@ impl Checker {
         timing
     }
 
-    /// What the one key says that is none of the entry's own.
+    /// Parses the entry's single fault key.
     fn action(&mut self, entries: &[&(String, Node)], times: Option<Times>, path: &FieldPath) -> Option<Action> {
         let found: Vec<(&'static Declaration, &Node)> = all()
             .filter_map(|declared| {
@@ -223,7 +223,7 @@ impl Checker {
     }
 }
 
-/// One entry under `faults`, on one line.
+/// Serializes an entry under `faults` as one line of YAML.
 pub fn fault_text(fault: &FaultPlan) -> String {
     let FaultPlan { times, lasts, action } = fault;
     let mut fields = match times {

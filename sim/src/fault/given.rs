@@ -1,12 +1,12 @@
-//! What a scenario gives of one fault, and the small readers that its declaration takes it apart with.
+//! The YAML value of one fault, and the field parsers that declarations use on it.
 //!
 //! ```text
 //!   slow_disk: { node: any, by: 50 }
-//!              given.node() ──▶ NodeChoice::Any          given.factor("by") ──▶ 50
+//!              given.node() ──▶ NodeChoice::Any          given.factor() ──▶ 50
 //! ```
 //!
-//! A field that is missing has the value that its declaration gives, or is refused with its purpose; a reader never says either
-//! again. As everywhere in `yaml`, what is wrong is noted, and something harmless is returned.
+//! The declaration supplies the default or the error text for a missing field, so parsers repeat neither. As in `yaml`, a parser
+//! records each error and returns a placeholder.
 
 use std::ops::RangeInclusive;
 
@@ -24,11 +24,11 @@ const FACTOR_MAX: u64 = 1_000_000;
 const HITS_MAX: u64 = 1_000_000_000;
 const BYTES_PER_SECOND_MAX: u64 = 1 << 40;
 
-/// The value behind a fault's key.
+/// The value under a fault's key.
 pub(super) struct Given<'g> {
     pub(super) checker: &'g mut Checker,
     pub(super) path: FieldPath,
-    /// When the fault begins at the earliest, if that could be read.
+    /// The fault's earliest start time, if it could be parsed.
     pub(super) first_micros: Option<u64>,
     declaration: &'static Declaration,
     value: &'g Node,
@@ -36,7 +36,7 @@ pub(super) struct Given<'g> {
 }
 
 impl<'g> Given<'g> {
-    /// Notes the fields that the declaration does not know, and those that mean nothing here.
+    /// Records errors for unknown and inapplicable fields.
     pub(super) fn new(
         checker: &'g mut Checker,
         declaration: &'static Declaration,
@@ -58,7 +58,7 @@ impl<'g> Given<'g> {
         Self { checker, path, first_micros, declaration, value, entries }
     }
 
-    /// A field of whatever shape; `None` where it is missing, which is noted when the declaration requires it.
+    /// Deserializes a field. Returns `None` if it is missing, and records an error if it is required.
     pub(super) fn field<'de, T: Deserialize<'de>>(&mut self, key: &'static str) -> Option<T> {
         let declared = self.declaration.fields().iter().find(|field| field.key == key);
         let declared =
@@ -74,22 +74,22 @@ impl<'g> Given<'g> {
         }
     }
 
-    /// Whether a field is there, right or wrong.
+    /// Whether a field is present, valid or not.
     pub(super) fn has(&self, key: &str) -> bool {
         self.entries.iter().any(|(name, value)| name == key && *value != Node::Null)
     }
 
-    /// The whole of what stands behind the fault's key.
+    /// Deserializes the fault's entire value.
     pub(super) fn whole<'de, T: Deserialize<'de>>(&mut self) -> Option<T> {
         yaml::value(self.value, &self.path, &mut self.checker.notes)
     }
 
-    /// Takes note of something that is wrong with the fault as a whole.
+    /// Records an error against the fault as a whole.
     pub(super) fn refuse(&mut self, flaw: impl Into<Flaw>) {
         self.checker.refuse(self.path.clone(), flaw);
     }
 
-    /// The value of a field: the given one, else the declared one; `stand_in` where there is neither or it is wrong.
+    /// Parses a field or its declared default. Returns `stand_in` if there is neither or the value is invalid.
     pub(super) fn value<T>(&mut self, key: &'static str, stand_in: T, parse: impl Fn(&str) -> Result<T, Flaw>) -> T {
         let text: Option<Text> = self.field(key);
         let declared = self.declaration.fields().iter().find(|field| field.key == key).map(|field| field.missing);
@@ -99,7 +99,7 @@ impl<'g> Given<'g> {
         }
     }
 
-    /// The value of a field that says less when it is there; `None` where it is missing or wrong.
+    /// Parses an optional field. Returns `None` if it is missing or invalid.
     pub(super) fn optional<T>(&mut self, key: &'static str, parse: impl FnOnce(&str) -> Result<T, Flaw>) -> Option<T> {
         let text = self.field(key);
         self.checker.optional(&text, parse)
@@ -114,7 +114,7 @@ impl<'g> Given<'g> {
         self.value(key, TimeRange::fixed(0), units::time_range)
     }
 
-    /// A range of times that are not shorter than this.
+    /// Parses a duration range with a minimum.
     pub(super) fn range_from(&mut self, key: &'static str, least_micros: u64) -> TimeRange {
         self.value(key, TimeRange::fixed(least_micros), |text| {
             let range = units::time_range(text)?;
@@ -124,7 +124,7 @@ impl<'g> Given<'g> {
         })
     }
 
-    /// A time that is not shorter than this.
+    /// Parses a duration with a minimum.
     pub(super) fn time_from(&mut self, key: &'static str, least_micros: u64) -> u64 {
         self.value(key, least_micros, |text| {
             let most = units::TIME_MICROS_MAX;
@@ -132,13 +132,13 @@ impl<'g> Given<'g> {
         })
     }
 
-    /// The field `node`: a name, or `any`; the latter where it is wrong.
+    /// Parses `node`: a name or `any`. Returns `Any` on error.
     pub(super) fn node(&mut self) -> NodeChoice {
         let text = self.field("node");
         self.named(text.as_ref())
     }
 
-    /// The node that a text names, or `any`; the latter where it is wrong.
+    /// Parses a node name or `any`. Returns `Any` on error.
     pub(super) fn named(&mut self, text: Option<&Text>) -> NodeChoice {
         match text {
             Some(text) if text.text != "any" => self.checker.node(text).map_or(NodeChoice::Any, NodeChoice::Named),
@@ -146,12 +146,12 @@ impl<'g> Given<'g> {
         }
     }
 
-    /// The field `by` of what gets slower.
+    /// Parses `by` as a slowdown factor.
     pub(super) fn factor(&mut self) -> u32 {
         self.number("by", 2..=FACTOR_MAX) as u32
     }
 
-    /// The field `by` of what is moved; not 0.
+    /// Parses `by` as a nonzero offset.
     pub(super) fn shift(&mut self, parse: impl Fn(&str) -> Result<i64, Flaw>) -> i64 {
         let by = self.value("by", 1, parse);
         if by == 0 {
@@ -165,7 +165,7 @@ impl<'g> Given<'g> {
         self.number("bytes_per_second", 1..=BYTES_PER_SECOND_MAX)
     }
 
-    /// The field `file`: a kind of file; `None` for all.
+    /// Parses `file` as a file type; `None` matches all.
     pub(super) fn file(&mut self) -> Option<FileKind> {
         self.optional("file", file_kind)
     }
@@ -184,7 +184,7 @@ impl<'g> Given<'g> {
         (groups.next().unwrap_or_default(), groups.next().unwrap_or_default())
     }
 
-    /// The groups of a partition, which stand at `path`.
+    /// Validates the partition groups at `path`.
     pub(super) fn partition(&mut self, groups: &[Vec<Text>], path: &FieldPath) -> Vec<Vec<Member>> {
         if groups.len() < 2 {
             self.checker.refuse(path.clone(), Contradiction::PartitionOfOneGroup);
@@ -194,7 +194,7 @@ impl<'g> Given<'g> {
         self.checker.groups(&placed)
     }
 
-    /// The fields `share`, `nth` and `count`, at most one of them: how many of those that a fault is about.
+    /// Parses the mutually exclusive `share`, `nth` and `count`, which select among the matching operations or messages.
     pub(super) fn hit(&mut self) -> Hit {
         let texts: [Option<Text>; 3] = [self.field("share"), self.field("nth"), self.field("count")];
         if texts.iter().flatten().count() > 1 {
@@ -214,7 +214,7 @@ impl<'g> Given<'g> {
         }
     }
 
-    /// Refuses a fault that cuts nobody off with fewer nodes.
+    /// Rejects the fault if the cluster is too small for it to partition anything.
     pub(super) fn nodes_at_least(&mut self, least: u16, what: &'static str) {
         if self.checker.node_count < least {
             self.refuse(Contradiction::TooFewNodes { what, least });

@@ -21,19 +21,19 @@ const AGAIN_TIMES_MAX: u64 = 100;
 
 const BY: Field = Field::required("by", "how far, as in -300ms");
 
-/// Of every fault that lets clocks fall out of step.
+/// Effects of a fault that skews clocks.
 const MOVES_CLOCKS: Effects = Effects { moves_clocks: true, ..HARMLESS };
 
-/// Of a fault after which nodes are started again.
+/// Effects of a fault that ends with a restart.
 const RESTARTS: Effects = Effects {
     ends: Ends::Restarted,
-    // What was acknowledged before it was synced is gone.
+    // Writes that were acknowledged before being synced are lost.
     damage: |action, circumstances| (takes_power(action) && circumstances.is_volatile).then_some(Damage::Forgets),
     takes_power,
     ..HARMLESS
 };
 
-/// In the order in which errors list them and seeds draw them.
+/// Listed in the order used by error messages and random generation.
 pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "clock_step",
@@ -241,7 +241,7 @@ fn takes_power(action: &Action) -> bool {
     matches!(action, Action::Crash { power: Power::Lost, .. } | Action::RollingRestart { power: Power::Lost, .. })
 }
 
-/// A clock that is moved, as a scenario has it.
+/// Serializes a clock offset fault.
 fn moved(whose: &super::parts::NodeChoice, by_micros: i64) -> String {
     map([node(whose), field("by", time_signed_text(by_micros))])
 }

@@ -1,6 +1,6 @@
-//! The list of all faults for whoever writes a scenario: `scenarios/FAULTS.md`, made from the declarations.
+//! Generates `scenarios/FAULTS.md`, the fault reference for scenario authors, from the declarations.
 //!
-//! `UPDATE_TESTDATA=1 cargo test -p sim --lib fault` writes it anew; without the variable, a test compares.
+//! `UPDATE_TESTDATA=1 cargo test -p sim --lib fault` regenerates it. Without the variable, the test checks that it is current.
 
 use std::fmt::Write;
 
@@ -47,7 +47,7 @@ pub fn manual() -> String {
     text
 }
 
-/// A field with its default and its purpose; `None` for one that only a neighbour has.
+/// Formats a field's default and description. Returns `None` for a field that belongs to a related fault.
 fn told(Field { key, purpose, missing }: &Field) -> Option<String> {
     match missing {
         Missing::Refused => Some(format!("`{key}`: {purpose}")),

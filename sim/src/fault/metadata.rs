@@ -1,7 +1,7 @@
-//! What befalls the metadata group, or what an operator asks of it: one key, with a word for each.
+//! Faults and operator actions on the metadata Raft group: one key, whose value selects the action.
 //!
-//! Who leads is looked up when it happens. Seeds draw these apart from all others, because only some clusters have a group: see
-//! `swarm::agreement`.
+//! The leader is looked up at injection time. Only some clusters have a metadata group, so `swarm::agreement` generates these
+//! faults separately from the others.
 
 use super::action::{Action, Injection};
 use super::declaration::{Declaration, Draw, Effects, Form, HARMLESS, Told, own};

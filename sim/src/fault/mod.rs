@@ -1,34 +1,34 @@
-//! Faults: each kind is declared once, from its YAML to its damage. Scenarios, the swarm, runs and shrinking share the
-//! declaration.
+//! Fault definitions. Each fault type has one declaration that covers everything from its YAML syntax to the damage it can do.
+//! Scenario parsing, swarm testing, runs and the shrinker all use that declaration.
 //!
 //! ```text
-//!   network  disks  machines  metadata      the declarations, a table each           ◀── a new fault begins here
-//!     declaration                           what a declaration consists of
-//!     given, write, dice                    readers, writers and draws that they are put together from
-//!   action      what goes wrong, as planned and as carried out      parts   what both are made of
-//!   entry       one entry under `faults`: when, how long, which     trigger, conflicts
-//!   manual      scenarios/FAULTS.md, which lists them all for authors
+//!   network  disks  machines  metadata      one table of declarations each           ◀── add a new fault here
+//!     declaration                           the `Declaration` type
+//!     given, write, dice                    parsing, serialization and random generation helpers
+//!   action      a fault as planned and as injected                  parts   their shared field types
+//!   entry       one entry under `faults`: start, duration, fault    trigger, conflicts
+//!   manual      generates scenarios/FAULTS.md, the reference for scenario authors
 //! ```
 //!
-//! # A new fault
+//! # Adding a fault
 //!
-//! Of a disk, in this order; whatever is forgotten is named by the compiler or by the test on the right:
+//! To add a disk fault, follow these steps. The check on the right catches a missed step.
 //!
 //! ```text
-//!   1  sim/src/world/disk/rules.rs   a value of `DiskFault`, the call that it is about,       the compiler
-//!                                    and what becomes of that call
-//!   2  sim/src/fault/disks.rs        its declaration in `DECLARED`, its key in `of_calls`     the compiler
+//!   1  sim/src/world/disk/rules.rs   add a `DiskFault` variant, the operation it affects      the compiler
+//!                                    and its effect on that operation
+//!   2  sim/src/fault/disks.rs        declare it in `DECLARED`, add its key to `of_calls`      the compiler
 //!   3  scenarios/FAULTS.md           UPDATE_TESTDATA=1 cargo test -p sim --lib fault          fault::manual
-//!   4  scenarios/<a sentence>.yaml   shows it, and turns red when the engine's protection     fault::tests
-//!                                    is taken out by hand
+//!   4  scenarios/<a sentence>.yaml   add a scenario that uses it and that fails when you      fault::tests
+//!                                    remove the engine's protection
 //! ```
 //!
-//! `cargo test -p sim --test laboratory faults` then runs the example of its declaration, and says when it meets nothing.
+//! `cargo test -p sim --test laboratory faults` then runs the declaration's example and reports it if the fault has no hits.
 //!
-//! Its `draw` names a stream of its own, so that no recorded seed changes that does not draw it.
+//! Give its `draw` a separate random stream, so that recorded seeds that do not select the new fault keep their scenarios.
 //!
-//! A fault that is none of a disk's calls has a variant in `action` instead of a `DiskFault`, and is carried out in
-//! `sim/src/run/inject/`. One that takes nodes out of service is settled by `scenario::schedule`.
+//! A fault that does not target a disk operation needs a variant in `action` instead of a `DiskFault`, and is injected in
+//! `sim/src/run/inject/`. Faults that take nodes out of service are resolved by `scenario::schedule`.
 
 mod action;
 mod conflicts;
@@ -58,15 +58,15 @@ pub use parts::{
 };
 pub use trigger::{Event, Happening, Trigger};
 
-/// Every declaration, in the order in which errors list them and seeds draw them.
+/// All declarations, in the order used by error messages and random generation.
 const DECLARED: [&[Declaration]; 4] = [network::DECLARED, disks::DECLARED, machines::DECLARED, metadata::DECLARED];
 
-/// Every kind of fault that there is.
+/// All fault types.
 pub fn all() -> impl Iterator<Item = &'static Declaration> {
     DECLARED.into_iter().flatten()
 }
 
-/// The declaration of a key. It is asked for while compiling, so that a fault without one does not compile.
+/// Looks up a declaration by key. Called in const context, so an undeclared fault is a compile error.
 const fn declared(key: &str) -> &'static Declaration {
     let mut group = 0;
     while group < DECLARED.len() {
@@ -82,7 +82,7 @@ const fn declared(key: &str) -> &'static Declaration {
     panic!("no declaration has this key: add it to DECLARED in the file of its group in sim/src/fault")
 }
 
-/// `==` for text, which cannot be asked while compiling.
+/// String equality for const context, where `==` is unavailable.
 const fn is_same(one: &str, other: &str) -> bool {
     let (one, other) = (one.as_bytes(), other.as_bytes());
     let mut place = 0;

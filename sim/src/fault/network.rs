@@ -1,12 +1,12 @@
-//! Faults of the network: partitions of every shape, slow and lossy links, and what befalls certain messages.
+//! Network faults: partitions, slow and lossy links, and faults on selected messages.
 //!
 //! ```text
-//!   who reaches whom    partition  partition_one_way  isolate  bridge  majorities_ring  flapping
-//!   all links, some     network  slow_link  clog  half_open  capacity  drip
-//!   certain messages    drop  delay  duplicate  corrupt
+//!   connectivity        partition  partition_one_way  isolate  bridge  majorities_ring  flapping
+//!   link quality        network  slow_link  clog  half_open  capacity  drip
+//!   selected messages   drop  delay  duplicate  corrupt
 //! ```
 //!
-//! The end of each is a heal, which other faults may wait for.
+//! Each ends with a heal event, which triggers of other faults can wait for.
 
 use cluster::world::NodeId;
 
@@ -41,10 +41,10 @@ const NO_LATENCY: Field = Field::elsewhere("latency", ONLY_DELAY);
 const NO_SPEED: Field = Field::elsewhere("bytes_per_second", ONLY_CAPACITY);
 const NO_EVERY: Field = Field::elsewhere("every", ONLY_DRIP);
 
-/// Of every fault here.
+/// Effects of every network fault.
 const HEALED: Effects = Effects { ends: Ends::Healed, ..HARMLESS };
 
-/// In the order in which errors list them and seeds draw them.
+/// Listed in the order used by error messages and random generation.
 pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "partition",
@@ -332,7 +332,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
 ];
 
-/// The fault that does this to messages.
+/// The declaration for a per-message fault.
 pub(super) fn of_messages(verdict: MessageVerdict) -> &'static Declaration {
     match verdict {
         MessageVerdict::Drop => const { declared("drop") },
@@ -342,7 +342,7 @@ pub(super) fn of_messages(verdict: MessageVerdict) -> &'static Declaration {
     }
 }
 
-/// The fault that does this to all frames on a way.
+/// The declaration for a fault on a directed link.
 pub(super) fn of_way(verdict: WayVerdict) -> &'static Declaration {
     match verdict {
         WayVerdict::Clog => const { declared("clog") },
@@ -358,7 +358,7 @@ fn messages(given: &mut Given<'_>, verdict: MessageVerdict) -> Option<Action> {
     Some(Action::Messages { verdict, message, from, to, hit: given.hit() })
 }
 
-/// Who is named; empty for anyone.
+/// Parses a member list; empty matches any member.
 fn members_or_any(given: &mut Given<'_>, key: &'static str) -> Vec<Member> {
     match given.field(key) {
         None => Vec::new(),
@@ -438,14 +438,14 @@ fn barred(ways: &[(Vec<Member>, Vec<Member>)]) -> String {
     ways.join(", ")
 }
 
-/// The nodes but one in two halves, and the two directions between these.
+/// Splits the nodes other than `bridge` into halves and returns both directions between them.
 pub(super) fn halves(nodes: &[NodeId], bridge: NodeId) -> Vec<(Vec<Member>, Vec<Member>)> {
     let others: Vec<Member> = nodes.iter().filter(|node| **node != bridge).map(|node| Member::Node(*node)).collect();
     let (one, other) = others.split_at(others.len().div_ceil(2));
     vec![(one.to_vec(), other.to_vec()), (other.to_vec(), one.to_vec())]
 }
 
-/// Nodes on a circle: each is cut off from those that are further away than its majority needs.
+/// Arranges the nodes in a ring and blocks each from all but the nearest neighbors that it needs for a majority.
 pub(super) fn ring(nodes: &[NodeId]) -> Vec<(Vec<Member>, Vec<Member>)> {
     let (count, reach) = (nodes.len(), (nodes.len() / 2).div_ceil(2));
     let far = |one: usize, other: usize| {

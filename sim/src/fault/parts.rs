@@ -1,50 +1,50 @@
-//! What faults are made of: which node, which verdict, how power goes, and who is gone for how long.
+//! Field types shared by faults: targets, effects, crash modes and downtimes.
 //!
 //! ```text
-//!   open, in a plan      NodeChoice, Victims, Again       node: any, a range of times
-//!   settled, in a run    Victim, Recrash, Turn            n3, 1.9 s
+//!   unresolved, in a plan    NodeChoice, Victims, Again       node: any, a range of times
+//!   resolved, in a run       Victim, Recrash, Turn            n3, 1.9 s
 //! ```
 
 use cluster::world::NodeId;
 
 use crate::yaml::{Latency, TimeRange};
 
-/// What becomes of certain messages.
+/// The effect of a fault on matching messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MessageVerdict {
     /// They are lost.
     Drop,
-    /// They take so much longer.
+    /// They are delayed by this additional latency.
     Delay(Latency),
     /// They are sent twice.
     Duplicate,
-    /// They are damaged: the receiver's checksum refuses them, and the connection breaks.
+    /// They are corrupted: the receiver's checksum fails and the connection breaks.
     Corrupt,
 }
 
-/// What befalls the metadata group, or what an operator asks of it. Who leads is looked up when it happens.
+/// A fault or operator action on the metadata Raft group. The leader is looked up at injection time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MetadataFault {
-    /// The leader loses power, and comes back at the end.
+    /// The leader loses power and restarts when the fault ends.
     CrashLeader,
-    /// The leader and all other nodes hear nothing of each other.
+    /// The leader is partitioned from all other nodes.
     IsolateLeader,
-    /// The leader's tasks stand still.
+    /// The leader's tasks are paused.
     PauseLeader,
-    /// The leader stands still while it is cut off, and wakes up before the others hear it again.
+    /// The leader is paused and partitioned, and resumes before the partition heals.
     StrandLeader,
-    /// Another voter is asked to lead.
+    /// Leadership is transferred to another voter.
     TransferLeader,
-    /// Everybody holds what he held, in a new epoch.
+    /// A new epoch starts with unchanged data placement.
     NewEpoch,
-    /// A node is to leave, and is kept at the end: voters change twice, and what it holds begins to move.
+    /// A node is drained, and the drain is cancelled when the fault ends. The voter set changes twice and data starts to move.
     Drain,
-    /// What one node holds moves to the others, and then all of it until each holds its share.
+    /// One node's data moves to the others, and then the cluster rebalances.
     Rebalance,
 }
 
 impl MetadataFault {
-    /// Every one, with its name in a scenario and on a timeline.
+    /// All variants, with their scenario name and timeline label.
     pub const ALL: [(&'static str, Self, &'static str); 8] = [
         ("crash_leader", Self::CrashLeader, "leader crashed"),
         ("isolate_leader", Self::IsolateLeader, "leader isolated"),
@@ -56,95 +56,95 @@ impl MetadataFault {
         ("rebalance", Self::Rebalance, "data moved"),
     ];
 
-    /// As a scenario names it.
+    /// The name used in scenarios.
     pub fn name(self) -> &'static str {
         Self::ALL.iter().find(|(_, fault, _)| *fault == self).map_or("", |(name, _, _)| name)
     }
 
-    /// As a timeline tells it.
+    /// The timeline label.
     pub fn words(self) -> &'static str {
         Self::ALL.iter().find(|(_, fault, _)| *fault == self).map_or("", |(_, _, words)| words)
     }
 }
 
-/// What becomes of all frames on a way.
+/// The effect of a fault on all frames of a directed link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WayVerdict {
-    /// They wait for the end, and then go.
+    /// Frames are held until the fault ends, then delivered.
     Clog,
-    /// So many bytes pass a second, one frame behind the other.
+    /// Bandwidth is limited, and frames queue.
     Capacity {
         /// At least 1.
         bytes_per_second: u64,
     },
-    /// One frame passes in this time.
+    /// One frame passes per interval.
     Drip {
         /// At least 1.
         every_micros: u64,
     },
-    /// They are lost, until either end is restarted.
+    /// Frames are lost until either endpoint restarts.
     HalfOpen,
 }
 
-/// Crashing again while, or soon after, recovering.
+/// Repeated crashes during or soon after recovery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Again {
-    /// How long after each restart.
+    /// Delay between each restart and the next crash.
     pub after: TimeRange,
-    /// How often; at least once.
+    /// Number of repeats; at least 1.
     pub times: u32,
 }
 
-/// The node that a fault is about.
+/// The node that a fault targets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NodeChoice {
-    /// This one.
+    /// A specific node.
     Named(NodeId),
-    /// Whichever the seed picks.
+    /// A node chosen by the seed.
     Any,
 }
 
 /// The nodes that crash at once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Victims {
-    /// One.
+    /// One node.
     One(NodeChoice),
-    /// Every one.
+    /// All nodes.
     All,
 }
 
 /// What a crash leaves on disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Power {
-    /// The machine loses power: unsynced data fares as `disk.survival` says.
+    /// The machine loses power: `disk.survival` determines which unsynced data survives.
     Lost,
     /// Only the process dies (`kill -9`): the page cache keeps everything it wrote.
     Kept,
 }
 
-/// One restart of a rolling one.
+/// One node's step in a rolling restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Turn {
-    /// Whose.
+    /// The node to restart.
     pub node: NodeId,
-    /// How long after the beginning it goes.
+    /// Time from the start of the rolling restart until this node stops.
     pub after_micros: u64,
-    /// How long it is gone.
+    /// Downtime.
     pub down_micros: u64,
 }
 
 /// A node that crashes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Victim {
-    /// Which.
+    /// The node.
     pub node: NodeId,
-    /// How long it is gone before its first restart.
+    /// Downtime before the first restart.
     pub down_micros: u64,
-    /// What happens to it after that, in turn.
+    /// Subsequent crashes, in order.
     pub again: Vec<Recrash>,
 }
 
-/// What happens to victims that have just crashed, in order: when, to which, and whether it starts or crashes once more.
+/// The events that follow a crash, in time order: (time, node, true for a restart or false for another crash).
 pub fn after_crash(victims: &[&Victim], crashed_micros: u64) -> Vec<(u64, NodeId, bool)> {
     let mut events: Vec<(u64, NodeId, bool)> = Vec::new();
     for victim in victims {
@@ -157,7 +157,7 @@ pub fn after_crash(victims: &[&Victim], crashed_micros: u64) -> Vec<(u64, NodeId
             events.push((at, victim.node, true));
         }
     }
-    // Of one node's events at one moment the first stays the first.
+    // The sort is stable, so a node's simultaneous events keep their order.
     events.sort_by_key(|(at, _, _)| *at);
     events
 }
@@ -165,9 +165,9 @@ pub fn after_crash(victims: &[&Victim], crashed_micros: u64) -> Vec<(u64, NodeId
 /// A crash soon after a restart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Recrash {
-    /// How long after the restart before it.
+    /// Delay after the preceding restart.
     pub after_micros: u64,
-    /// How long the node is gone then.
+    /// Downtime.
     pub down_micros: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Faults that wait for something to happen rather than for a time: `when` instead of `at`.
+//! Triggers: faults that start on an event (`when`) instead of at a time (`at`).
 //!
 //! ```text
 //!   when: { node: n2, operation: sync, file: wal, count: 3 }             n2's third sync of a log
@@ -6,8 +6,8 @@
 //!   when: { event: restart, node: n2 }                                   n2 is started again
 //! ```
 //!
-//! The moment is the one at which a call takes effect, before it is reported done, or a message is handed to the network.
-//! A trigger fires once; one that never does makes the run `vacuous`.
+//! A trigger fires when a disk operation takes effect, before its completion is reported, or when a message is handed to the
+//! network. It fires once. A trigger that never fires makes the run `vacuous`.
 
 use std::fmt;
 
@@ -28,14 +28,14 @@ const OF_MESSAGES: &str = "it is about a `message`";
 const OF_NODES: &str = "a message has a sender and a receiver: say `from` and `to`";
 const HEAL_OF_NOBODY: &str = "a heal concerns no node in particular";
 
-/// A moment, told by what happens.
+/// A condition that starts a fault on the nth occurrence of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Trigger {
     /// What is counted.
     pub what: Happening,
-    /// Which of them; at least 1.
+    /// The occurrence that fires the trigger, from 1.
     pub count: u64,
-    /// Nothing is counted before this has happened.
+    /// Counting starts after this event.
     pub after: Option<Event>,
     /// Nothing is counted before this time.
     pub from_micros: u64,
@@ -44,34 +44,34 @@ pub struct Trigger {
 /// What a trigger counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Happening {
-    /// A call of a disk.
+    /// A disk operation.
     Operation {
-        /// Whose; `None` for any node's.
+        /// The node; `None` matches any.
         node: Option<NodeId>,
-        /// Which.
+        /// The operation type.
         operation: FileOperation,
-        /// Only of files of this kind; `None` for every file and folder.
+        /// The file type; `None` matches every file and directory.
         file: Option<FileKind>,
     },
     /// A message.
     Message {
         /// Which kind; `None` for any.
         message: Option<MessageKind>,
-        /// Its sender; `None` for anyone.
+        /// The sender; `None` matches any.
         from: Option<Member>,
-        /// Its receiver; `None` for anyone.
+        /// The receiver; `None` matches any.
         to: Option<Member>,
     },
-    /// Something that another fault does.
+    /// An event caused by another fault.
     Event(Event),
 }
 
-/// Something that faults do.
+/// An event caused by a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Event {
-    /// A fault of the network ends.
+    /// A network fault ends.
     Heal,
-    /// A crashed node is started again.
+    /// A crashed node restarts.
     Restart {
         /// Which; `None` for any.
         node: Option<NodeId>,
@@ -79,7 +79,7 @@ pub enum Event {
 }
 
 impl Trigger {
-    /// Renames whomever it names; false when one of them is gone.
+    /// Renames the members that the trigger refers to. Returns false if one of them was removed.
     pub fn rename(&mut self, renamed: &dyn Fn(Member) -> Option<Member>) -> bool {
         let node = |node: &mut Option<NodeId>| match *node {
             None => true,
@@ -101,7 +101,7 @@ impl Trigger {
 }
 
 impl fmt::Display for Trigger {
-    /// `the 3rd sync of a wal on n2 after a heal`.
+    /// Formats as `number 3 of sync of a wal on n2 after heal`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "number {} of ", self.count)?;
         match self.what {
@@ -145,7 +145,7 @@ impl fmt::Display for Event {
     }
 }
 
-/// A trigger as a scenario has it.
+/// An unparsed trigger.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(super) struct WhenText {
     node: Option<Text>,
@@ -225,7 +225,7 @@ impl Checker {
         raw.as_ref().filter(|text| text.text != "any").and_then(|text| self.member(text))
     }
 
-    /// Refuses triggers that wait for what no other fault does. Judged only when every fault could be read.
+    /// Rejects triggers that wait for an event that no other fault causes. Skipped unless every fault parsed.
     pub(super) fn events_happen(&mut self, read: &[(usize, FaultPlan)], count: usize) {
         if read.len() < count {
             return;
@@ -247,7 +247,7 @@ impl Checker {
     }
 }
 
-/// Whether a fault makes this happen when it ends.
+/// Whether the end of a fault causes `event`.
 fn causes(action: &Action, event: Event) -> bool {
     let ends = match event {
         Event::Heal => Ends::Healed,
@@ -256,7 +256,7 @@ fn causes(action: &Action, event: Event) -> bool {
     action.declaration().effects.ends == ends
 }
 
-/// The value that reads back as this trigger, but for the time before which nothing counts.
+/// Serializes a trigger, except for `from_micros`.
 pub(super) fn write(trigger: &Trigger) -> String {
     let Trigger { what, count, after, from_micros: _ } = trigger;
     let any = "any".to_string();

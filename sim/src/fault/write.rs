@@ -1,6 +1,6 @@
-//! The parts of faults as a scenario has them: what the declarations put the value of a fault together with.
+//! Serializes fault fields to YAML. Declarations build a fault's value from these helpers.
 //!
-//! Each reads back as what it was made of, through the reader of the same name in `given`.
+//! Each is the inverse of the corresponding parser in `given`.
 
 use super::parts::{NodeChoice, Power};
 use crate::world::{FileKind, Hit};
@@ -13,12 +13,12 @@ pub(super) fn node(choice: &NodeChoice) -> String {
     }
 }
 
-/// `None` for all, which is written by saying nothing.
+/// Returns `None` for all files, which is the default.
 pub(super) fn file(file: &Option<FileKind>) -> Option<String> {
     file.map(|file| field("file", file))
 }
 
-/// `None` for all, which is written by saying nothing.
+/// Returns `None` for `Hit::All`, which is the default.
 pub(super) fn hit(hit: &Hit) -> Option<String> {
     match hit {
         Hit::All => None,

@@ -1,4 +1,4 @@
-//! Faults that a seed decides, as faults that say everything themselves: each occurrence one fault, at its time, to its node.
+//! Expands seed-dependent faults into explicit ones: one fault per occurrence, with a fixed time and node.
 //!
 //! ```text
 //!   { every: 4s..8s, until: 25s, crash: { node: any, down: 1s..3s } }
@@ -6,15 +6,15 @@
 //!                  { at: 12.91s,    crash: { node: n1, down: 2.4s } } ...
 //! ```
 //!
-//! Only then can a fault be left out without moving the others, and only then is it seen which of many mattered. A crash of
-//! several nodes becomes one crash each, and a crash after a restart a crash of its own.
+//! The shrinker can then remove one occurrence without shifting the others, and find out which ones matter. A multi-node crash
+//! becomes one crash per node, and each repeated crash becomes a separate fault.
 
 use crate::run::fault_schedule;
 use crate::scenario::{
     Action, FaultPlan, Injection, NodeChoice, Plan, Power, ScheduledFault, TimeRange, Times, Victim, Victims,
 };
 
-/// The plan whose faults are those that `plan` meets with its seed.
+/// Returns `plan` with its faults replaced by the occurrences that its seed schedules.
 pub fn concrete(plan: &Plan) -> Plan {
     let end = plan.workload.duration_micros;
     let mut faults: Vec<FaultPlan> =
@@ -24,7 +24,7 @@ pub fn concrete(plan: &Plan) -> Plan {
     Plan { faults, ..plan.clone() }
 }
 
-/// Whether the seed has nothing to say about the faults.
+/// Whether the faults are independent of the seed.
 pub(super) fn is_concrete(plan: &Plan) -> bool {
     concrete(plan).faults == plan.faults
 }
@@ -41,11 +41,11 @@ fn occurrence(plan: &Plan, scheduled: &ScheduledFault) -> Vec<FaultPlan> {
         return victims.iter().flat_map(|victim| crashes(scheduled.at_micros, *power, victim)).collect();
     }
     let mut action = planned.action.clone();
-    // Whoever was chosen. What chooses in another way goes on choosing.
+    // Pin the chosen node. Actions that select their targets differently are unchanged.
     if let (Some(struck), Some(node)) = (scheduled.injection.node(), action.node_mut()) {
         *node = NodeChoice::Named(struck);
     }
-    // What waits for something to happen goes on waiting.
+    // A triggered fault keeps its trigger.
     if scheduled.when.is_some() {
         return vec![FaultPlan { action, ..planned.clone() }];
     }
@@ -72,7 +72,7 @@ fn crashes(at_micros: u64, power: Power, victim: &Victim) -> Vec<FaultPlan> {
     let mut all = vec![crash(at_micros, victim.down_micros)];
     let mut back_micros = at_micros + victim.down_micros;
     for again in &victim.again {
-        // A node has been back for a moment before it goes again: without one, it would be left alone.
+        // The node must be up for at least 1 µs, or the next crash would be skipped.
         let at_micros = back_micros + again.after_micros.max(1);
         all.push(crash(at_micros, again.down_micros));
         back_micros = at_micros + again.down_micros;

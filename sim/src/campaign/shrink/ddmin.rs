@@ -1,20 +1,20 @@
-//! Delta debugging: the smallest part of a list that still shows the failure (Zeller and Hildebrandt 2002, ddmin).
+//! Delta debugging: finds a minimal sublist that still reproduces the failure (Zeller and Hildebrandt 2002, ddmin).
 //!
 //! ```text
 //!   1 2 3 4 5 6 7 8     halves: 1 2 3 4 | 5 6 7 8       one half alone fails? go on with it
 //!                       quarters: one alone? all but one?    ... down to single items, until none can be left out
 //! ```
 //!
-//! Of a list of n items it needs about log n rounds when one item is to blame, and n squared at worst. It knows nothing of
-//! what the items are, nor how many candidates are tried at once.
+//! A list of n items takes about log n rounds if one item causes the failure, and n squared at worst. The algorithm is independent
+//! of the item type and of how many candidates run in parallel.
 
 use std::ops::Range;
 
-/// Up to so many parts, each is tried alone; of more, one alone hardly ever suffices.
+/// Parts are tried alone only up to this many; a smaller part rarely fails by itself.
 const ALONE_PARTS_MAX: usize = 4;
 
-/// The items of `0..count` that are needed. `first_failing` is given candidates, each a list of items that are kept, and
-/// says which is the first that still fails, if one does. All items together are known to fail.
+/// Returns the items of `0..count` that the failure needs. `first_failing` receives candidates, each a list of items to keep, and
+/// returns the index of the first that still fails. The full list must be known to fail.
 pub(super) fn ddmin(count: usize, first_failing: &mut dyn FnMut(&[Vec<usize>]) -> Option<usize>) -> Vec<usize> {
     let mut kept: Vec<usize> = (0..count).collect();
     if count == 0 || first_failing(&[Vec::new()]).is_some() {
@@ -23,7 +23,7 @@ pub(super) fn ddmin(count: usize, first_failing: &mut dyn FnMut(&[Vec<usize>]) -
     let (mut parts, mut begin) = (2, 0);
     while kept.len() >= 2 {
         let ranges = ranges(kept.len(), parts);
-        // What lies before `begin` was tried a moment ago, and could not be left out.
+        // The parts before `begin` were just tried and could not be removed.
         let turn: Vec<usize> = (0..parts).map(|place| (begin + place) % parts).collect();
         let alone: Vec<usize> = if parts <= ALONE_PARTS_MAX { turn.clone() } else { Vec::new() };
         let without: &[usize] = if parts == 2 { &[] } else { &turn };

@@ -1,11 +1,11 @@
-//! Smaller plans, made from a plan by hand: fewer nodes, less time, other names. What a change makes impossible goes with
-//! it: a fault at a node that is gone, a window after the end.
+//! Edits that make a plan smaller: fewer nodes, less time, renumbered members. Each edit also removes what it invalidates, such as
+//! a fault on a removed node or a window past the end.
 //!
 //! ```text
 //!   nodes 1 3 of n1 n2 n3    partition [[n1, n2], [n3]]  ──▶  partition [[n1], [n2]]     n3 is n2 now
 //! ```
 //!
-//! A change need not be right: whoever tries the plan first asks the scenario room whether it is one.
+//! An edit may produce an invalid plan. The search validates each candidate with the `scenario` module before running it.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::scenario::{
 };
 use cluster::world::NodeId;
 
-/// The plan with operations, faults and windows until `duration_micros` only; `None` when no operation would be left.
+/// Truncates operations, faults and windows at `duration_micros`. Returns `None` if no listed operation would remain.
 pub(super) fn with_duration(plan: &Plan, duration_micros: u64) -> Option<Plan> {
     let mut plan = plan.clone();
     plan.workload.duration_micros = duration_micros;
@@ -33,7 +33,7 @@ pub(super) fn with_duration(plan: &Plan, duration_micros: u64) -> Option<Plan> {
     with_listed(&plan, operations.into_iter().filter(|operation| operation.at_micros < duration_micros).collect())
 }
 
-/// The plan in which everything happens earlier; what would happen before the beginning happens at once.
+/// Shifts the whole plan earlier by `micros`, clamping times at zero.
 pub(super) fn sooner(plan: &Plan, micros: u64) -> Plan {
     let mut plan = plan.clone();
     plan.workload.duration_micros = plan.workload.duration_micros.saturating_sub(micros);
@@ -60,19 +60,19 @@ pub(super) fn sooner(plan: &Plan, micros: u64) -> Plan {
     plan
 }
 
-/// When the first thing happens that the plan names: a fault, or an operation that is listed.
+/// The time of the first fault or listed operation.
 pub(super) fn first_micros(plan: &Plan) -> u64 {
     let faults = plan.faults.iter().map(|fault| fault.times.from_micros());
     faults.chain(plan.workload.operations.iter().map(|operation| operation.at_micros)).min().unwrap_or(0)
 }
 
-/// How many different moments the operations that are listed have.
+/// The number of distinct start times among the listed operations.
 pub(super) fn moments(plan: &Plan) -> usize {
     plan.workload.operations.iter().map(|operation| operation.at_micros).collect::<BTreeSet<_>>().len()
 }
 
-/// Every time of the plan as a multiple of `unit_micros`: faults and operations not later than before, lengths not longer
-/// but never nothing.
+/// Rounds times to multiples of `unit_micros`. Start times and fault durations round down, but a duration never becomes zero.
+/// The workload duration rounds up.
 pub(super) fn rounded(plan: &Plan, unit_micros: u64) -> Plan {
     let mut plan = plan.clone();
     let down = |micros: &mut u64| *micros -= *micros % unit_micros;
@@ -93,8 +93,8 @@ pub(super) fn rounded(plan: &Plan, unit_micros: u64) -> Plan {
     plan
 }
 
-/// The plan with these operations instead of those it lists; `None` when none are left of some, for it would draw others
-/// then.
+/// Replaces the listed operations. Returns `None` if that would empty the list, because the workload would then generate
+/// random operations.
 pub(super) fn with_listed(plan: &Plan, operations: Vec<ListedOperation>) -> Option<Plan> {
     match (operations.is_empty(), plan.workload.operations.is_empty()) {
         (true, true) => Some(plan.clone()),
@@ -103,7 +103,7 @@ pub(super) fn with_listed(plan: &Plan, operations: Vec<ListedOperation>) -> Opti
     }
 }
 
-/// The plan of which only these nodes are left, numbered anew.
+/// Keeps only the nodes in `left`, and renumbers them.
 pub(super) fn with_nodes(plan: &Plan, left: &[NodeId]) -> Plan {
     let renamed = |node: NodeId| {
         let place = left.iter().position(|known| *known == node);
@@ -148,7 +148,7 @@ pub(super) fn with_clients(plan: &Plan, client_count: u32) -> Plan {
     plan
 }
 
-/// Renames whomever faults and links speak of, or leaves them out.
+/// Renames or removes the members that faults and links refer to.
 pub(super) fn with_members(plan: &mut Plan, renamed: &dyn Fn(Member) -> Option<Member>) {
     let group = |members: &mut Vec<Member>| *members = members.iter().copied().filter_map(renamed).collect();
     plan.network.links.retain_mut(|link| {
@@ -165,7 +165,7 @@ pub(super) fn with_members(plan: &mut Plan, renamed: &dyn Fn(Member) -> Option<M
     });
 }
 
-/// Every window that an expectation has.
+/// The time windows of all expectations.
 fn windows(plan: &mut Plan) -> impl Iterator<Item = &mut crate::scenario::Window> {
     plan.expect.iter_mut().filter_map(|expectation| match expectation {
         Expectation::Availability { of, .. } | Expectation::Latency { of, .. } => of.during.as_mut(),

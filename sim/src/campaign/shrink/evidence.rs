@@ -1,4 +1,4 @@
-//! What a failing run itself says is to blame: the operations that its violation names, and their keys.
+//! Extracts the operations and keys that a failing run's violation refers to.
 //!
 //! ```text
 //!   stale_reads: read of k1 at 7.4 s returned v456 ...   ──▶ that read, the write that it missed, the one that it saw
@@ -7,9 +7,9 @@
 //!   slices   those alone │ their keys, 5 ms before │ 100 ms before │ from the start │ everything until then
 //! ```
 //!
-//! Many violations need a coincidence, such as two writes that overtake each other on their way. Whatever is left out
-//! moves what is drawn for the rest, and the coincidence is gone: leaving out operation by operation ends there. A slice
-//! is so short that it can be tried with seed after seed until it happens again.
+//! Many violations need a race, such as two writes reordered in flight. Removing any operation shifts the random values for the
+//! rest and loses the race, so removing operations one by one gets stuck. A slice is short enough to retry with many seeds until
+//! the race recurs.
 
 use std::collections::BTreeSet;
 
@@ -23,19 +23,19 @@ use crate::scenario::{ListedOperation, Plan};
 /// How long before the first operation that is named a slice begins.
 const BEFORE_MICROS: [u64; 3] = [5_000, 100_000, u64::MAX];
 
-/// What a violation names.
+/// The operations and keys that a violation refers to.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Evidence {
-    /// The operations that show it, in the order of time; empty where it shows in the end only.
+    /// The operations involved, in time order; empty if only the final state shows the violation.
     pub operations: Vec<ListedOperation>,
-    /// The numbers of the keys that it is about.
+    /// The numbers of the keys involved.
     pub keys: BTreeSet<u32>,
-    /// When it was certain; `None` where only the end shows it.
+    /// When the violation became certain; `None` if only the final state shows it.
     pub at_micros: Option<u64>,
 }
 
 impl Evidence {
-    /// What the first violation of an expectation that was not met names.
+    /// The evidence from the first violation of an unmet expectation.
     pub fn of(plan: &Plan, run: &Run) -> Self {
         let unmet = run.facts.expectations.iter().filter(|expectation| expectation.held == Held::No);
         let notes: Vec<&str> = unmet.map(|expectation| expectation.note.as_str()).collect();
@@ -54,7 +54,7 @@ impl Evidence {
         Self { operations, keys, at_micros }
     }
 
-    /// Parts of what was sent that may show the violation by themselves, the shortest first.
+    /// Subsets of `sent` that may reproduce the violation, shortest first.
     pub(super) fn slices(&self, sent: &[ListedOperation]) -> Vec<Vec<ListedOperation>> {
         let first_micros = self.operations.first().map_or(u64::MAX, |operation| operation.at_micros);
         let last_micros = self.operations.last().map_or(u64::MAX, |operation| operation.at_micros);

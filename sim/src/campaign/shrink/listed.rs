@@ -1,22 +1,21 @@
-//! The operations of a run, as a list that a plan can hold: once they are listed, each can be left out by itself.
+//! Converts a run's history to an explicit operation list, so that the shrinker can remove operations individually.
 //!
 //! ```text
 //!   history  c3 [ write k1 v17 ] through n2    ──▶   { at: 5.1s, client: c3, kind: write, key: k1, bytes: 58, through: n2 }
 //! ```
 //!
-//! A history does not say how long a value was; the middle of what the plan draws from stands for it.
+//! A history does not record value sizes, so the midpoint of the plan's size range is used.
 
 use std::collections::BTreeMap;
 
 use crate::history::{History, OperationKind};
 use crate::scenario::{ListedOperation, Plan, near_node};
 
-/// What the run of `plan` with this history sent, in order. What was sent after the workload's end, or cannot be named, is
-/// left out.
+/// The operations in `history`, in order. Omits those sent after the workload ended and those that a plan cannot express.
 pub fn operations_of(plan: &Plan, history: &History) -> Vec<ListedOperation> {
     let workload = &plan.workload;
     let value_bytes = (workload.value_bytes_least + workload.value_bytes_most) / 2;
-    // What is listed has its own lengths: the n-th write is that of the n-th operation that the list has.
+    // Listed operations have explicit sizes: value `v<n>` comes from the nth listed operation.
     let lengths: BTreeMap<String, u32> = workload
         .operations
         .iter()
@@ -39,7 +38,7 @@ pub fn operations_of(plan: &Plan, history: &History) -> Vec<ListedOperation> {
     listed.filter(|operation| operation.at_micros < workload.duration_micros).collect()
 }
 
-/// The operations with the keys that they use numbered from 0, and how many there are.
+/// Renumbers the keys densely from 0. Returns the operations and the key count.
 pub(super) fn with_dense_keys(operations: &[ListedOperation]) -> (Vec<ListedOperation>, u32) {
     let mut names: BTreeMap<u32, u32> = BTreeMap::new();
     for operation in operations {
@@ -50,8 +49,8 @@ pub(super) fn with_dense_keys(operations: &[ListedOperation]) -> (Vec<ListedOper
     (renamed.collect(), (names.len() as u32).max(1))
 }
 
-/// The operations sent by as few clients as near the same nodes can be: with `merged`, all those near one node are one.
-/// What asked the node near its client goes on doing so.
+/// Renumbers clients compactly while keeping each client's nearest node, so default coordinators do not change. With `merged`, all
+/// clients near the same node become one.
 pub(super) fn with_fewer_clients(
     operations: &[ListedOperation],
     node_count: u16,

@@ -1,18 +1,17 @@
-//! From a failing scenario to the smallest one that fails the same way: fewer faults, operations, nodes, clients, less time.
+//! Shrinks a failing scenario to one that fails the same way with fewer faults, operations, nodes and clients, in less time.
 //!
 //! ```text
-//!   plan, seed ─▶ target    what the failure is about: the one expectation that shows it
-//!              ─▶ concrete  faults that the seed chose, each by itself
-//!              ─▶ evidence  the operations that the violation names, listed, with many seeds
-//!              ─▶ passes    leave out, try, keep if it still fails (ddmin, search)   until nothing more can go
-//!              ─▶ Shrunk    a plan with its seed: a scenario file that fails in any process
+//!   plan, seed ─▶ target    keep the one expectation that shows the failure
+//!              ─▶ concrete  expand seed-dependent faults into explicit ones
+//!              ─▶ evidence  list the operations involved in the violation, and try many seeds
+//!              ─▶ passes    remove, rerun, keep if it still fails (ddmin, search)   until nothing changes
+//!              ─▶ Shrunk    a plan and seed: a scenario file that fails in any process
 //! ```
 //!
-//! A candidate is a failure of the same kind when it shows nothing that the failure so far did not: of several symptoms of
-//! one cause some may go, and do not come back. The run is a function that the caller gives, so that this room is tried on
-//! failures that somebody made up.
+//! A candidate fails the same way if its signature is a subset of the current one: symptoms may disappear but never return. The
+//! caller supplies the runner, so this module can be tested with synthetic failures.
 //!
-//! It finds a plan from which no single thing that it knows of can be left out, within its bounds; not the smallest there is.
+//! Within its limits, the shrinker finds a local minimum, which may not be the smallest failing plan.
 
 mod concrete;
 mod ddmin;
@@ -37,14 +36,14 @@ pub use evidence::Evidence;
 pub use listed::operations_of;
 use search::{Means, Search};
 
-/// How long to go on.
+/// Limits on the search.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
-    /// No more runs than this. The same bound on runs gives the same result, where time does not run out.
+    /// Maximum number of runs. The result is deterministic for a given limit unless the deadline is reached.
     pub runs: u64,
-    /// No run begins after it.
+    /// No run starts after this time.
     pub deadline: Option<Instant>,
-    /// Runs at a time.
+    /// Number of parallel runs.
     pub jobs: usize,
 }
 
@@ -54,21 +53,21 @@ impl Bounds {
     }
 }
 
-/// What one run tells.
+/// The result of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trial {
-    /// The judgement.
+    /// The verdict.
     pub judgement: Judgement,
-    /// By which a failure is known.
+    /// The failure signature.
     pub signature: Option<Signature>,
-    /// What was sent.
+    /// The operations sent.
     pub operations: Vec<ListedOperation>,
-    /// What the violation names.
+    /// The operations and keys involved in the violation.
     pub evidence: Evidence,
 }
 
 impl Trial {
-    /// What this run of `plan` tells.
+    /// Extracts the result from a run of `plan`.
     pub fn of(plan: &Plan, run: &Run) -> Self {
         Self {
             judgement: run.facts.verdict.into(),
@@ -78,23 +77,23 @@ impl Trial {
         }
     }
 
-    /// What a run tells that broke the laboratory itself.
+    /// The result of a run in which the test harness panicked.
     fn broken_off() -> Self {
         let Ran { judgement, signature, .. } = Ran::broken_off("");
         Self { judgement, signature, operations: Vec::new(), evidence: Evidence::default() }
     }
 
-    /// Whether it fails, and shows nothing that `target` does not name.
+    /// Whether it fails with a signature that is a subset of `target`.
     fn fails_within(&self, target: &Signature) -> bool {
         let is_within = |signature: &Signature| signature.is_within(target);
         self.judgement == Judgement::Fails && self.signature.as_ref().is_some_and(is_within)
     }
 }
 
-/// Makes a run.
+/// Executes a plan with a seed.
 pub type Tried<'r> = &'r (dyn Fn(&Plan, u64) -> Trial + Sync);
 
-/// Makes a run; a panic of the checks is a finding like any other.
+/// Executes a run, treating a panic in the checkers as a failure.
 fn guarded(tried: Tried<'_>, plan: &Plan) -> Trial {
     catch_unwind(AssertUnwindSafe(|| tried(plan, plan.seed))).unwrap_or_else(|_| Trial::broken_off())
 }
@@ -102,7 +101,7 @@ fn guarded(tried: Tried<'_>, plan: &Plan) -> Trial {
 /// How large a failing scenario is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Size {
-    /// Faults that its run meets, each occurrence counted.
+    /// Fault occurrences in its run.
     pub faults: usize,
     /// Operations that its run sends.
     pub operations: usize,
@@ -112,7 +111,7 @@ pub struct Size {
     pub clients: u32,
     /// Keys.
     pub keys: u32,
-    /// How long operations are sent.
+    /// Workload duration.
     pub duration_micros: u64,
 }
 
@@ -129,12 +128,12 @@ impl Size {
     }
 }
 
-/// How far a search has come.
+/// The progress of a search.
 #[derive(Debug, Clone, Copy)]
 pub struct Standing {
-    /// What is being left out.
+    /// The name of the current pass.
     pub pass: &'static str,
-    /// The failing plan so far.
+    /// The size of the smallest failing plan so far.
     pub size: Size,
     /// Runs so far.
     pub runs: u64,
@@ -143,44 +142,44 @@ pub struct Standing {
 /// A smaller scenario that fails the same way.
 #[derive(Debug, Clone)]
 pub struct Shrunk {
-    /// It, with the seed that fails.
+    /// The shrunk plan, with its failing seed.
     pub plan: Plan,
     /// How it fails.
     pub signature: Signature,
-    /// How the first one failed, which may have shown more.
+    /// The original signature, which may have more symptoms.
     pub signature_before: Signature,
-    /// The first one.
+    /// The original size.
     pub before: Size,
-    /// This one.
+    /// The shrunk size.
     pub after: Size,
-    /// Runs that it took.
+    /// Number of runs used.
     pub runs: u64,
-    /// Whether a bound ended it: more could have gone.
+    /// Whether the search hit a limit, so further shrinking may be possible.
     pub bounded: bool,
 }
 
 /// Why there is nothing to shrink.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotShrunk {
-    /// It holds. Name the seed that fails.
+    /// The scenario passes with this seed. Specify a failing seed.
     #[error("it holds with seed {seed}: name the seed that fails, as in --seed 17")]
     Holds {
         /// The seed.
         seed: u64,
     },
-    /// It proved nothing.
+    /// The run was inconclusive.
     #[error("with seed {seed} it is {words}: there is no failure to shrink ({signature})")]
     NoFailure {
         /// The seed.
         seed: u64,
-        /// The judgement, in words.
+        /// The verdict's display name.
         words: &'static str,
-        /// What was amiss.
+        /// The run's signature.
         signature: String,
     },
 }
 
-/// Shrinks `plan`, which fails with `seed`. `watch` is told how far the search has come.
+/// Shrinks `plan`, which fails with `seed`, and reports progress to `watch`.
 pub fn shrink(
     plan: &Plan,
     seed: u64,
@@ -210,7 +209,7 @@ pub fn shrink(
             search.begin_pass(name);
             pass(&mut search);
         }
-        // A change of the seed alone leaves nothing out.
+        // A change of seed alone is not progress.
         let left = Plan { seed: round.seed, ..search.plan().clone() };
         if search.is_spent() || left == round {
             break;
@@ -228,11 +227,11 @@ pub fn shrink(
     })
 }
 
-/// The plan that expects one thing only, of which it still fails, its run, and how it fails; also how many runs that took.
-/// Whatever else was expected follows from it, or is another failure, and would only keep a smaller plan from being taken
-/// for the same. Where no single expectation shows it (the fault budget tells of those that are left out), all are kept.
+/// Reduces the plan to one failing expectation. Returns the plan, its trial, its signature and the number of runs used. Other
+/// expectations fail as a consequence or for another reason, and would only stop smaller plans from matching. If no single
+/// expectation reproduces the failure (the fault budget reports on omitted ones), all are kept.
 fn target(plan: &Plan, first: Trial, signature: &Signature, tried: Tried<'_>) -> (Plan, Trial, Signature, u64) {
-    // A smaller run has less of everything, and fails all the same.
+    // Drop the minimum activity counts, which a smaller run would not reach.
     let plain = Plan { at_least: PerKind::default(), at_least_recoveries: Recoveries::default(), ..plan.clone() };
     let mut expectations = plan.expect.clone();
     expectations.sort_by_key(rank);
@@ -255,7 +254,7 @@ fn target(plan: &Plan, first: Trial, signature: &Signature, tried: Tried<'_>) ->
     (plan, trial, target, runs)
 }
 
-/// The most telling expectations first.
+/// Sort key that puts the most informative expectations first.
 fn rank(expectation: &Expectation) -> u8 {
     match expectation {
         Expectation::LostWrites(_) => 0,

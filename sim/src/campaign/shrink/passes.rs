@@ -1,13 +1,13 @@
-//! What is left out, in which order: first all that the violation does not speak of, then what makes a run long, then what
-//! makes it noisy, then operation by operation.
+//! The shrinking passes, in order: remove what the violation does not involve, then what makes the run long, then sources of
+//! noise, then individual operations.
 //!
 //! ```text
 //!   violation ▸ expectations ▸ faults ▸ duration ▸ rate ▸ network ▸ disk ▸ clocks ▸ knobs ▸ nodes ▸ clients ▸ keys
-//!       ▸ operations ▸ lengths ▸ times ▸ triggers       again, until a whole round leaves nothing out
+//!       ▸ operations ▸ lengths ▸ times ▸ triggers       repeat until a round removes nothing
 //! ```
 //!
-//! A short run is a cheap one, and a quiet one stays the same run when something else goes: so later passes need fewer
-//! runs and fewer other seeds. Operations come last because only then there are few enough to be listed.
+//! Short runs are cheap, and runs with little noise are stable under further edits, so later passes need fewer runs and seeds.
+//! Operations come late because only then are there few enough to list.
 
 use super::concrete::{concrete, is_concrete};
 use super::edit::{first_micros, moments, rounded, sooner, with_clients, with_duration, with_listed, with_nodes};
@@ -44,20 +44,20 @@ pub(super) const PASSES: [Pass; 17] = [
     ("triggers", triggers),
 ];
 
-/// Other seeds that are tried where a change moves everything that is drawn.
+/// Extra seeds to try for an edit that shifts all random choices.
 const SEEDS_MANY: u64 = 6;
-/// Other seeds that are tried where it moves little.
+/// Extra seeds to try for an edit that shifts few of them.
 const SEEDS_FEW: u64 = 2;
-/// So many operations can be listed: a scenario file has room for no more.
+/// Maximum number of listed operations that fit in a scenario file.
 const LISTED_MAX: usize = 700;
 /// A slice of n operations is tried with this many seeds divided by n, within bounds.
 const SLICE_SEEDS: u64 = 3_000;
 const SLICE_SEEDS_LEAST: u64 = 4;
 const SLICE_SEEDS_MOST: u64 = 150;
-/// What is left of a time or a rate, the least first, in parts of 16.
+/// Fractions of a duration or rate to try, in sixteenths, smallest first.
 const SIXTEENTHS: [u64; 5] = [1, 2, 4, 8, 12];
 
-/// Faults that no longer depend on the seed.
+/// Makes the faults independent of the seed.
 fn settle_faults(search: &mut Search<'_>) {
     if !is_concrete(search.plan()) {
         let concrete = concrete(search.plan());
@@ -67,7 +67,7 @@ fn settle_faults(search: &mut Search<'_>) {
 
 fn violation(search: &mut Search<'_>) {
     settle_faults(search);
-    // Until the violation, a shorter run is the same run.
+    // A truncated run is identical up to the violation.
     if let Some(at_micros) = search.evidence().at_micros {
         let until = with_duration(search.plan(), (at_micros + 1).next_multiple_of(1_000));
         let shorter = until.filter(|plan| plan.workload.duration_micros < search.plan().workload.duration_micros);
@@ -77,7 +77,7 @@ fn violation(search: &mut Search<'_>) {
         if slice.len() > LISTED_MAX || search.is_spent() {
             break;
         }
-        // Where operations are listed already, this is one more way to leave some out.
+        // If operations are already listed, a slice is just another way to remove some.
         let seeds = match search.plan().workload.operations.is_empty() {
             true => (SLICE_SEEDS / slice.len() as u64).clamp(SLICE_SEEDS_LEAST, SLICE_SEEDS_MOST),
             false => SEEDS_FEW,
@@ -88,7 +88,7 @@ fn violation(search: &mut Search<'_>) {
     }
 }
 
-/// Where one cause has several symptoms, those that the smaller run no longer shows, or that say the same.
+/// Removes expectations that the smaller run no longer violates, or that duplicate another symptom.
 fn expectations(search: &mut Search<'_>) {
     search.minimize(search.plan().expect.len(), SEEDS_FEW, &|base, kept| {
         let expect = kept.iter().map(|place| base.expect[*place].clone()).collect();
@@ -98,7 +98,7 @@ fn expectations(search: &mut Search<'_>) {
 
 fn faults(search: &mut Search<'_>) {
     settle_faults(search);
-    // Whoever waits for another fault to end keeps that one alive.
+    // A trigger that waits for another fault to end prevents the removal of that fault.
     search.change(SEEDS_FEW, &|plan| {
         for fault in &mut plan.faults {
             if let Times::When(trigger) = &mut fault.times {
@@ -120,7 +120,7 @@ fn again_and_again(search: &mut Search<'_>, smaller: impl Fn(&mut Search<'_>) ->
 fn duration(search: &mut Search<'_>) {
     again_and_again(search, |search| {
         let plan = search.plan();
-        // In whole milliseconds, and never nothing.
+        // Round up to whole milliseconds.
         let shorter = SIXTEENTHS.map(|part| (plan.workload.duration_micros * part / 16).next_multiple_of(1_000));
         let candidates: Vec<Plan> = shorter
             .into_iter()
@@ -197,7 +197,7 @@ fn clocks(search: &mut Search<'_>) {
     });
 }
 
-/// A scenario that says nothing has every knob at its default.
+/// A plan with every setting at its default.
 fn defaults() -> Plan {
     let text = "name: defaults\nabout: defaults\nexpect: { linearizable: true }\n";
     crate::scenario::parse("defaults", text).expect("what is required is there")
@@ -309,7 +309,7 @@ fn keys(search: &mut Search<'_>) {
         let highest = workload.operations.iter().map(|operation| operation.key + 1).max().unwrap_or(1);
         let (operations, count) = with_dense_keys(&workload.operations);
         let renamed = with_count(&with_operations(plan, operations), count);
-        // Other names lie elsewhere on the ring: where that matters, only keys above those in use can go.
+        // Renumbered keys hash to other ring positions. If that matters, only keys above those in use can be removed.
         let kept = with_count(plan, highest);
         [renamed, kept].into_iter().filter(|candidate| candidate != plan).collect()
     };
@@ -336,7 +336,7 @@ fn operations(search: &mut Search<'_>) {
     });
 }
 
-/// Faults that last no longer than they must.
+/// Shortens fault durations.
 fn lengths(search: &mut Search<'_>) {
     for place in 0..search.plan().faults.len() {
         again_and_again(search, |search| {
@@ -357,7 +357,7 @@ fn lengths(search: &mut Search<'_>) {
     }
 }
 
-/// Round numbers, as round as they can be while what happened at different moments still does.
+/// Rounds times as coarsely as possible while keeping distinct operation times distinct.
 fn times(search: &mut Search<'_>) {
     let plan = search.plan();
     let candidates: Vec<Plan> = [1_000_000, 100_000, 10_000, 1_000]

@@ -1,13 +1,13 @@
-//! The search for a smaller plan that fails the same way: candidates tried in order, over all cores, within bounds.
+//! Searches for a smaller plan that fails the same way, running candidates in parallel within the limits.
 //!
 //! ```text
 //!   candidates c1 c2 c3 ... x seeds s, s', s''    c1 s │ c2 s │ c3 s │ c1 s' │ c2 s' │ ...   the first that fails is taken
 //!                                                 ───────── tried ahead by all cores ──────▶
 //! ```
 //!
-//! The seed that is known to fail is tried first with every candidate; then others, because leaving something out moves
-//! what is drawn. Results are looked at in the order of the candidates, and only up to the first that fails: how many
-//! cores tried ahead changes nothing, so that the same bound on runs gives the same result.
+//! Every candidate is tried with the known failing seed first, then with other seeds, because an edit shifts the random choices.
+//! Results are consumed in candidate order up to the first failure, so the outcome for a given run limit does not depend on the
+//! number of cores.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -18,47 +18,47 @@ use crate::campaign::Signature;
 use crate::campaign::drive::drive;
 use crate::scenario::{ListedOperation, Plan, is_valid, write};
 
-/// A list of so many operations at most is a short run.
+/// Maximum number of listed operations in a short run.
 const SHORT_MOST: usize = 24;
-/// How many times as many seeds a short run is tried with.
+/// Seed count multiplier for short runs.
 const SEEDS_OF_SHORT: u64 = 8;
 
-/// The failing plan so far, and what is left to find a smaller one with.
+/// The smallest failing plan so far, and the remaining budget.
 pub(super) struct Search<'s> {
     tried: Tried<'s>,
     bounds: &'s Bounds,
     watch: &'s mut dyn FnMut(&Standing),
-    /// How it fails: a smaller one shows no more.
+    /// The current signature. A candidate's signature must be a subset of it.
     target: Signature,
     plan: Plan,
     /// Its run.
     trial: Trial,
     /// Runs so far.
     runs: u64,
-    /// Plans, with seeds, that did not fail that way.
+    /// Hashes of the plans, including seeds, that did not reproduce the failure.
     in_vain: BTreeSet<u64>,
-    /// What is being left out.
+    /// The name of the current pass.
     pass: &'static str,
 }
 
-/// What a search works with.
+/// The inputs of a search.
 pub(super) struct Means<'s> {
     pub(super) tried: Tried<'s>,
     pub(super) bounds: &'s Bounds,
     pub(super) watch: &'s mut dyn FnMut(&Standing),
-    /// Runs that were made before it began.
+    /// Runs used before the search started.
     pub(super) runs: u64,
 }
 
-/// A candidate that was looked at.
+/// An evaluated candidate.
 struct Look {
     key: u64,
-    /// `None` where it could not be run, or was known already.
+    /// `None` if the candidate was invalid or already tried.
     trial: Option<Trial>,
 }
 
 impl<'s> Search<'s> {
-    /// A search that begins with `plan`, whose seed is the one that fails, and whose run is `trial`.
+    /// Starts a search from `plan`, which has the failing seed and produced `trial`.
     pub(super) fn new(plan: Plan, target: Signature, trial: Trial, means: Means<'s>) -> Self {
         let Means { tried, bounds, watch, runs } = means;
         let pass = "everything";
@@ -80,7 +80,7 @@ impl<'s> Search<'s> {
         &self.trial.operations
     }
 
-    /// What its violation names.
+    /// The evidence from its violation.
     pub(super) fn evidence(&self) -> &Evidence {
         &self.trial.evidence
     }
@@ -94,25 +94,25 @@ impl<'s> Search<'s> {
         self.tell();
     }
 
-    /// Whether nothing more may be tried.
+    /// Whether the run limit or deadline has been reached.
     pub(super) fn is_spent(&self) -> bool {
         self.runs >= self.bounds.runs || !self.bounds.has_time()
     }
 
-    /// Tries this change with the failing seed, and with `others`.
+    /// Tries an edit with the failing seed and `others` extra seeds.
     pub(super) fn change(&mut self, others: u64, change: &dyn Fn(&mut Plan)) -> bool {
         let mut candidate = self.plan.clone();
         change(&mut candidate);
         candidate != self.plan && self.one_of(&[candidate], others).is_some()
     }
 
-    /// Tries these plans; the first that fails is the failing plan from now on. Returns which it was.
+    /// Adopts the first candidate that fails and returns its index.
     pub(super) fn one_of(&mut self, candidates: &[Plan], others: u64) -> Option<usize> {
         self.first_of(candidates.len(), others, &|place| Some(candidates[place].clone()))
     }
 
-    /// Leaves out whatever the failure does not need of `count` things; `build` makes the plan, from the present one, in
-    /// which the given ones are kept, where there can be one.
+    /// Removes those of `count` items that the failure does not need. `build` derives a plan that keeps the given items from the
+    /// current plan, if possible.
     pub(super) fn minimize(
         &mut self,
         count: usize,
@@ -123,7 +123,7 @@ impl<'s> Search<'s> {
         ddmin(count, &mut |kept| self.first_of(kept.len(), others, &|place| build(&base, &kept[place])));
     }
 
-    /// Which of these plans fail the same way, each with its own seed. The failing plan stays what it is.
+    /// Returns the indexes of the candidates that fail the same way with their own seeds, without adopting any.
     pub(super) fn failing(&mut self, candidates: &[Plan]) -> Vec<usize> {
         let (tried, bounds, target) = (self.tried, self.bounds, &self.target);
         let budget = usize::try_from(bounds.runs.saturating_sub(self.runs)).unwrap_or(usize::MAX);
@@ -174,8 +174,8 @@ impl<'s> Search<'s> {
         Some(place)
     }
 
-    /// The failing seed, and small ones. A run of few operations is short, and what it draws matters more: it is tried with
-    /// more of them.
+    /// The failing seed, followed by small seeds. Runs with few operations are cheap and depend more on chance, so they get more
+    /// seeds.
     fn seeds(&self, others: u64) -> Vec<u64> {
         let failing = self.plan.seed;
         let others = match self.plan.workload.operations.len() {
@@ -192,7 +192,7 @@ impl<'s> Search<'s> {
     }
 }
 
-/// Runs a candidate with its seed, unless it is no plan at all or was run before.
+/// Runs a candidate with its seed, unless it is invalid or was already tried.
 fn look(candidate: Option<Plan>, tried: Tried<'_>, in_vain: &BTreeSet<u64>) -> Look {
     let Some(candidate) = candidate else { return Look { key: 0, trial: None } };
     let key = xxhash_rust::xxh3::xxh3_64(write(&candidate, &[]).as_bytes());

@@ -1,13 +1,13 @@
-//! Faults that wait for what they struck, where their time is fragile.
+//! Replaces timing-sensitive fault start times with event triggers.
 //!
 //! ```text
 //!   { at: 5.12s, for: 1ms, disk_error: { node: n2, .. } }     a millisecond earlier or later, nothing fails
 //!     ──▶ { when: { node: n2, operation: sync, file: wal, count: 3 }, for: 1ms, disk_error: { node: n2, .. } }
 //! ```
 //!
-//! Such a time means something in one build only: whatever changes how long a message or a sync takes moves the moment
-//! away from it. The event is not looked up but tried: of those that a person would count, in a run of few operations, the
-//! one with which most seeds fail. Where the time itself does better, it stays.
+//! Such a time reproduces the failure in one build only, because any change in message or sync timing moves the critical moment.
+//! For runs with few operations, this pass tries a set of simple triggers and picks the one that fails with the most seeds. It
+//! keeps the fixed time if that does better.
 
 use cluster::world::NodeId;
 
@@ -15,16 +15,16 @@ use super::search::Search;
 use crate::scenario::{Happening, Member, NodeChoice, Plan, Times, Trigger};
 use crate::world::{FileKind, FileOperation, MessageKind};
 
-/// In a run of more operations nobody counts events.
+/// The pass is skipped for runs with more operations, where event counts are hard to follow.
 const OPERATIONS_MOST: usize = 24;
-/// A time that can be moved by so much is not fragile.
+/// A time is not sensitive if the failure survives a shift of this size.
 const MOVED_MICROS: u64 = 1_000;
-/// Events are counted up to this.
+/// The highest trigger count to try.
 const COUNT_MOST: u64 = 4;
-/// Seeds with which events are compared.
+/// Number of seeds used to compare triggers.
 const SEEDS: u64 = 8;
 
-/// Replaces the times that are fragile.
+/// Replaces the timing-sensitive start times.
 pub(super) fn triggers(search: &mut Search<'_>) {
     if !(1..=OPERATIONS_MOST).contains(&search.plan().workload.operations.len()) {
         return;
@@ -64,7 +64,7 @@ fn with_times(plan: &Plan, place: usize, times: Times) -> Plan {
     plan
 }
 
-/// What a fault at this node, or at none, may wait for: the first of each first.
+/// Candidate triggers for a fault on `node`, or on no particular node, lowest counts first.
 fn events(node: Option<NodeId>) -> Vec<Trigger> {
     let operations = [
         (FileOperation::Append, Some(FileKind::Wal)),
