@@ -1,12 +1,13 @@
-//! Data that ages: where nothing is merged and the first to come are the first to go, the oldest tables go, and nothing else.
+//! Checks FIFO compaction, which never merges: it must drop the oldest SSTables and nothing else.
 //!
 //! ```text
 //!   writes    1 2 3 4 5 6 7 8 9 ...
-//!             ╰─ gone ─╯╰─ there, as if the others had never been
-//!   by size   no more is gone than there was no room for       by age   whatever is young is there
+//!             ╰ dropped ╯╰─ present, as if the others had never been written
+//!   by size   only enough is dropped to meet the limit         by age   writes below the age limit are present
 //! ```
 //!
-//! Each write has a table of its own, or some when it is long, so that any number of them may be gone, and a part of one more.
+//! Each write is flushed to its own SSTable, or to several if it is large. Any prefix of the writes may therefore be dropped, plus
+//! part of the next write.
 
 use std::path::Path;
 
@@ -21,25 +22,25 @@ use super::recover::judge_sequence;
 use super::survivors::survivors;
 use crate::world::{DiskSettings, SoloMachine, SoloWorld};
 
-/// Power losses that are tried of each plan.
+/// Power losses tested per plan.
 const CRASHES: usize = 4;
 
-/// Ways to survive one, from which one is drawn.
+/// Number of post-crash disk states to choose one from.
 const SURVIVORS_DRAWN_FROM: usize = 8;
 
-/// A database whose oldest data goes.
+/// A database with FIFO compaction.
 struct Aging {
     handles: Handles<SoloWorld>,
     world: SoloWorld,
     ledger: Ledger,
     bounds: Fifo,
-    /// How many writes were gone when that was last looked at, at least.
+    /// A lower bound on the dropped writes, from the last check.
     gone: usize,
     /// Bytes of the largest table so far.
     largest_bytes: u64,
 }
 
-/// Lives the plan of a seed with data that ages, and loses power.
+/// Runs a seed's plan with FIFO compaction, then tests power losses.
 pub(super) fn age(seed: u64) -> Result<(), String> {
     let mut rng = Rng::from_seed(seed).fork("aging");
     let bounds = if rng.chance(1, 2) {
@@ -82,7 +83,7 @@ async fn open(world: &SoloWorld, options: &Options) -> Result<(Handles<SoloWorld
     Ok((Handles::of(db).await?, recovery))
 }
 
-/// What is found after a power loss is the end of what was written; no more is gone than ever was.
+/// Checks that recovery finds a suffix of the writes, with no more dropped than before the crash.
 async fn recover(
     world: SoloWorld,
     options: &Options,
@@ -101,7 +102,7 @@ async fn recover(
     Err(format!("more than the oldest is gone of {count} writes: {found:?}"))
 }
 
-/// Whether this is what `count` writes leave of which the first are gone, and perhaps some tables of the next.
+/// Whether `found` matches `count` writes without the first `gone`, and possibly without some SSTables of the next write.
 fn is_without(found: &Held, log: &Log, gone: usize, (count, wall): (usize, WallTime)) -> bool {
     let whole = log.held_without(gone, count, wall);
     let halved = log.held_without((gone + 1).min(count), count, wall);
@@ -139,7 +140,7 @@ impl Aging {
         Ok(())
     }
 
-    /// The oldest writes are gone, not more of them than must be, and when all has `settled` not fewer.
+    /// Checks that only the oldest writes were dropped and no more than necessary; if `settled`, also that the size limit holds.
     async fn judge(&mut self, settled: bool) -> Result<(), String> {
         let db = self.handles.db();
         let (log, wall) = (self.ledger.log(), self.world.clock().wall());

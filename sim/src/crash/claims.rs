@@ -1,8 +1,8 @@
-//! Writes on a condition, while nobody else writes: a read says how each key is, and the engine must agree with it.
+//! Checks conditional writes without concurrent writers: a condition built from a read of each key must succeed.
 //!
 //! ```text
-//!   get ─▶ nothing, or the value of sequence 7 ─▶ write, if that is so ─┬─▶ taken
-//!                                                                       ╰─▶ refused: has a value expired meanwhile?
+//!   get ─▶ absent, or the value at sequence 7 ─▶ conditional write ─┬─▶ accepted
+//!                                                                   ╰─▶ rejected: valid only if a value has expired
 //! ```
 
 use engine::world::{Clock, World};
@@ -12,7 +12,7 @@ use super::live::{Process, words, write_batch};
 use super::plan::Change;
 
 impl<W: World> Process<W> {
-    /// Writes each batch if its keys are as a read shows them, which they are.
+    /// Writes each batch, conditional on the versions just read for its keys.
     pub(super) async fn claim_all(&self, batches: &[Vec<Change>]) -> Result<Result<(), Error>, String> {
         for changes in batches {
             if let Err(error) = self.claim(changes).await? {

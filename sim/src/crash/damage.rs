@@ -1,13 +1,13 @@
-//! What was synced is damaged: a right answer, or an error that names the damaged file; and never less than what is proven.
+//! Corrupts synced data. The engine must answer correctly or with an error naming the file, and never silently lose proven writes.
 //!
 //! ```text
-//!   append 1 ── synced ── append 2 ── synced ── append 3 ── synced        append 2 was begun when 1 was durable: it
-//!                            ╰─ whole? then 1 is proven, and must be       proves it, as the next segment proves its
-//!                               there, or be refused by file and range     predecessor and a seal its segment
-//!   damage in 3: nothing proves it. It may be missing, if recovery reports from which sequence on writes may be
+//!   append 1 ── synced ── append 2 ── synced ── append 3 ── synced        append 2 started after 1 was durable, which
+//!                            ╰─ if intact, 1 is proven: it must be        proves 1. Likewise, a segment proves its
+//!                               present or reported by file and range     predecessor, and a seal proves its segment
+//!   corruption in 3: unproven, so it may be dropped if recovery reports the first sequence that may be missing
 //! ```
 //!
-//! The explorer knows the proofs from the order of boundaries alone: it reads no format.
+//! The explorer derives these proofs from the order of I/O boundaries, without parsing any file format.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -26,16 +26,16 @@ use super::recover::{judge_keyspaces, judge_sequence};
 use super::trial::Ending;
 use crate::world::{Boundary, SoloMachine};
 
-/// How what was synced is damaged.
+/// A type of corruption in synced data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Damage {
     /// One byte changes.
     BitRot,
-    /// A range becomes zeros: it was never written, whatever the sync said.
+    /// A range is zeroed, as if it had never been written despite the sync.
     LostWrite,
-    /// A range is found in another place, over what was there; where it should be are zeros.
+    /// A range overwrites another location, and its intended location is zeroed.
     MisdirectedWrite,
-    /// A table is one of another database, with the same number.
+    /// An SSTable is replaced by the one with the same number from another database.
     ForeignTable,
 }
 
@@ -60,14 +60,14 @@ struct Part {
     bytes: Range<u64>,
 }
 
-/// Bytes that a lost or misdirected write has, at most.
+/// Maximum size of a lost or misdirected write.
 const WRITE_BYTES_MOST: u64 = 700;
 
-/// At one boundary in so many the damaged disk is verified before it is opened.
+/// `verify` runs on the corrupted disk before it is opened, at one in this many boundaries.
 const VERIFY_ONE_IN: usize = 8;
 
-/// Damages a machine's disk and recovers it. `boundaries` are those that led to it, the last included; all their effects
-/// are on the disk and durable.
+/// Corrupts a machine's disk and recovers it. `boundaries` is the disk's history up to and including its current state; all
+/// their effects are durable.
 pub(super) fn endure(
     machine: &SoloMachine,
     damage: Damage,
@@ -113,14 +113,14 @@ pub(super) fn endure(
     }
 }
 
-/// What verifying said of the damaged disk is what reading it has shown.
+/// Checks that the `verify` report is consistent with the results of reading the disk.
 fn agrees(report: &Result<Report, Error>, left: &Left, parts: &[Part]) -> Result<(), String> {
     let report = match report {
         Ok(report) => report,
         Err(error) if names(error, parts) => return Ok(()),
         Err(error) => return Err(format!("verifying says: {error}")),
     };
-    // Whatever was removed on the word of a damaged file may be missed as well.
+    // Files deleted because of a corrupt file's contents may also be reported.
     let is_named = report.problems.iter().any(|problem| parts.iter().any(|part| part.path == problem.file));
     if !report.is_sound() && !is_named {
         return Err(format!("verifying blames only others: {:?}", report.problems));
@@ -133,17 +133,17 @@ fn agrees(report: &Result<Report, Error>, left: &Left, parts: &[Part]) -> Result
 
 /// What can be read of a damaged disk.
 pub(super) struct Left {
-    /// How many writes are there; `None` when the engine refused to open.
+    /// Number of recovered writes; `None` if the engine failed to open.
     pub(super) count: Option<usize>,
     /// Whether recovery reported that something may be missing.
     pub(super) is_cut: bool,
-    /// What was refused, opening or reading.
+    /// Errors from opening or reading.
     pub(super) refusals: Vec<Error>,
-    /// A key that could be read before everything was merged, and not behind it.
+    /// A key that was readable before a full compaction but not after it.
     lost: Option<Key>,
 }
 
-/// Opens a damaged disk and reads everything in every way, merges everything, and reads it again. `Err` is a wrong answer.
+/// Opens a corrupted disk and reads everything by scan and get, before and after a full compaction. `Err` means a wrong answer.
 pub(super) async fn read_what_is_left<W: World>(
     world: W,
     options: &Options,
@@ -175,7 +175,7 @@ pub(super) async fn read_what_is_left<W: World>(
     Ok(left)
 }
 
-/// Reads everything in every way: each answer is right, or refused. Returns the keys that can be read.
+/// Checks that every scan and get is correct or returns an error. Returns the readable keys.
 async fn read_all<W: World>(
     handles: &Handles<W>,
     log: &Log,
@@ -200,10 +200,10 @@ async fn read_all<W: World>(
     Ok(readable)
 }
 
-/// Damages something. None when there is nothing to damage.
+/// Injects the corruption. Returns `None` if there is no suitable file.
 fn inflict(machine: &SoloMachine, damage: Damage, twin: &SoloMachine, rng: &mut Rng) -> Option<Vec<Part>> {
     let mut files = machine.files_in(Path::new(DIRECTORY));
-    // What the reserve holds means nothing.
+    // The contents of the reserve file are irrelevant.
     files.retain(|(path, _, length)| *length > 0 && !path.ends_with("RESERVE"));
     if damage == Damage::ForeignTable {
         let is_same =
@@ -232,14 +232,14 @@ fn inflict(machine: &SoloMachine, damage: Damage, twin: &SoloMachine, rng: &mut 
     Some(parts)
 }
 
-/// How many writes are proven by an append that is still whole, or by a later segment; and whether any damaged part may be proven: it lies in
-/// front of an append of which something is left, or in a file that is no log.
+/// Returns the number of writes proven durable by an intact append or a later segment, and whether any corrupted range may be
+/// proven, meaning that it precedes a surviving part of an append or is outside the WAL.
 fn proven(machine: &SoloMachine, log: &Log, boundaries: &[Boundary], parts: &[Part]) -> (usize, bool) {
     let files = machine.files_in(Path::new(DIRECTORY));
     let is_logged = |boundary: &Boundary| {
         let file = files.iter().find(|(_, number, _)| Some(*number) == boundary.file);
         let is_there = file.is_some_and(|(path, _, length)| is_log(path) && boundary.bytes.end <= *length);
-        // A segment is created when its predecessor is synced whole: that there is one is a proof.
+        // A segment is created only after its predecessor is fully synced, so its existence is a proof.
         is_there && (boundary.operation == "create" || boundary.operation == "append" && !boundary.bytes.is_empty())
     };
     let of_file = |boundary: &Boundary| {
@@ -254,7 +254,7 @@ fn proven(machine: &SoloMachine, log: &Log, boundaries: &[Boundary], parts: &[Pa
     };
     let last_whole = boundaries.iter().rposition(|boundary| is_logged(boundary) && is_whole(boundary));
     let last_left = boundaries.iter().rfind(|boundary| is_logged(boundary) && !is_gone(boundary));
-    // A segment is named by a manifest when its beginning was synced.
+    // A manifest references a segment only after the start of the segment is synced.
     let is_edit =
         |boundary: &Boundary| boundary.operation == "append" && FileKind::of(&boundary.path) == FileKind::Manifest;
     let first_append = |number| {
@@ -272,7 +272,7 @@ fn proven(machine: &SoloMachine, log: &Log, boundaries: &[Boundary], parts: &[Pa
     (last_whole.map_or(0, |last| log.durable_before(last)), parts.iter().any(is_before))
 }
 
-/// Whether a file is a segment of the write-ahead log: only there may an end be cut.
+/// Whether a file is a WAL segment, the only file type whose tail may be truncated.
 fn is_log(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     name.starts_with("wal-") && path.extension().is_some_and(|extension| extension == "log")
@@ -282,12 +282,12 @@ fn is_table(path: &Path) -> bool {
     path.file_name().and_then(|name| name.to_str()).is_some_and(|name| name.starts_with("table-"))
 }
 
-/// Whether an error says which of the damaged files it is, and of a log where.
+/// Whether an error names one of the corrupted files.
 fn names(error: &Error, parts: &[Part]) -> bool {
     let is_damaged = |path: &Path| parts.iter().any(|part| part.path == path);
     match error {
         Error::Corrupt { file, .. } => is_damaged(file),
-        // The words of a corruption that a background job met.
+        // A background job reports corruption as text.
         Error::JobFailed { why } => parts.iter().any(|part| why.contains(&*part.path.to_string_lossy())),
         Error::MarkerDamaged { path } | Error::NotALog { path } => is_damaged(path),
         _ => false,

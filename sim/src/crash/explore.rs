@@ -1,13 +1,13 @@
-//! Every crash state of one seed: the workload runs once, then each boundary's survivors are recovered and judged.
+//! Explores a seed's crash states: runs the workload once, then recovers and checks the post-crash disk states of each I/O boundary.
 //!
 //! ```text
-//!   plan ─▶ workload, once, in the sealed world ─▶ boundaries, ledger
-//!     boundary x survivor ─▶ hash: seen?  no ─▶ recover, judge ───────────────▶ one more state
-//!                              │                  ╰─ one in so many: each boundary of the recovery x survivor ─▶ ...
-//!                              ╰── yes ─▶ the same disk recovers to the same: only the bounds are compared
+//!   plan ─▶ workload, once, in the simulator ─▶ boundaries, ledger
+//!     boundary x survivor ─▶ hash: seen?  no ─▶ recover, check ───────────────▶ one more state
+//!                              │                  ╰─ for a sample: each boundary of the recovery x survivor ─▶ ...
+//!                              ╰── yes ─▶ identical disks recover identically: check only the bounds
 //! ```
 //!
-//! A state is counted once, by the hash of all names and bytes on the disk, however many crashes lead to it.
+//! States are deduplicated by a hash of all file names and contents on the disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -27,38 +27,38 @@ use super::survivors::survivors;
 use super::{FileKind, Phase, Settings, State, Violation, aging, caught, restored};
 use crate::world::{Boundary, DiskSettings, Laboratory, Latency, NodeSettings, SoloMachine, Survivor, run_sealed};
 
-/// Crash states that are tried of each plan that is only lived, at most: those in which all is synced are passed over.
+/// Crash points sampled per plan that is not explored exhaustively. Points with no unsynced data are skipped.
 const CRASHES_A_LIFE: usize = 16;
 
-/// Ways to survive from which one of them is drawn.
+/// Number of post-crash disk states to choose one from.
 const SURVIVORS_DRAWN_FROM: usize = 8;
 
-/// One crash state in so many is opened for reading before it is recovered.
+/// One in this many crash states is opened read-only before recovery.
 const LOOK_ONE_IN: u64 = 64;
 
-/// One plan in so many is lived with data that ages as well.
+/// One in this many plans also runs with FIFO compaction.
 const AGE_ONE_IN: u64 = 64;
 
-/// After one plan in so many, backups are restored and live on.
+/// After one in this many plans, backups are restored and written to.
 const RESTORE_ONE_IN: u64 = 32;
 
-/// How many writes each copy holds, `None` for one that is not whole; `None` when they were not looked at.
+/// The number of writes in each copy, or `None` for an incomplete copy. The outer `None` means that copies were not checked.
 type Copies = Option<Vec<Option<usize>>>;
 
-/// What a seed's exploration came to.
+/// The result of exploring a seed.
 #[derive(Debug, Default)]
 pub struct Exploration {
-    /// Boundaries of the workload, and of the recoveries that were interrupted.
+    /// I/O boundaries in the workload and in the interrupted recoveries.
     pub boundaries: u64,
     /// Distinct states of the disk.
     pub states: u64,
-    /// Manifests that the workload began while the engine was open.
+    /// Manifest rotations while the engine was open.
     pub manifests_rotated: u64,
-    /// What went wrong, the first of it.
+    /// The first violations found.
     pub violations: Vec<Violation>,
 }
 
-/// Explores a seed. `watch` sees each distinct state once it was judged, and may end it all.
+/// Explores a seed. `watch` receives each distinct state after it is checked, and can stop the exploration.
 pub fn explore(seed: u64, settings: &Settings, watch: &mut dyn FnMut(&State) -> ControlFlow<()>) -> Exploration {
     let plan = Arc::new(Plan::of(seed));
     let mut explorer = Explorer {
@@ -102,8 +102,8 @@ fn workload(seed: u64, plan: &Arc<Plan>, disk: DiskSettings) -> Result<(Log, Vec
     Ok((log, boundaries))
 }
 
-/// Lives the plan of a seed; the directory and its copies hold all of it then. Had power been lost on the way, they would
-/// hold what they must.
+/// Runs a seed's plan, then checks the database and its copies, both in the final state and after power losses at sampled
+/// points.
 fn lived(seed: u64, disk: DiskSettings) -> Result<(), String> {
     let plan = Arc::new(Plan::of(seed));
     let (log, boundaries) = workload(seed, &plan, disk)?;
@@ -124,7 +124,7 @@ fn lived(seed: u64, disk: DiskSettings) -> Result<(), String> {
     Ok(())
 }
 
-/// One crash state of a workload, drawn.
+/// Checks one random crash state of a workload.
 fn crashed(plan: &Plan, log: &Log, boundaries: &[Boundary], rng: &mut Rng) -> Result<(), String> {
     let number = rng.below(boundaries.len() as u64) as usize;
     let image = &boundaries[number].image;
@@ -133,7 +133,7 @@ fn crashed(plan: &Plan, log: &Log, boundaries: &[Boundary], rng: &mut Rng) -> Re
         // All is synced.
         return Ok(());
     }
-    // The first has lost whatever it can: most of what was forgotten to be synced is missed there.
+    // Favor the first survivor, which loses all unsynced data and exposes most missing syncs.
     let survivor =
         if rng.chance(1, 2) { &survivors[0] } else { &survivors[rng.below(survivors.len() as u64) as usize] };
     let seed = rng.next_u64();
@@ -156,15 +156,15 @@ struct Explorer<'a> {
     seed: u64,
     settings: &'a Settings,
     options: Options,
-    /// Openings of the workload.
+    /// Number of times that the workload opens the engine.
     openings: u64,
     watch: &'a mut dyn FnMut(&State) -> ControlFlow<()>,
-    /// The states that were judged, and how many writes each recovered, in the database and in each copy.
+    /// Checked states by hash, with the number of writes recovered in the database and in each copy.
     seen: BTreeMap<u128, (usize, Copies)>,
     found: Exploration,
 }
 
-/// A crash: where, and what survived.
+/// A crash point and the data that survived.
 struct Crash<'a> {
     phase: Phase,
     boundary: usize,
@@ -176,12 +176,12 @@ struct Crash<'a> {
 }
 
 impl Explorer<'_> {
-    /// Lives many other plans. `Err` is what went wrong: races need many orders of events, and losses that happen seldom
-    /// need many plans.
+    /// Runs many other plans with sampled crashes, because races need many interleavings and rare losses need many plans. `Err`
+    /// describes a violation.
     fn lives(&self) -> Result<(), String> {
         let mut rng = Rng::from_seed(self.seed).fork("lives");
         (0..self.settings.lives).try_for_each(|_| {
-            // Where each kind of call has a speed of its own, every one is overtaken by every other.
+            // Independent latencies per operation type let any type overtake any other.
             let mut speed = || {
                 let median_micros = 1 << rng.below(11);
                 Latency::quantiles(median_micros, median_micros * 10)
@@ -239,7 +239,7 @@ impl Explorer<'_> {
         SoloMachine::found(&boundary.image, survivor, DiskSettings::default(), self.seed)
     }
 
-    /// Whether the same disk was judged before; then it recovers to the same, and only the bounds can be broken.
+    /// Whether this disk state was already checked. If so, it recovers identically, so only the bounds are checked again.
     fn is_seen(&mut self, machine: &SoloMachine, crash: &Crash<'_>) -> ControlFlow<(), bool> {
         let Some((count, copies)) = self.seen.get(&machine.hash()) else { return ControlFlow::Continue(false) };
         let (Bounds { at_least, at_most, end }, mut broken) = (crash.bounds, None);
@@ -256,7 +256,7 @@ impl Explorer<'_> {
         ControlFlow::Continue(true)
     }
 
-    /// Judges a state that was not seen before. Returns its recovery's boundaries if they are to be explored.
+    /// Checks a new state. Returns the boundaries of its recovery if they should be explored too.
     fn judge(&mut self, machine: &SoloMachine, crash: &Crash<'_>) -> ControlFlow<(), Option<Interrupted>> {
         let (hash, before) = (machine.hash(), machine.listing());
         self.found.states += 1;
@@ -310,5 +310,5 @@ impl Explorer<'_> {
     }
 }
 
-/// The hashes of states, for counting each once over many seeds.
+/// State hashes, for deduplication across seeds.
 pub type Hashes = BTreeSet<u128>;

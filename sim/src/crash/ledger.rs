@@ -1,15 +1,15 @@
-//! What was asked of the engine and what it said, and what must therefore be found after a crash.
+//! Records requests to the engine and its acknowledgements, and derives what must survive a crash.
 //!
 //! ```text
 //!   boundary   ... 41 ──────────── 42 ────────────── 43 ...
 //!   write 7         issued (42)         acknowledged, durable (43)
-//!   crash in state 41: it may be there or not      in state 42: it must be there, and all before it
+//!   crash in state 41: it may be present           in state 42: it and all earlier writes must be present
 //! ```
 //!
-//! A state of the disk lasts from its boundary to the next. What happens meanwhile is stamped with the number of boundaries
-//! so far, and binds that state: it is judged at the end of its time, when most was promised.
+//! A disk state lasts from one I/O boundary to the next. Events in between are tagged with the boundary count and apply to that
+//! state, so each state is checked against the guarantees at its end, when they are strongest.
 //!
-//! The ledger never reads the database: sequences come from acknowledgements.
+//! The ledger never reads the database: sequence numbers come from acknowledgements.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ use engine::world::WallTime;
 
 use super::plan::{Action, Change, Key};
 
-/// A wall time behind every run, at which what never expires has not: 2090.
+/// A time in 2090: after every run, but before values with `Expiry::Never` expire.
 const LONG_AFTER: WallTime = WallTime { micros: 3_800_000_000_000_000 };
 
 /// Every key that has a value, with the sequence that wrote it.
@@ -31,47 +31,47 @@ pub(super) type Held = BTreeMap<Key, (Bytes, u64)>;
 #[derive(Debug, Clone)]
 pub(super) struct Write {
     pub(super) changes: Vec<Change>,
-    /// The wall time when it was asked for, from which its values expire.
+    /// The wall-clock time of the request, from which TTLs are measured.
     pub(super) asked: WallTime,
-    /// Boundaries that had passed when it was issued.
+    /// The boundary count when it was issued.
     pub(super) issued_at: u64,
     /// The sequence of its last change, once it was acknowledged.
     pub(super) sequence: Option<u64>,
-    /// Boundaries that had passed when a power loss could no longer take it.
+    /// The boundary count when it became durable.
     pub(super) durable_at: Option<u64>,
-    /// The engine said no, and that it never will be there.
+    /// The engine rejected it and guaranteed that it was not applied.
     pub(super) is_refused: bool,
 }
 
-/// A copy of the database that was asked for.
+/// A requested checkpoint or restored backup.
 #[derive(Debug, Clone)]
 pub(super) struct Copy {
     pub(super) path: PathBuf,
-    /// The sequence of the last write that was acknowledged when it was asked for: the copy holds it.
+    /// The last acknowledged sequence at the time of the request. The copy must include it.
     pub(super) at_least: u64,
-    /// Boundaries that had passed when it was asked for.
+    /// The boundary count when it was requested.
     pub(super) issued_at: u64,
-    /// Boundaries that had passed when it was said to be made, and the last write that is said to be in it.
+    /// The boundary count when it completed, and the last sequence reported for it.
     pub(super) made: Option<(u64, u64)>,
 }
 
-/// The writes of a run, as they happen. Clones are the same ledger.
+/// The writes of a run, recorded as they happen. Clones share state.
 #[derive(Debug, Clone)]
 pub(super) struct Ledger {
     boundaries: Arc<AtomicU64>,
     writes: Arc<Mutex<Vec<Write>>>,
     copies: Arc<Mutex<Vec<Copy>>>,
-    /// What the names of copies begin with.
+    /// The name prefix for copies.
     copies_named: Arc<str>,
 }
 
 impl Ledger {
-    /// An empty ledger of a disk whose boundaries are counted there.
+    /// An empty ledger that uses a disk's boundary counter.
     pub(super) fn new(boundaries: Arc<AtomicU64>) -> Self {
         Self { boundaries, writes: Arc::default(), copies: Arc::default(), copies_named: "copy".into() }
     }
 
-    /// The ledger of an engine that is about to be opened with all of a log. Its copies have names of their own.
+    /// A ledger for an engine that already holds all of `log`. Its copies use a separate name prefix.
     pub(super) fn after(log: &Log, boundaries: Arc<AtomicU64>, copies_named: &str) -> Self {
         let old = |(write, sequence): (&Arc<Write>, &u64)| {
             let (sequence, durable_at) = (Some(*sequence), Some(0));
@@ -81,7 +81,7 @@ impl Ledger {
         Self { writes: Arc::new(Mutex::new(writes)), copies_named: copies_named.into(), ..Self::new(boundaries) }
     }
 
-    /// Boundaries that have passed.
+    /// The current boundary count.
     pub(super) fn now(&self) -> u64 {
         self.boundaries.load(Ordering::Relaxed)
     }
@@ -90,21 +90,21 @@ impl Ledger {
         self.writes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A write is about to be asked for. Returns its number.
+    /// Records a write before it is issued. Returns its index.
     pub(super) fn issue(&self, changes: Vec<Change>, asked: WallTime) -> usize {
         let (mut writes, issued_at) = (self.writes(), self.now());
         writes.push(Write { changes, asked, issued_at, sequence: None, durable_at: None, is_refused: false });
         writes.len() - 1
     }
 
-    /// The engine said yes, and whether by its durability that is for good.
+    /// Records an acknowledgement, and whether the durability mode makes the write durable.
     pub(super) fn acknowledge(&self, number: usize, sequence: u64, is_durable: bool) {
         let write = &mut self.writes()[number];
         write.sequence = Some(sequence);
         write.durable_at = is_durable.then(|| self.now());
     }
 
-    /// The engine said no.
+    /// Records a rejection.
     pub(super) fn refuse(&self, number: usize) {
         self.writes()[number].is_refused = true;
     }
@@ -115,7 +115,7 @@ impl Ledger {
         (0..writes.len()).filter(|number| writes[*number].sequence.is_some()).collect()
     }
 
-    /// A sync that began when those were acknowledged has ended well.
+    /// Records a successful sync that started after the `covered` writes were acknowledged.
     pub(super) fn synced(&self, covered: &[usize]) {
         let (now, mut writes) = (self.now(), self.writes());
         for number in covered {
@@ -123,7 +123,7 @@ impl Ledger {
         }
     }
 
-    /// An engine was opened and has recovered all to the sequence `last`: with that it is durable, whatever it was before.
+    /// Records a recovery up to sequence `last`, which makes all those writes durable.
     pub(super) fn recovered(&self, last: u64) {
         let (now, mut writes) = (self.now(), self.writes());
         for write in writes.iter_mut().filter(|write| write.sequence.is_some_and(|sequence| sequence <= last)) {
@@ -135,7 +135,7 @@ impl Ledger {
         self.copies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A copy is about to be asked for. Returns where it is to be.
+    /// Records a copy before it is requested. Returns its destination path.
     pub(super) fn issue_copy(&self) -> PathBuf {
         let at_least = self.writes().iter().filter_map(|write| write.sequence).max().unwrap_or(0);
         let mut copies = self.copies();
@@ -144,14 +144,14 @@ impl Ledger {
         path
     }
 
-    /// The copy that was asked for last is made, and ends with the write of this sequence.
+    /// Records that the latest copy completed and ends at `sequence`.
     pub(super) fn copied(&self, sequence: u64) {
         let now = self.now();
         self.copies().last_mut().expect("a copy is asked for before it is made").made = Some((now, sequence));
     }
 
-    /// The acknowledged writes in the order of their sequences; then the others in the order in which they were asked
-    /// for, which is right when each waited for the one before. What was refused is left out.
+    /// The acknowledged writes in sequence order, followed by the others in issue order, which is correct if they were issued
+    /// serially. Rejected writes are omitted.
     pub(super) fn log(&self) -> Log {
         let mut writes = self.writes().clone();
         writes.retain(|write| !write.is_refused);
@@ -162,28 +162,28 @@ impl Ledger {
     }
 }
 
-/// Writes in the order in which they take effect, and what the engine holds after each.
+/// The reference model: writes in commit order, and the expected contents after each.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Log {
     writes: Vec<Arc<Write>>,
     /// The sequence of each write's last change.
     sequences: Vec<u64>,
-    /// What is held after each write, expired or not.
+    /// The contents after each write, including expired values.
     held: Vec<Arc<Held>>,
-    /// When the values of these sequences expire.
+    /// Expiry times by sequence.
     expiring: BTreeMap<u64, WallTime>,
-    /// In the order in which they were asked for.
+    /// In request order.
     copies: Vec<Copy>,
 }
 
-/// What a crash in one state of the disk must leave, in writes.
+/// Bounds on the number of writes that survive a crash in one disk state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Bounds {
-    /// All of these were durable.
+    /// Number of durable writes.
     pub(super) at_least: usize,
-    /// More were not asked for.
+    /// Number of issued writes.
     pub(super) at_most: usize,
-    /// Boundaries that have passed at the end of the state's time: by these copies are judged.
+    /// The boundary count at the end of the state, used to check copies.
     pub(super) end: u64,
 }
 
@@ -204,8 +204,8 @@ impl Log {
         self.writes.push(Arc::new(write));
     }
 
-    /// The first `count` writes, as a recovery found them after `end` boundaries: asked for long ago, and what was
-    /// promised of them is another disk's affair. Copies are not.
+    /// The log after a recovery found the first `count` writes at boundary count `end`. The writes count as issued at time zero,
+    /// and their durability is reset because it applied to the previous disk. Completed copies stay completed.
     pub(super) fn recovered(&self, count: usize, end: u64) -> Self {
         let old = |write: &Arc<Write>| Arc::new(Write { issued_at: 0, durable_at: None, ..Write::clone(write) });
         let writes = self.writes[..count].iter().map(old).collect();
@@ -214,12 +214,12 @@ impl Log {
             Copy { issued_at: 0, made, ..copy.clone() }
         });
         let (sequences, held) = (self.sequences[..count].to_vec(), self.held[..count].to_vec());
-        // What was written behind them is not there, and others will have its sequences.
+        // Later writes were lost, and their sequences will be reused.
         let expiring = self.expiring.range(..=self.sequence_after(count)).map(|(sequence, at)| (*sequence, *at));
         Self { writes, sequences, held, expiring: expiring.collect(), copies: copies.collect() }
     }
 
-    /// The copies that were asked for when `end` boundaries had passed, and whether each was made.
+    /// The copies requested by boundary count `end`, and whether each had completed.
     pub(super) fn copies_at(&self, end: u64) -> impl Iterator<Item = (&Copy, bool)> {
         let copies = self.copies.iter().filter(move |copy| copy.issued_at <= end);
         copies.map(move |copy| (copy, copy.made.is_some_and(|(at, _)| at <= end)))
@@ -240,7 +240,7 @@ impl Log {
         count.checked_sub(1).map_or(0, |last| self.sequences[last])
     }
 
-    /// How many writes make up everything to `sequence`; `None` when that is in the middle of one, or behind the last.
+    /// The number of writes up to `sequence`; `None` if it falls inside a batch or after the last write.
     pub(super) fn count_to(&self, sequence: u64) -> Option<usize> {
         match sequence {
             0 => Some(0),
@@ -248,19 +248,19 @@ impl Log {
         }
     }
 
-    /// What the engine holds after the first `count` writes, long after them: whatever expires within a run has.
+    /// The expected contents after the first `count` writes, once all short TTLs have expired.
     pub(super) fn held_after(&self, count: usize) -> Held {
         self.held_at(count, LONG_AFTER)
     }
 
-    /// What the engine holds after the first `count` writes at this time.
+    /// The expected contents after the first `count` writes, at time `wall`.
     pub(super) fn held_at(&self, count: usize, wall: WallTime) -> Held {
         let Some(last) = count.checked_sub(1) else { return Held::new() };
         let left = self.held[last].iter().filter(|(_, (_, sequence))| !self.has_expired(*sequence, wall));
         left.map(|(key, value)| (key.clone(), value.clone())).collect()
     }
 
-    /// The same where the first `gone` of them never were.
+    /// Like `held_at`, but without the first `gone` writes.
     pub(super) fn held_without(&self, gone: usize, count: usize, wall: WallTime) -> Held {
         let mut held = Held::new();
         for index in gone..count {
@@ -279,7 +279,7 @@ impl Log {
         self.writes.iter().flat_map(|write| &write.changes).map(|(key, _)| key.clone()).collect()
     }
 
-    /// What must hold of a disk between boundary number `boundary` and the next.
+    /// The bounds for a crash between `boundary` and the next boundary.
     pub(super) fn bounds(&self, boundary: usize) -> Bounds {
         let end = boundary as u64 + 1;
         let durable = |write: &Arc<Write>| write.durable_at.is_some_and(|at| at <= end);
@@ -288,13 +288,13 @@ impl Log {
         Bounds { at_least, at_most, end }
     }
 
-    /// How many writes were durable when boundary number `boundary` was not yet passed: what is written there proves them.
+    /// The number of writes that were durable before `boundary`. Data written at that boundary proves them durable.
     pub(super) fn durable_before(&self, boundary: usize) -> usize {
         let durable = |write: &Arc<Write>| write.durable_at.is_some_and(|at| at <= boundary as u64);
         self.writes.iter().rposition(durable).map_or(0, |last| last + 1)
     }
 
-    /// Whether the sequences that were acknowledged are those that the order of the writes gives.
+    /// Checks that the acknowledged sequences match the order of the writes.
     pub(super) fn check_sequences(&self) -> Result<(), String> {
         for (write, sequence) in self.writes.iter().zip(&self.sequences) {
             if write.sequence.is_some_and(|acknowledged| acknowledged != *sequence) {
@@ -305,7 +305,7 @@ impl Log {
     }
 }
 
-/// Changes what is held; `sequence` is that of the write before.
+/// Applies changes to `held`. `sequence` is the last sequence of the previous write.
 fn change(held: &mut Held, changes: &[Change], mut sequence: u64) {
     for (key, action) in changes {
         sequence += 1;

@@ -1,11 +1,11 @@
-//! One life of an engine, in whatever world: opens it, takes the plan's steps, and tells the ledger what was asked and said.
+//! Runs one process lifetime in any `World`: opens the engine, executes the plan's steps, and records them in the ledger.
 //!
 //! ```text
 //!   step ──▶ ledger: issued ──▶ Db ──▶ ledger: acknowledged, durable
 //! ```
 //!
-//! A wrong answer ends the life with a sentence; an error of the engine ends it with that error, and whoever planned no
-//! fault takes it for a wrong answer too.
+//! A wrong answer ends the lifetime with a message. An engine error is returned as `Lived::Until`, which callers that injected no
+//! fault also treat as a failure.
 
 use std::ops::Bound;
 use std::path::Path;
@@ -23,30 +23,30 @@ use super::plan::{Action, Change, Copying, End, Key, Life, Plan, SPACES, SYNC_MO
 /// The engine's directory.
 pub(super) const DIRECTORY: &str = "/node";
 
-/// Where its backups are.
+/// The backup directory.
 pub(super) const BACKUPS: &str = "/backups";
 
-/// At the end of one life in so many, the directory is opened for reading beside the engine.
+/// At the end of one in this many lifetimes, the directory is opened read-only alongside the engine.
 const BESIDE_ONE_IN: usize = 8;
 
-/// How a life went on until it ended.
+/// How a process lifetime ended.
 #[derive(Debug)]
 pub(super) enum Lived {
     /// As planned.
     Well,
-    /// Until the engine refused to go on.
+    /// The engine returned this error.
     Until(Error),
 }
 
 /// An open engine, with a handle to each of the keyspaces that are written.
 pub(super) struct Handles<W: World> {
     of_spaces: Vec<Db<W>>,
-    /// What the same names gave to somebody else who asked at the same time: written to by these, read by the others.
+    /// The same keyspaces, from concurrent opens by name. Writes use these, and reads use `of_spaces`.
     written: Vec<Keyspace>,
 }
 
 impl<W: World> Handles<W> {
-    /// Opens every keyspace, or makes it.
+    /// Opens or creates every keyspace.
     pub(super) async fn of(db: Db<W>) -> Result<Self, Error> {
         let (mut of_spaces, mut written) = (Vec::with_capacity(SPACES.len()), Vec::with_capacity(SPACES.len()));
         for name in SPACES {
@@ -60,7 +60,7 @@ impl<W: World> Handles<W> {
         Ok(Self { of_spaces, written })
     }
 
-    /// Opens every keyspace that there is, in their order.
+    /// Opens the existing keyspaces, in order.
     pub(super) async fn existing(db: Db<W>) -> Result<Self, Error> {
         let known = db.keyspaces();
         let mut handles = Self { of_spaces: vec![db.clone()], written: vec![db.own_keyspace()] };
@@ -77,7 +77,7 @@ impl<W: World> Handles<W> {
         &self.of_spaces[0]
     }
 
-    /// The keyspace of this place in [`SPACES`].
+    /// The keyspace at this index of [`SPACES`].
     pub(super) fn keyspace(&self, space: usize) -> Keyspace {
         self.written[space]
     }
@@ -126,12 +126,12 @@ impl<W: World> Handles<W> {
         Ok(held)
     }
 
-    /// The batch of these changes, asked for at that time.
+    /// Builds a batch, with TTLs measured from `asked`.
     pub(super) fn batch(&self, changes: &[Change], asked: WallTime) -> Batch {
         self.add(Batch::new(), changes, asked)
     }
 
-    /// The same behind what a batch has already.
+    /// Appends changes to an existing batch.
     pub(super) fn add(&self, batch: Batch, changes: &[Change], asked: WallTime) -> Batch {
         changes.iter().fold(batch, |batch, ((space, key), action)| {
             let batch = batch.within(self.written[*space]);
@@ -151,7 +151,7 @@ impl<W: World> Clone for Handles<W> {
     }
 }
 
-/// Compares what was found with what must be, key by key. `Err` names the first key that differs.
+/// Compares actual and expected contents. `Err` names the first key that differs.
 pub(super) fn compare(found: &Held, expected: &Held) -> Result<(), String> {
     if found == expected {
         return Ok(());
@@ -166,7 +166,7 @@ pub(super) fn compare(found: &Held, expected: &Held) -> Result<(), String> {
     Err(format!("{}: expected {expected}, found {found}", words(key)))
 }
 
-/// A key, for people.
+/// Formats a key for messages.
 pub(super) fn words((space, key): &Key) -> String {
     format!("{} in keyspace {space}", key.escape_ascii())
 }
@@ -180,13 +180,13 @@ pub(super) struct Process<W: World> {
     pub(super) handles: Handles<W>,
     pub(super) ledger: Ledger,
     pub(super) durability: Durability,
-    /// What each showed when it was taken.
+    /// Open snapshots, with their contents at creation.
     pub(super) snapshots: Vec<(Snapshot, Held)>,
     /// Change streams that are read now and then.
     pub(super) streams: Vec<Changes<W>>,
 }
 
-/// Lives life number `life` of the plan. `Err` is a wrong answer.
+/// Runs lifetime number `life` of the plan. `Err` means a wrong answer.
 pub(super) async fn live<W: World>(world: W, plan: Arc<Plan>, life: usize, ledger: Ledger) -> Result<Lived, String> {
     match open(world, &plan, life, ledger).await {
         Ok(mut process) => process.live(&plan, &plan.lives[life]).await,
@@ -225,7 +225,7 @@ impl<W: World> Process<W> {
             }
         }
         if plan.room_returns {
-            // Nobody may have heard that a job in the background had none.
+            // A background job may have run out of space without any caller seeing an error.
             self.room_is_used_in_the_end().await?;
         }
         self.read().await?;
@@ -248,8 +248,8 @@ impl<W: World> Process<W> {
         Ok(first_error.map_or(Lived::Well, Lived::Until))
     }
 
-    /// Closes the engine so long after a flush began, while somebody tries to open its directory until it is free, and finds
-    /// there all that was acknowledged.
+    /// Closes the engine `after` a flush starts, while a second instance retries opening the directory. Checks that the second
+    /// instance finds all acknowledged writes.
     async fn be_replaced(&self, plan: &Plan, after: Duration) -> Result<Result<(), Error>, String> {
         let db = self.handles.db();
         let next = async {
@@ -260,7 +260,7 @@ impl<W: World> Process<W> {
                 }
             }
         };
-        // Whoever closes gives up no flush, and is told what became of it.
+        // Closing waits for a running flush and reports its result.
         let close = async {
             self.sleep(after).await;
             db.close().await
@@ -275,7 +275,7 @@ impl<W: World> Process<W> {
         if found < last {
             return Err(format!("the engine was closed at sequence {last}, and the next process finds {found}"));
         }
-        // It has taken over everything, also what the one before it was still doing, before anybody goes on.
+        // Keep the new instance open until it has taken over, including any work left by the old one.
         self.sleep(Duration::from_millis(5)).await;
         drop(next);
         Ok(Ok(()))
@@ -334,7 +334,7 @@ impl<W: World> Process<W> {
         Ok(Ok(()))
     }
 
-    /// What is acknowledged before a call that promises it is durable when it ends well.
+    /// Runs a call that guarantees durability. On success, marks all previously acknowledged writes as durable.
     async fn make_durable(&self, call: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
         let acknowledged = self.ledger.acknowledged();
         call.await?;
@@ -346,7 +346,7 @@ impl<W: World> Process<W> {
         let (db, backups) = (self.handles.db(), Path::new(BACKUPS));
         let sequence = if is_backup {
             let made = match tokio::join!(backup::backup(db, backups), self.remove_oldest(removal)) {
-                // The removal was first.
+                // The removal won the race.
                 (Err(Error::InUse { .. }), _) => backup::backup(db, backups).await?,
                 (made, _) => made?,
             };
@@ -358,7 +358,7 @@ impl<W: World> Process<W> {
         Ok(())
     }
 
-    /// Removes the oldest backup, if a backup that is being made lets it: that one must be whole afterwards.
+    /// Tries to remove the oldest backup during a concurrent backup, which must stay intact.
     async fn remove_oldest(&self, after: Option<Duration>) -> Option<()> {
         let (disk, backups) = (self.world.disk(), Path::new(BACKUPS));
         let (after, listed) = (after?, backup::list(disk, backups).await.ok()?);
@@ -371,7 +371,7 @@ impl<W: World> Process<W> {
         end_writing(self.begin_writing(batches)).await
     }
 
-    /// Writes batches, all at the same time, each in a task of its own.
+    /// Writes the batches concurrently, one task each.
     pub(super) fn begin_writing(&self, batches: &[Vec<Change>]) -> Vec<Writing<W>> {
         batches
             .iter()
@@ -387,12 +387,12 @@ impl<W: World> Process<W> {
     }
 }
 
-/// Whether the engine says that nothing has happened but that something was not done: a disk had no room for a table.
+/// Whether the error was not applied and leaves the engine usable, such as running out of space for an SSTable.
 fn may_go_on(error: &Error) -> bool {
     error.outcome() == Outcome::NotApplied && !matches!(error, Error::Poisoned { .. } | Error::Closed)
 }
 
-/// Waits for writers; the first error is theirs.
+/// Joins all writers and returns the first error.
 pub(super) async fn end_writing(writers: Vec<impl TaskHandle<Result<(), Error>>>) -> Result<(), Error> {
     let mut written = Ok(());
     for writer in writers {
@@ -402,7 +402,7 @@ pub(super) async fn end_writing(writers: Vec<impl TaskHandle<Result<(), Error>>>
     written
 }
 
-/// Writes a batch, and tells the ledger what became of it.
+/// Writes a batch and records the outcome in the ledger.
 pub(super) async fn write<W: World>(
     handles: &Handles<W>,
     ledger: &Ledger,
@@ -414,7 +414,7 @@ pub(super) async fn write<W: World>(
     write_batch(handles, ledger, batch, (changes, asked), is_durable).await
 }
 
-/// The same with a batch that has these changes, and conditions.
+/// Like `write`, for a prebuilt batch that may have conditions.
 pub(super) async fn write_batch<W: World>(
     handles: &Handles<W>,
     ledger: &Ledger,

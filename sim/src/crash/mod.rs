@@ -1,19 +1,19 @@
-//! The crash explorer: power is lost at every I/O boundary of a life of the engine, in every way the disk allows, and again
-//! while it recovers; what is found must be a prefix of what was written, and all of what was promised.
+//! The crash explorer simulates a power loss at every I/O boundary of an engine workload, and again during recovery, with the
+//! outcomes that the disk allows. The recovered data must be a prefix of the writes that includes all durable ones.
 //!
 //! ```text
-//!   plan        lives of a process, drawn from a seed           live       the real engine lives them
-//!   ledger      what was asked, said and promised, and when     survivors  which fates of unsynced bytes and names are tried
-//!   recover     one state: opened by the real engine, judged    explore    all states of a seed
-//!   reads       what a living engine must show                  streams    what change streams must give
-//!   claims      writes on a condition that holds                removal    a backup goes, the others stay
-//!   restored    backups are restored, and live on           aging      the oldest data goes, and nothing else
-//!   onlookers   who only looks changes nothing              trial      calls fail, while working and recovering
-//!   damage      what was synced is damaged: right, or refused by file
+//!   plan        process lifetimes, generated from a seed        live       runs them on the real engine
+//!   ledger      requests, acknowledgements and durability       survivors  selects the post-crash disk states to test
+//!   recover     opens and checks one state                      explore    all states of a seed
+//!   reads       checks reads on a running engine                streams    checks change streams
+//!   claims      checks conditional writes                       removal    removing a backup leaves the others intact
+//!   restored    restores backups and writes to them             aging      FIFO compaction drops only the oldest data
+//!   onlookers   read-only openers change nothing                trial      I/O errors during operation and recovery
+//!   damage      corrupts synced data: expects correct reads or an error that names the file
 //! ```
 //!
-//! The workload runs in the sealed world, whose latencies let calls overlap; states are recovered in the solo world, at
-//! some ten thousand a second.
+//! The workload runs in the deterministic simulator, where latencies make I/O overlap. States are recovered in `SoloWorld`, on the
+//! order of ten thousand per second.
 
 mod aging;
 mod claims;
@@ -39,18 +39,18 @@ use crate::world::DiskSettings;
 pub use self::explore::{Exploration, Hashes, explore};
 pub use self::trial::{Ending, try_faults};
 
-/// How far the explorer goes.
+/// Exploration limits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
-    /// Plans that are lived, with a few crash states of each, before all states of one are explored.
+    /// Number of plans to run with sampled crashes before one plan is explored exhaustively.
     pub lives: u64,
-    /// Survivors that are tried of each boundary of the workload, at most.
+    /// Maximum number of post-crash disk states per workload boundary.
     pub survivors_most: usize,
-    /// The same, of each boundary of an interrupted recovery.
+    /// Maximum number of post-crash disk states per boundary of an interrupted recovery.
     pub survivors_most_recovering: usize,
-    /// One state in so many has its recovery interrupted at each boundary.
+    /// For one in this many states, the recovery is also interrupted at each boundary.
     pub interrupt_one_in: u64,
-    /// Violations after which a seed is given up.
+    /// Exploration of a seed stops after this many violations.
     pub violations_most: usize,
     /// The workload's disk.
     pub disk: DiskSettings,
@@ -74,7 +74,7 @@ impl Default for Settings {
 pub enum Phase {
     /// During the workload, its own recoveries included.
     Normal,
-    /// While a crash was recovered from.
+    /// During recovery from an injected crash.
     Recovery,
 }
 
@@ -92,21 +92,21 @@ impl fmt::Display for Phase {
 pub enum FileKind {
     /// A segment of the write-ahead log.
     Segment,
-    /// What recovery cut off a segment.
+    /// A torn tail that recovery removed from a segment.
     Tail,
-    /// A table: a flush or a compaction is at work.
+    /// An SSTable, during a flush or compaction.
     Table,
     /// A manifest.
     Manifest,
     /// The pointer to the manifest.
     Current,
-    /// The marker, or the reserve of room.
+    /// The marker file or the space reserve file.
     Marker,
     /// The lock file.
     Lock,
-    /// The folder, or the process.
+    /// The data directory, or a boundary without a file.
     Folder,
-    /// A file or folder of a copy that is being made.
+    /// A file or directory of a checkpoint or backup in progress.
     Checkpoint,
 }
 
@@ -145,58 +145,58 @@ impl fmt::Display for FileKind {
     }
 }
 
-/// A state of the disk that was judged.
+/// A disk state that was checked.
 #[derive(Debug, Clone, Copy)]
 pub struct State {
     /// Its number within its seed, from 1.
     pub number: u64,
     /// When power was lost.
     pub phase: Phase,
-    /// The call at whose effect or completion it was.
+    /// The I/O operation whose effect or completion is the crash point.
     pub operation: &'static str,
     /// The kind of file that it concerns.
     pub file: FileKind,
-    /// The hash of every name and byte.
+    /// A hash of all file names and contents.
     pub hash: u128,
 }
 
-/// A fault that struck, and after which all was well.
+/// An injected fault that the engine handled correctly.
 #[derive(Debug, Clone, Copy)]
 pub struct Trial {
     /// Its number within its seed, from 1.
     pub number: u64,
-    /// Whether it struck the workload, or a recovery.
+    /// Whether it hit the workload or a recovery.
     pub phase: Phase,
-    /// The fault, in words.
+    /// A description of the fault.
     pub kind: &'static str,
     /// How it ended.
     pub ending: Ending,
 }
 
-/// A promise that the engine broke.
+/// A violation of the engine's guarantees.
 #[derive(Debug, Clone)]
 pub struct Violation {
     /// The seed.
     pub seed: u64,
-    /// The state, if it is a crash state that went wrong.
+    /// The state number, if a crash state failed.
     pub state: Option<u64>,
-    /// The trial, if it is a fault's.
+    /// The trial number, if a fault trial failed.
     pub trial: Option<u64>,
     /// When power was lost.
     pub phase: Phase,
     /// The boundary, from 0.
     pub boundary: usize,
-    /// The call at whose effect or completion that is.
+    /// The I/O operation whose effect or completion is the crash point.
     pub operation: &'static str,
     /// The kind of file that it concerns.
     pub file: FileKind,
-    /// What became of everything unsynced.
+    /// Which unsynced data survived.
     pub survivor: String,
-    /// Writes that must be there, and that may.
+    /// The minimum and maximum number of writes expected.
     pub expected: (usize, usize),
     /// What was found instead.
     pub message: String,
-    /// Every name on the disk before it was recovered, with the length of its file.
+    /// The disk's paths and file sizes before recovery.
     pub files: Vec<(String, Option<u64>)>,
 }
 
@@ -222,7 +222,7 @@ impl Violation {
     }
 }
 
-/// What `run` returns, or the words of its panic.
+/// Returns the result of `run`, or its panic message.
 pub(crate) fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
         let words = panic.downcast_ref::<String>().cloned();

@@ -1,9 +1,9 @@
-//! Those who only look at a data directory: they see what its engine does, and change nothing.
+//! Checks read-only openers: they must see the same data as the engine and must not modify the directory.
 //!
 //! ```text
-//!   power lost   open for reading ─▶ what recovery is about to find
-//!   alive        open for reading, beside the engine ─▶ what was acknowledged
-//!   damaged      verify ─▶ what is damaged is named; what is called sound can be read
+//!   power lost   open read-only ─▶ the data that recovery will find
+//!   running      open read-only alongside the engine ─▶ all acknowledged writes
+//!   corrupted    verify ─▶ names the corrupt files; a directory that passes is readable
 //! ```
 
 use std::path::Path;
@@ -16,7 +16,7 @@ use super::ledger::{Held, Log};
 use super::live::{DIRECTORY, Handles, Process, compare};
 use crate::world::{SoloMachine, SoloWorld};
 
-/// Opens a directory for reading that nobody has recovered yet. Returns how many writes of the log are there.
+/// Opens an unrecovered directory read-only. Returns the number of writes present.
 pub(super) fn look_first(machine: &SoloMachine, seed: u64, options: &Options, log: &Log) -> Result<usize, String> {
     let before = machine.hash();
     let look = async |world: SoloWorld| {
@@ -31,7 +31,7 @@ pub(super) fn look_first(machine: &SoloMachine, seed: u64, options: &Options, lo
     seen.map_err(|message| format!("opened for reading, {message}"))
 }
 
-/// The last sequence and all keys, as somebody sees them who opens the directory for reading; `None` when it is no database.
+/// The last sequence and all keys as seen by a read-only opener; `None` if the directory is not a database.
 async fn look<W: World>(world: W, options: &Options) -> Result<Option<(u64, Held)>, String> {
     let (db, recovery) = match Db::open_read_only(world, Path::new(DIRECTORY), options.clone()).await {
         Ok(opened) => opened,
@@ -46,11 +46,11 @@ async fn look<W: World>(world: W, options: &Options) -> Result<Option<(u64, Held
 }
 
 impl<W: World> Process<W> {
-    /// Nobody writes, and somebody opens the directory for reading beside the engine.
+    /// Checks a read-only open alongside the engine while no writes are in flight.
     pub(super) async fn read_beside(&self, options: &Options) -> Result<(), String> {
         let (log, acknowledged) = (self.ledger.log(), self.ledger.acknowledged().len());
         let before = self.world.clock().wall();
-        // With fewer open files, a table that the engine has merged since could be gone.
+        // With a limit on open files, compaction could delete an SSTable before the reader reopens it.
         let options = &Options { open_files_most: None, ..options.clone() };
         let (sequence, found) =
             look(self.world.clone(), options).await?.ok_or("there is no database beside an engine")?;
@@ -60,7 +60,7 @@ impl<W: World> Process<W> {
                 "opened for reading beside the engine, it ends at {sequence}, where {last} was acknowledged"
             ));
         }
-        // Each may have expired meanwhile, or not.
+        // Any value may have expired during the read.
         let after = log.held_at(acknowledged, self.world.clock().wall());
         let mut expected = log.held_at(acknowledged, before);
         expected.retain(|key, _| after.contains_key(key) || found.contains_key(key));
@@ -68,7 +68,7 @@ impl<W: World> Process<W> {
     }
 }
 
-/// What verifying says of a disk, on which nothing may change.
+/// Runs `verify` and checks that it does not modify the disk.
 pub(super) fn verified(machine: &SoloMachine, seed: u64) -> Result<Result<Report, Error>, String> {
     let before = machine.hash();
     let report =

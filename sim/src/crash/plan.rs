@@ -1,12 +1,12 @@
-//! What an engine does before its machine loses power: lives of a process, each a list of steps, drawn from a seed.
+//! Generates the workload before a power loss from a seed: a series of process lifetimes, each a list of steps.
 //!
 //! ```text
 //!   life 1  open, leveled ─▶ write, write │ write ─▶ snapshot ─▶ delete range, flush ─▶ read snapshots ─▶ killed
 //!   life 2  open, tiered (recovery) ─▶ write ─▶ compact ─▶ checkpoint                                 ─▶ closed
 //! ```
 //!
-//! Values are unique within a seed and name their write. Memtables, segments, blocks and levels are so small that a
-//! few writes flush, compact and rotate. A new kind of step is one more arm here and one in `live`.
+//! Values are unique within a seed and identify their write. Memtables, segments, blocks and levels are small enough that a few
+//! writes cause flushes, compactions and WAL rotations. A new step type needs one match arm here and one in `live`.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -19,33 +19,31 @@ use engine::{Compression, Durability, Options};
 /// Keyspaces that are written: the default one, and one with a name.
 pub(super) const SPACES: [Option<&str>; 2] = [None, Some("other")];
 
-/// No sync takes longer: what waited to be synced for an interval is durable after it.
+/// Upper bound on sync latency. With interval durability, a write is durable after the interval plus this time.
 pub(super) const SYNC_MOST: Duration = Duration::from_millis(500);
 
-/// A key of a keyspace, which is a place in [`SPACES`].
+/// A keyspace, as an index into [`SPACES`], and a key.
 pub(super) type Key = (usize, Bytes);
 
 /// What happens to a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Action {
-    /// It gets a value.
     Put(Bytes),
-    /// It gets a value that expires.
+    /// A put with an expiry time.
     PutUntil(Bytes, Expiry),
-    /// It goes.
     Delete,
-    /// It goes, with all keys of its keyspace before this one.
+    /// Deletes from the key up to this exclusive end key, within its keyspace.
     DeleteRange(Bytes),
 }
 
 /// When a value expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Expiry {
-    /// Long before it was written: there never is a value.
+    /// Before the write, so the value is never visible.
     Before,
-    /// So long after its write was asked for: mostly while the process lives, and perhaps a snapshot that shows it.
+    /// This long after the request: usually while the process runs, and possibly while a snapshot holds the value.
     After(Duration),
-    /// When nobody lives any more.
+    /// After the end of every run.
     Never,
 }
 
@@ -56,7 +54,7 @@ const LONG_AGO: WallTime = WallTime { micros: 1_000_000 };
 const NEVER: WallTime = WallTime { micros: 4_000_000_000_000_000 };
 
 impl Expiry {
-    /// The wall time from which on there is no value that was asked for at `asked`.
+    /// The expiry time of a value requested at `asked`.
     pub(super) fn of(self, asked: WallTime) -> WallTime {
         match self {
             Self::Before => LONG_AGO,
@@ -74,29 +72,29 @@ pub(super) type Change = (Key, Action);
 /// One thing that a process does.
 #[derive(Debug, Clone)]
 pub(super) enum Step {
-    /// Writes batches, all at the same time.
+    /// Writes batches concurrently.
     Write(Vec<Vec<Change>>),
-    /// Makes everything durable that was acknowledged.
+    /// Makes all acknowledged writes durable.
     Sync,
     /// Writes every memtable to a table.
     Flush,
-    /// Merges everything into one level.
+    /// Compacts everything into one level.
     Compact,
-    /// Waits until everything is in tables, and nothing is left to be merged.
+    /// Waits until all data is flushed and no compaction is pending.
     Settle,
-    /// The same, while a change stream is read that begins with them.
+    /// Writes batches concurrently while reading them from a new change stream.
     WriteFollowed(Vec<Vec<Change>>),
-    /// Writes batches, one after the other, each on the condition that its keys are as a read shows them.
+    /// Writes batches serially, each conditional on the versions just read for its keys.
     Claim(Vec<Vec<Change>>),
-    /// Makes a copy of the database, while batches are written and everything is merged.
+    /// Copies the database during concurrent writes and a full compaction.
     Copy(Copying),
-    /// Takes a snapshot, and remembers what it shows.
+    /// Takes a snapshot and records its contents.
     TakeSnapshot,
-    /// Reads every snapshot again: it must show what it did. What is read without one must be what was written.
+    /// Checks that every snapshot is unchanged and that current reads match the writes.
     Read,
-    /// Reads about so many changes of every change stream, and begins one.
+    /// Opens a change stream, and reads about this many changes from each open stream.
     Follow(u64),
-    /// Lets every snapshot go.
+    /// Releases all snapshots.
     DropSnapshots,
     /// Does nothing for this long.
     Wait(Duration),
@@ -105,23 +103,23 @@ pub(super) enum Step {
 /// How a copy is made, and what happens meanwhile.
 #[derive(Debug, Clone)]
 pub(super) struct Copying {
-    /// By a backup that is restored, and not by links.
+    /// Whether to use backup and restore instead of a hard-link checkpoint.
     pub(super) is_backup: bool,
     pub(super) batches: Vec<Vec<Change>>,
-    /// Whether all is merged from before the copy begins, and not from after.
+    /// Whether the compaction starts before the copy.
     pub(super) is_merge_first: bool,
-    /// How long the second of the two waits.
+    /// The delay between the start of the first and the second.
     pub(super) apart: Duration,
-    /// So long after a backup began, somebody tries to remove the oldest.
+    /// When to try removing the oldest backup, relative to the start of this one.
     pub(super) removal: Option<Duration>,
 }
 
-/// How a life ends.
+/// How a process lifetime ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
     /// The engine is closed.
     Closed,
-    /// The engine is closed so long after a flush began, and another process waits for its directory.
+    /// The engine is closed this long after a flush starts, while another process waits to open its directory.
     Replaced(Duration),
     /// The process is killed; the page cache stays.
     Killed,
@@ -131,7 +129,7 @@ pub(super) enum End {
 #[derive(Debug, Clone)]
 pub(super) struct Life {
     pub(super) strategy: Strategy,
-    /// What somebody else writes who opens the keyspaces at the same time, as soon as they are handed out.
+    /// Changes written by a second task that opens the keyspaces concurrently, as soon as it has them.
     pub(super) greeting: Vec<Change>,
     pub(super) steps: Vec<Step>,
     pub(super) end: End,
@@ -140,48 +138,48 @@ pub(super) struct Life {
 /// Everything that happens before power is lost.
 #[derive(Debug, Clone)]
 pub(super) struct Plan {
-    /// The options of every life but for its strategy.
+    /// Options shared by all lifetimes; each overrides the compaction strategy.
     pub(super) options: Options,
     pub(super) lives: Vec<Life>,
-    /// Whether there is room again right after there was none.
+    /// Whether disk space becomes available again immediately after an out-of-space error.
     pub(super) room_returns: bool,
 }
 
-/// Keys of a keyspace that are written; few, so that most writes meet an earlier version.
+/// Keys per keyspace. Kept small so that most writes overwrite an earlier version.
 const KEYS: u64 = 10;
 
 fn key_name(number: u64) -> Bytes {
     Bytes::from(format!("key {number:02}"))
 }
 
-/// By how much a value is longer that spans sectors, at most.
+/// Maximum padding of a value that spans sectors.
 const LONG_BYTES: u64 = 1_600;
 
-/// Runs that start a merge, at most.
+/// Upper bound on the number of sorted runs that triggers a compaction.
 const RUNS_MOST: u64 = 3;
 
-/// Bytes of a table that a merge writes.
+/// Target size of compaction output files.
 const TABLE_BYTES: Range<u64> = 1_000..4_000;
 
-/// Copies that a plan makes, at most: each is opened in every state that has it.
+/// Maximum number of copies per plan. Each is opened in every state that contains it.
 const COPIES_MOST: u64 = 2;
 
-/// Lives of a database that was restored, at most.
+/// Maximum number of lifetimes of a restored database.
 const LIVES_AFTER_RESTORE: usize = 2;
 
-/// Draws plans. Every batch it draws is numbered.
+/// Generates plans and numbers their batches.
 struct Author {
     rng: Rng,
     seed: u64,
     batches: u64,
     copies: u64,
-    /// Batches of a step that are written at the same time, at most.
+    /// Maximum number of concurrent batches in a step.
     writers: u64,
-    /// Of sixteen changes, those that delete a range. Where they are many, a memtable has some that overlap.
+    /// Range deletes per 16 changes. A high rate puts overlapping range tombstones in a memtable.
     ranges: u64,
-    /// One value in so many spans sectors. Where they are many, a merge fills several tables.
+    /// One in this many values spans sectors. A high rate makes compactions write several SSTables.
     long_one_in: u64,
-    /// Whether writes are synced by the clock.
+    /// Whether the WAL is synced on an interval.
     is_by_clock: bool,
 }
 
@@ -209,10 +207,10 @@ impl Plan {
         }
         author.rng = Rng::from_seed(seed).fork("behind a merge");
         for life in &mut lives {
-            // It takes as long as several others.
+            // Rare, because it costs as much as several other lifetimes.
             if author.rng.chance(1, 16) {
                 author.delete_behind_a_merge(&mut life.steps);
-                // So each long value is a table of its own, and others may be merged meanwhile.
+                // Gives each long value its own SSTable, and allows a concurrent compaction.
                 *table_bytes(&mut life.strategy) = TABLE_BYTES.start;
                 options.compaction_jobs = 2;
             }
@@ -226,7 +224,7 @@ impl Plan {
         Self { options, lives, room_returns: false }
     }
 
-    /// A plan of one life in which every write is durable when acknowledged, and waits for the one before.
+    /// A single-lifetime plan whose writes are serial and durable when acknowledged.
     pub(super) fn one_by_one(seed: u64) -> Self {
         let mut rng = Rng::from_seed(seed).fork("one by one");
         let options = options(Durability::Always, &mut rng);
@@ -234,7 +232,7 @@ impl Plan {
         Self { options, lives: vec![author.life()], room_returns: false }
     }
 
-    /// A plan of a database that was restored: every copy is a backup, and each life ends with one.
+    /// A plan for a restored database: every copy is a backup, and each lifetime ends with one.
     pub(super) fn after_restore(seed: u64) -> Self {
         let mut plan = Self::of(seed);
         plan.lives.truncate(LIVES_AFTER_RESTORE);
@@ -251,7 +249,7 @@ impl Plan {
         plan
     }
 
-    /// The same plan with other values of the same lengths: what it leaves looks the same from outside.
+    /// The same plan with different values of equal length, so that its files have similar names and sizes.
     pub(super) fn twin(&self) -> Self {
         let mut twin = self.clone();
         for step in twin.lives.iter_mut().flat_map(|life| &mut life.steps) {
@@ -278,7 +276,7 @@ impl Plan {
 }
 
 fn options(durability: Durability, rng: &mut Rng) -> Options {
-    // A full memtable has the log synced: where that is for the clock to do, it is seldom full.
+    // A full memtable forces a WAL sync. Make that rare when testing interval syncs.
     let memtables = if matches!(durability, Durability::Interval(_)) { 4 } else { 1 };
     let mut seldom = rng.fork("seldom");
     let compression = if seldom.chance(1, 8) { Compression::Zstd } else { Compression::default() };
@@ -344,7 +342,7 @@ impl Author {
             }
         }
         if self.is_by_clock && self.rng.chance(1, 2) {
-            // Else it ends before whatever is synced by the clock has had its time.
+            // Otherwise the lifetime ends before the interval sync runs.
             steps.push(Step::Wait(2 * SYNC_MOST));
         }
         let end = match self.rng.below(4) {
@@ -356,7 +354,7 @@ impl Author {
         Life { strategy: strategy(&mut self.rng), greeting, steps, end }
     }
 
-    /// A range goes, and nothing else is written into the same table.
+    /// Flushes an SSTable that contains only a range tombstone.
     fn delete_alone(&mut self, steps: &mut Vec<Step>) {
         self.batches += 1;
         let (from, to) = (self.rng.below(KEYS / 2), self.rng.within(KEYS / 2..KEYS + 1));
@@ -364,7 +362,7 @@ impl Author {
         steps.extend([Step::Flush, Step::Write(vec![vec![deletion]]), Step::Flush]);
     }
 
-    /// What was written is synced by the clock, or by somebody before its time; or neither yet.
+    /// Waits for the interval sync, syncs explicitly before it, or does neither.
     fn sync_later(&mut self, steps: &mut Vec<Step>) {
         let wait = Step::Wait(2 * SYNC_MOST);
         match self.rng.below(3) {
@@ -374,8 +372,8 @@ impl Author {
         }
     }
 
-    /// A range goes that lies deep in the tree, and then some of it is written again, so long that the next merges cut the
-    /// deletion between two tables.
+    /// Deletes a range of data in a deep level, then rewrites part of it with values large enough that later compactions split the
+    /// range tombstone across two SSTables.
     fn delete_above(&mut self, steps: &mut Vec<Step>) {
         self.batches += 1;
         let (from, to) = (self.rng.below(KEYS / 2), self.rng.within(KEYS / 2 + 1..KEYS + 1));
@@ -390,8 +388,8 @@ impl Author {
         steps.push(Step::Read);
     }
 
-    /// A range goes that lies deep in the tree, and the tables beside that deletion have other keys: merges find nothing to do
-    /// and move them as they are.
+    /// Deletes a range of data in a deep level. The neighboring SSTables do not overlap the tombstone, so compaction can use
+    /// trivial moves.
     fn delete_beside(&mut self, steps: &mut Vec<Step>) {
         steps.push(Step::Compact);
         let deleted = self.rng.below(KEYS / 2);
@@ -404,8 +402,8 @@ impl Author {
         steps.extend([Step::Settle, Step::Read]);
     }
 
-    /// All that there is was just written and is being merged, which takes long because it fills many tables. Meanwhile some of it
-    /// goes, in flushes so small that they are merged among themselves: nothing lies below them but what that merge holds.
+    /// Rewrites all data to start a long compaction, then deletes some of it in small flushes that are compacted with each other.
+    /// The only data beneath those tombstones is the input of the running compaction.
     fn delete_behind_a_merge(&mut self, steps: &mut Vec<Step>) {
         let spaces = 0..SPACES.len();
         let clear = |space| ((space, key_name(0)), Action::DeleteRange(key_name(KEYS)));
@@ -432,7 +430,7 @@ impl Author {
             0 | 1 => Step::TakeSnapshot,
             2 | 3 => Step::Read,
             4 => Step::DropSnapshots,
-            // Now and then so long that whatever is synced by the clock is.
+            // Sometimes long enough for the interval sync to run.
             5 if self.rng.chance(1, 3) => Step::Wait(2 * SYNC_MOST),
             5 => Step::Wait(Duration::from_micros(self.rng.within(1..3_000))),
             6..=8 => Step::Sync,
@@ -442,7 +440,7 @@ impl Author {
                 self.copies += 1;
                 let is_backup = self.rng.chance(1, 2);
                 let (is_merge_first, apart) = (self.rng.chance(1, 2), self.soon());
-                // Who writes one batch after the other writes none meanwhile.
+                // A serial plan has no writes during the copy.
                 let batches = (1..self.writers).map(|_| self.batch()).collect();
                 Step::Copy(Copying { is_backup, batches, is_merge_first, apart, removal: None })
             }
@@ -453,7 +451,7 @@ impl Author {
         }
     }
 
-    /// Within the few milliseconds that a flush, a merge or a copy takes.
+    /// A delay within the few milliseconds that a flush, compaction or copy takes.
     fn soon(&mut self) -> Duration {
         let most_micros = 1 << self.rng.within(1..13);
         Duration::from_micros(self.rng.below(most_micros))
@@ -464,7 +462,7 @@ impl Author {
         (0..=self.rng.below(4)).map(|place| self.change(place)).collect()
     }
 
-    /// A value that no other place has, and so much longer than it need be.
+    /// A unique value, padded by `longer` bytes.
     fn value(&self, place: u64, longer: u64) -> Bytes {
         let mut value = format!("seed {}, batch {}, place {place}", self.seed, self.batches).into_bytes();
         value.resize(value.len() + longer as usize, b'.');
@@ -486,7 +484,7 @@ impl Author {
         match self.rng.below(8) {
             0 => (key, Action::PutUntil(value, Expiry::Never)),
             1 => (key, Action::PutUntil(value, Expiry::Before)),
-            // From what a few calls take to what a long wait does.
+            // TTLs range from the duration of a few operations to that of a long wait.
             2 | 3 => {
                 let after = Duration::from_micros(10_u64.pow(self.rng.within(1..7) as u32));
                 (key, Action::PutUntil(value, Expiry::After(after)))

@@ -1,7 +1,7 @@
-//! What a living engine must show, whatever was done to it meanwhile.
+//! Checks reads on a running engine, after any sequence of steps.
 //!
 //! ```text
-//!   snapshot ─▶ scan, get = what it showed when it was taken, also when some of that has expired since
+//!   snapshot ─▶ scan, get = its contents at creation, including values that have since expired
 //!   now      ─▶ scan, get = the ledger
 //! ```
 
@@ -17,7 +17,7 @@ use super::plan::{Action, Key, SYNC_MOST};
 const PREFIX: &[u8] = b"key 0";
 
 impl<W: World> Process<W> {
-    /// Every snapshot shows what it did, and whoever reads without one what was written.
+    /// Checks that every snapshot is unchanged and that current reads match the writes.
     pub(super) async fn read(&self) -> Result<(), String> {
         for (snapshot, held) in &self.snapshots {
             let sequence = snapshot.sequence().0;
@@ -34,7 +34,7 @@ impl<W: World> Process<W> {
         self.read_now().await
     }
 
-    /// Nobody writes: what is there, by scan and by get, is what was acknowledged and has not expired.
+    /// With no writes in flight, scans and gets must return exactly the acknowledged, unexpired data.
     async fn read_now(&self) -> Result<(), String> {
         let (log, acknowledged) = (self.ledger.log(), self.ledger.acknowledged().len());
         let failed = |error| format!("the engine cannot be read: {error}");
@@ -55,7 +55,7 @@ impl<W: World> Process<W> {
         Ok(())
     }
 
-    /// The keys of a prefix are those that a scan of everything shows.
+    /// Checks a prefix scan against the full scan.
     async fn read_prefix(&self, snapshot: &Snapshot, all: &Held) -> Result<(), String> {
         let page = self.handles.db().scan(prefix_range(PREFIX), ScanLimits::default(), snapshot).await;
         let entries = page.map_err(|error| format!("a prefix cannot be read: {error}"))?.entries;
@@ -65,12 +65,12 @@ impl<W: World> Process<W> {
         compare(&found, &meant.collect()).map_err(|key| format!("by its prefix, {key}"))
     }
 
-    /// After a failure the engine goes on reading, and shows what it had acknowledged.
+    /// After a failure, the engine must still serve all acknowledged writes.
     pub(super) async fn read_on(&self) -> Result<(), String> {
         self.read().await.map_err(|message| format!("after a failure, {message}"))
     }
 
-    /// After a commit that failed nothing is taken any more: what is on the disk before it is unknown.
+    /// After a failed commit, the engine must reject writes, because the on-disk state is unknown.
     pub(super) async fn nothing_is_taken_after(&self, error: &Error) -> Result<(), String> {
         if !matches!(error, Error::CommitFailed { .. } | Error::Poisoned { .. }) {
             return Ok(());
@@ -82,7 +82,7 @@ impl<W: World> Process<W> {
         }
     }
 
-    /// There was no room, and there is again: whatever was put off for it is tried again, and then a write is taken.
+    /// Once space is available again, the engine must retry deferred work and then accept a write.
     pub(super) async fn room_is_used(&self) -> Result<(), String> {
         let clock = self.world.clock();
         clock.sleep_until(clock.now() + SYNC_MOST).await;
@@ -94,7 +94,7 @@ impl<W: World> Process<W> {
         }
     }
 
-    /// The same where the moment without room may still be to come: it may be this write that has none, but not the next one.
+    /// Like `room_is_used`, but the out-of-space error may still be pending: this write may fail, but the next must not.
     pub(super) async fn room_is_used_in_the_end(&self) -> Result<(), String> {
         match self.write_into_room().await {
             Err(Error::OutOfSpace { .. }) => self.room_is_used().await,

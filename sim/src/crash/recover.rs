@@ -1,17 +1,16 @@
-//! One state of the disk, judged: the real engine opens it, and what it holds must be a prefix of what was written.
+//! Checks one disk state: the real engine opens it, and its contents must be a prefix of the writes.
 //!
 //! ```text
-//!   open ── Ok? ──▶ sequence s ──▶ whole writes up to s? within the bounds? ──▶ no file that nothing names
+//!   open ── Ok? ──▶ sequence s ──▶ on a batch boundary? within the bounds? ──▶ no orphaned files
 //!        ──▶ scan = model, scan backward = scan, get = scan, in every keyspace
-//!        ──▶ one more durable write ──▶ read it      one state in so many: flush ─▶ compact ─▶ everything again
-//!   each copy that was asked for ── made? ──▶ opens, with what it was said to hold
-//!                                ── not?  ──▶ refused as missing or not ours, or whole
+//!        ──▶ one more durable write ──▶ read it      for a sample of states: flush ─▶ compact ─▶ scan again
+//!   each requested copy ── completed? ──▶ opens, with the reported contents
+//!                       ── if not     ──▶ rejected as missing or not a database, or complete
 //! ```
 //!
-//! While it is judged nothing is merged in the background, so that what is in the folder is what opening left there.
+//! Background compaction is disabled during the check, so the directory holds exactly what recovery left.
 //!
-//! While it recovers, the machine can take an image at each of its own boundaries: each is a place where power may be lost
-//! again.
+//! The machine can record a disk image at each I/O boundary of the recovery, to test a second power loss there.
 
 use std::fmt;
 use std::path::Path;
@@ -26,21 +25,21 @@ use super::live::{DIRECTORY, Handles, compare, words};
 use super::plan::{Action, Change, SPACES};
 use crate::world::{Boundary, SoloMachine, SoloWorld};
 
-/// One state in so many is flushed and compacted when it was recovered.
+/// One in this many states is flushed and compacted after recovery.
 const COMPACT_ONE_IN: u64 = 4;
 
-/// A disk that was recovered well.
+/// The result of a successful recovery.
 pub(super) struct Recovered {
     /// How many of the log's writes are there.
     pub(super) count: usize,
-    /// How many are in each copy; `None` for one that is not whole.
+    /// The number of writes in each copy; `None` for an incomplete copy.
     pub(super) copies: Vec<Option<usize>>,
 }
 
-/// Why a disk was not recovered well.
+/// Why a recovery failed.
 #[derive(Debug)]
 pub(super) enum Unfit {
-    /// The engine refused to open, or to read.
+    /// Opening or reading returned an error.
     Refused(Error),
     /// It gave a wrong answer.
     Wrong(String),
@@ -66,7 +65,7 @@ pub(super) struct Interrupted {
     pub(super) boundaries: Vec<Boundary>,
     /// The recovered writes, and one more.
     pub(super) log: Log,
-    /// Boundaries that had passed when the engine was open.
+    /// The boundary count when the open completed.
     opened_at: u64,
     /// The bounds of the disk that was recovered.
     bounds: Bounds,
@@ -99,7 +98,7 @@ pub(super) fn recover(
     })
 }
 
-/// The same, with an image of each boundary. Copies are left alone.
+/// Like `recover`, but records an image at each boundary and does not check copies.
 pub(super) fn recover_recording(
     machine: &SoloMachine,
     seed: u64,
@@ -117,7 +116,7 @@ pub(super) fn recover_recording(
     Ok((count, Interrupted { boundaries, log, opened_at, bounds }))
 }
 
-/// Judges the database. Returns how many writes are there, and the boundaries that had passed then.
+/// Checks the database. Returns the number of recovered writes and the boundary count when the open completed.
 async fn judge<W: World>(
     world: W,
     options: &Options,
@@ -150,7 +149,7 @@ async fn judge<W: World>(
     }
 }
 
-/// Everything is read in every way, and is what it must be.
+/// Checks forward scans, backward scans and gets.
 async fn judge_reads<W: World>(handles: &Handles<W>, log: &Log, held: &Held, count: usize) -> Result<(), Unfit> {
     let snapshot = handles.db().snapshot();
     let found = handles.scan(&snapshot).await?;
@@ -167,7 +166,7 @@ async fn judge_reads<W: World>(handles: &Handles<W>, log: &Log, held: &Held, cou
     Ok(())
 }
 
-/// Opening leaves no file that nothing names: what is there is counted by kind.
+/// Checks that recovery left no orphaned files, by counting the files of each type.
 async fn judge_folder<W: World>(world: &W, recovery: &Recovery) -> Result<(), Unfit> {
     let entries = world.disk().list(Path::new(DIRECTORY)).await.map_err(Error::from)?;
     let (mut tables, mut segments, mut manifests) = (0, 0, 0);
@@ -182,7 +181,7 @@ async fn judge_folder<W: World>(world: &W, recovery: &Recovery) -> Result<(), Un
             name => return Err(Unfit::Wrong(format!("{name} is in the folder"))),
         }
     }
-    // Those that were read, and the one that was begun.
+    // The replayed segments, plus the new one.
     let segments_most = recovery.segments + 1;
     if tables != recovery.tables || manifests != 1 || segments > segments_most {
         return Err(Unfit::Wrong(format!(
@@ -194,7 +193,7 @@ async fn judge_folder<W: World>(world: &W, recovery: &Recovery) -> Result<(), Un
     Ok(())
 }
 
-/// What was cut off the log is in the file that recovery names, or more: a tail that an interrupted recovery had copied.
+/// Checks that the truncated WAL tail is saved in the file that recovery reports. An interrupted recovery may have saved more.
 async fn judge_tail<W: World>(world: &W, recovery: &Recovery) -> Result<(), Unfit> {
     let Some(tail) = &recovery.torn_tail else { return Ok(()) };
     let Some(path) = &tail.kept_in else { return Ok(()) };
@@ -210,7 +209,7 @@ async fn judge_tail<W: World>(world: &W, recovery: &Recovery) -> Result<(), Unfi
     Err(Unfit::Wrong(format!("{length} bytes were cut off the log, and {kept_bytes} of them are kept in {path}")))
 }
 
-/// A keyspace that is written to has its name.
+/// Checks that every keyspace with data is registered under its name.
 pub(super) fn judge_keyspaces<W: World>(db: &Db<W>, held: &Held) -> Result<(), String> {
     let known = db.keyspaces();
     for (space, name) in SPACES.iter().enumerate() {
@@ -223,7 +222,7 @@ pub(super) fn judge_keyspaces<W: World>(db: &Db<W>, held: &Held) -> Result<(), S
     Ok(())
 }
 
-/// Every copy that was made opens with what it was said to hold; one that was not is whole, or no data directory.
+/// A completed copy must open with its reported contents. Any other copy must be complete or not be a data directory.
 async fn judge_copies<W: World>(
     world: W,
     options: &Options,
@@ -240,7 +239,7 @@ async fn judge_copies<W: World>(
     Ok(counts)
 }
 
-/// Opens a copy, which holds a prefix of the log. Returns how many writes that are; `None` when it is no data directory.
+/// Checks that a copy holds a prefix of the log. Returns the number of writes, or `None` if it is not a data directory.
 pub(super) async fn judge_copy<W: World>(
     world: W,
     options: &Options,
@@ -277,7 +276,7 @@ pub(super) fn judge_copied(log: &Log, copy: &Copy, is_made: bool, count: Option<
     }
 }
 
-/// How many writes are there, if that is a possible number.
+/// Returns the number of recovered writes after checking it against `bounds`.
 pub(super) fn judge_sequence(log: &Log, bounds: Bounds, recovery: &Recovery) -> Result<usize, String> {
     let sequence = recovery.sequence.0;
     let count = log
@@ -297,7 +296,7 @@ pub(super) fn judge_sequence(log: &Log, bounds: Bounds, recovery: &Recovery) -> 
     Ok(count)
 }
 
-/// Writes to every keyspace; returns the first change, and what is held then.
+/// Writes to every keyspace. Returns the first change and the expected contents.
 async fn write_one_more<W: World>(
     handles: &Handles<W>,
     ledger: &Ledger,
@@ -308,7 +307,7 @@ async fn write_one_more<W: World>(
     let value = Bytes::from(format!("behind {count} recovered writes"));
     let put = |space| ((space, Bytes::from_static(b"one more")), Action::Put(value.clone()));
     let changes: Vec<Change> = (0..SPACES.len()).map(put).collect();
-    // Nothing of it expires.
+    // These values have no TTL.
     let asked = WallTime::default();
     let number = ledger.issue(changes.clone(), asked);
     let sequence = handles.db().write(handles.batch(&changes, asked)).await?;

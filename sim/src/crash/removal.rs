@@ -1,4 +1,4 @@
-//! A backup is removed while reads fail now and then: whatever comes of it, the others can be restored.
+//! Removes a backup under intermittent read errors. Whatever the outcome, the other backups must remain restorable.
 //!
 //! ```text
 //!   backups 1, 2, 3 ─▶ remove 1, reads fail ─▶ done, or refused ─▶ restore 2, restore 3: both must work
@@ -12,10 +12,10 @@ use engine::world::{Rng, World};
 use super::live::BACKUPS;
 use crate::world::{DiskSettings, SoloMachine};
 
-/// Of a million reads, those that fail.
+/// Read error rate, in parts per million.
 const READS_FAIL_PPM: u32 = 300_000;
 
-/// Removes the oldest backup of a machine that has several. `Err` names the one that was lost with it.
+/// Removes the oldest backup. `Err` names another backup that can no longer be restored.
 pub(super) fn remove_oldest(machine: &SoloMachine, seed: u64) -> Result<(), String> {
     let mut rng = Rng::from_seed(seed).fork("removal");
     let list = async |world| backup::list(World::disk(&world), Path::new(BACKUPS)).await;

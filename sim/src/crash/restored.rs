@@ -1,14 +1,14 @@
-//! Life after a restore: databases that were restored from one folder of backups write on, lose power, and are backed up into
-//! the same folder.
+//! Checks restored databases: each is restored from a shared backup directory, written to, crashed, and backed up into that same
+//! directory.
 //!
 //! ```text
-//!   backups 1, 2 ─▶ restore 1 ─▶ write, flush, merge, back up ─▶ power lost ─▶ write, back up        backups 3, 4
-//!                ─▶ restore 1 ─▶ the same once more, or another one and something else               backups 5, 6
-//!   after each   every backup of the folder is restored: it holds what it did when it was made
+//!   backups 1, 2 ─▶ restore 1 ─▶ write, flush, compact, back up ─▶ power lost ─▶ write, back up      backups 3, 4
+//!                ─▶ restore 1 ─▶ the same plan again, or another backup and plan                     backups 5, 6
+//!   after each   restore every backup and check its contents
 //! ```
 //!
-//! Each branch gives numbers to tables, manifests and segments that the others have given, too. One that does the same as the
-//! one before it even has the same entries in tables of the same number.
+//! The branches reuse each other's SSTable, manifest and segment numbers. A branch that repeats the previous plan even has the same
+//! entries in SSTables with the same number.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -29,10 +29,10 @@ use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, SoloW
 /// Databases that are restored, one after the other.
 const BRANCHES: u64 = 2;
 
-/// Ways to survive a power loss from which one is drawn.
+/// Number of post-crash disk states to choose one from.
 const SURVIVORS_DRAWN_FROM: usize = 8;
 
-/// What a backup held when it was made: so many writes of this log.
+/// A backup's expected contents: the first `count` writes of `log`.
 struct Content {
     log: Arc<Log>,
     count: usize,
@@ -43,11 +43,11 @@ struct Branches {
     machine: SoloMachine,
     rng: Rng,
     backups: BTreeMap<u32, Content>,
-    /// Power losses so far: each takes its time.
+    /// Number of power losses so far. Each advances the clock.
     outages: u32,
 }
 
-/// Restores backups of a machine that has some, and lives on. `log` has what was written before.
+/// Restores backups from `image`, if it has any, and runs plans on them. `log` holds the earlier writes.
 pub(super) fn live_on(image: &DiskImage, seed: u64, options: &Options, log: &Log) -> Result<(), String> {
     let rng = Rng::from_seed(seed).fork("restored");
     let machine = SoloMachine::found(image, &image.everything(), DiskSettings::default(), seed);
@@ -71,7 +71,7 @@ pub(super) fn live_on(image: &DiskImage, seed: u64, options: &Options, log: &Log
 }
 
 impl Branches {
-    /// Puts a backup in the place of the database, and lives a plan from there.
+    /// Replaces the database with a backup and runs a plan on it.
     fn live(&mut self, from: u32, seed: u64, branch: u64) -> Result<(), String> {
         let Content { log, count } = &self.backups[&from];
         let mut log = log.recovered(*count, 0);
@@ -99,7 +99,7 @@ impl Branches {
         Ok(())
     }
 
-    /// Power is lost somewhere in a life, or when it has ended. Returns the last boundary before, and what survived.
+    /// Cuts power during or after a lifetime. Returns the last boundary before the crash and the data that survived.
     fn crash(&mut self, boundaries: &[Boundary]) -> (usize, Survivor) {
         let rng = &mut self.rng;
         let last = boundaries.len() - 1;
@@ -108,13 +108,13 @@ impl Branches {
         let mut survivors = survivors(image, SURVIVORS_DRAWN_FROM, rng);
         let survivor = survivors.swap_remove(rng.below(survivors.len() as u64) as usize);
         self.machine = SoloMachine::found(image, &survivor, DiskSettings::default(), rng.next_u64());
-        // Its clock begins anew, and what it found is from long after that.
+        // The new machine's clock restarts, so advance it past the timestamps on the disk.
         self.machine.rest(self.outages * OUTAGE);
         self.outages += 1;
         (last, survivor)
     }
 
-    /// Looks for backups that were not known, which hold writes of `log`. Those that were are still there.
+    /// Registers new backups as prefixes of `log`, and checks that the known ones still exist.
     fn learn(&mut self, log: &Arc<Log>) -> Result<(), String> {
         let list = async |world: SoloWorld| backup::list(world.disk(), Path::new(BACKUPS)).await;
         let listed = match self.machine.run(self.rng.next_u64(), list) {
@@ -139,7 +139,7 @@ impl Branches {
         Ok(())
     }
 
-    /// Every backup that was said to be made is there.
+    /// Checks that every backup reported as complete exists.
     fn are_there(&self, log: &Arc<Log>, boundary: usize) -> Result<(), String> {
         let made = log.copies_at(log.bounds(boundary).end).filter(|(_, is_made)| *is_made);
         for (_, sequence) in made.filter_map(|(copy, _)| copy.made) {
@@ -151,7 +151,7 @@ impl Branches {
         Ok(())
     }
 
-    /// Every backup can be restored, and holds what it did.
+    /// Restores every backup and checks its contents.
     fn check_all(&mut self, branch: u64, options: &Options) -> Result<(), String> {
         for (number, Content { log, count }) in &self.backups {
             let path = PathBuf::from(format!("/checked-{branch}-{number}"));

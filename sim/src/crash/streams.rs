@@ -1,12 +1,12 @@
-//! Change streams of a living engine: each gives every write from its position on, in order, or says that it is gone.
+//! Checks change streams: each must return every write from its position in order, or report that the changes are no longer retained.
 //!
 //! ```text
 //!   follow ─▶ a few changes ─▶ (writes, flushes, segments are removed) ─▶ follow ─▶ the next ones ─▶ ... ─▶ the last
-//!                                                                          ╰─ gone: it goes on from what is kept
+//!                                                                          ╰─ not retained: resume at the oldest change
 //! ```
 //!
-//! Mostly nobody writes while they are read, so that what is still to come is all that was acknowledged behind the position.
-//! A stream that is read while others write is compared when they have ended.
+//! Most reads happen with no writes in flight, so the expected changes are all acknowledged writes from the position on. A stream
+//! that is read during writes is checked after they finish.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -18,11 +18,11 @@ use super::ledger::Log;
 use super::live::{Handles, Process, end_writing};
 use super::plan::{Action, Change as PlannedChange};
 
-/// Streams that a process has open, at most.
+/// Maximum number of open streams per process.
 const STREAMS_MOST: usize = 3;
 
 impl<W: World> Process<W> {
-    /// Reads about `most` changes of every stream, and of one more that begins so many sequences back.
+    /// Opens a stream `most` sequences back if below the limit, then reads about `most` changes from each stream.
     pub(super) async fn follow(&mut self, most: u64) -> Result<(), String> {
         let log = self.ledger.log();
         if self.streams.len() < STREAMS_MOST {
@@ -57,7 +57,7 @@ impl<W: World> Process<W> {
         let found: Vec<Change> = match found {
             Ok(found) => found,
             Err(Error::ChangesGone { .. }) => return Ok(written),
-            // The engine's own failure is the writers' to tell.
+            // The writers report engine failures.
             Err(_) if written.is_err() => return Ok(written),
             Err(error) => return Err(format!("the changes from {} on cannot be read: {error}", from.0)),
         };
@@ -103,7 +103,7 @@ async fn read_on<W: World>(
     Ok(!found.is_empty())
 }
 
-/// Whether changes are the first of those that were written from a sequence on.
+/// Checks that `found` is a prefix of `written`.
 fn is_beginning(found: &[Change], written: &[Change], from: Sequence) -> Result<(), String> {
     match found.iter().enumerate().find(|(index, change)| written.get(*index) != Some(change)) {
         Some((index, change)) => {
@@ -114,7 +114,7 @@ fn is_beginning(found: &[Change], written: &[Change], from: Sequence) -> Result<
     }
 }
 
-/// What was acknowledged from a sequence on, as a stream gives it.
+/// The acknowledged changes from sequence `from` on, in change stream format.
 fn changes_from<W: World>(handles: &Handles<W>, log: &Log, from: Sequence) -> Vec<Change> {
     let mut changes = Vec::new();
     for write in (0..log.len()).map(|index| log.write(index)) {

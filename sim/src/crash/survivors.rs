@@ -1,21 +1,21 @@
-//! Which of the legal survivors of a crash are tried: all of them while they are few, a seeded sample beyond.
+//! Selects the post-crash disk states (survivors) to test: all of them if there are few, otherwise a seeded sample.
 //!
 //! ```text
-//!   2 fates of a name x 5 fates of a file = 10 <= bound       every combination
-//!   more                                                     all lost │ all kept │ one against the rest │ drawn
+//!   2 outcomes of a name x 5 outcomes of a file = 10 <= limit     every combination
+//!   more                                                          all lost │ all kept │ one differs from the rest │ random
 //! ```
 
 use engine::world::Rng;
 
 use crate::world::{DiskImage, Fate, Survivor};
 
-/// Fates of a file that are not drawn, halved: lost, kept, zeros, a few cuts.
+/// Half the number of fixed outcomes for a file: lost, kept, zeroed, and a few truncations.
 const FATES_FIXED: usize = 4;
 
-/// The survivors to try of an image, at most `most` (and never fewer than two: all lost and all kept).
+/// Up to `most` survivors of an image. Always includes the all-lost and all-kept states.
 pub(super) fn survivors(image: &DiskImage, most: usize, rng: &mut Rng) -> Vec<Survivor> {
     let names = image.unsynced_names();
-    // A single file is torn in as many ways as the bound allows, several in few each: they multiply.
+    // A single file gets as many torn variants as the limit allows. Several files get few each, because they multiply.
     let draws = match image.unsynced_files() {
         1 => (most >> names.min(16)) / 2,
         _ => 2,
@@ -38,7 +38,7 @@ pub(super) fn survivors(image: &DiskImage, most: usize, rng: &mut Rng) -> Vec<Su
     survivors
 }
 
-/// Combination number `number`, as digits of mixed bases.
+/// Decodes combination `number` as a mixed-radix integer.
 fn numbered(names: usize, fates: &[Vec<Fate>], mut number: usize) -> Survivor {
     let mut digit = |base: usize| {
         let digit = number % base;

@@ -1,12 +1,11 @@
-//! Faults of one seed, one trial after the other: calls that fail while the engine works or recovers, and damage to what it
-//! had synced.
+//! Runs a seed's fault trials in sequence: I/O errors during normal operation or recovery, and corruption of synced data.
 //!
 //! ```text
-//!   call n fails ─▶ the engine stops writing, reads on ─┬─▶ power lost: each survivor opens, nothing durable is missing
-//!                                                       ╰─▶ killed, recovered, written to ─▶ power lost: the same, or a
-//!                                                           refusal by file (a failed sync left the page cache lying)
+//!   call n fails ─▶ the engine becomes read-only ─┬─▶ power lost: each survivor opens with all durable writes
+//!                                                 ╰─▶ killed, recovered, written to ─▶ power lost: the same, or an error
+//!                                                     naming a file (a failed sync left unwritten pages marked clean)
 //!   call n of recovery fails ─▶ an error ─▶ recovered
-//!   damage ─▶ see `damage`
+//!   corruption ─▶ see `damage`
 //! ```
 
 use std::ops::ControlFlow;
@@ -24,20 +23,20 @@ use super::survivors::{survivors, uniform};
 use super::{Phase, Trial, Violation, caught};
 use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, Survival};
 
-/// Survivors that are tried after a failed call.
+/// Post-crash disk states tested after a failed call.
 const SURVIVORS_MOST: usize = 6;
 
-/// Damages of each kind that are tried at a boundary.
+/// Corruptions of each type tested per boundary.
 const DAMAGES: usize = 1;
 
-/// How a trial ended, if it ended well.
+/// The outcome of a trial that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Ending {
     /// Every answer was right, nothing durable was missing.
     Right,
-    /// The engine refused, and named the file.
+    /// The engine returned an error that named the file.
     Refused,
-    /// What nothing proved was missing, and recovery said from where on.
+    /// Writes not proven durable were missing, and recovery reported the first missing sequence.
     CutShort,
 }
 
@@ -46,10 +45,10 @@ pub enum Ending {
 enum Failing {
     Append(u64),
     Sync(u64),
-    /// One append finds no room, and the next one does.
+    /// One append runs out of space, and the next succeeds.
     RoomOnce(u64),
     Room(u64),
-    /// So many reads of a million.
+    /// Read error rate, in parts per million.
     Read(u32),
     ShortRead,
     MisdirectedRead,
@@ -83,7 +82,7 @@ impl Failing {
     }
 }
 
-/// Tries every fault of a seed. `watch` sees each trial that ended well, and may end it all.
+/// Runs every fault trial of a seed. `watch` receives each trial that passed, and can stop the run.
 pub fn try_faults(seed: u64, watch: &mut dyn FnMut(&Trial) -> ControlFlow<()>) -> Vec<Violation> {
     let mut trials = Trials { seed, number: 0, watch, violations: Vec::new() };
     if trials.failing_calls().is_continue() {
@@ -99,7 +98,7 @@ struct Trials<'a> {
     violations: Vec<Violation>,
 }
 
-/// A plan, lived in the solo world.
+/// A plan executed in `SoloWorld`.
 struct Run {
     machine: SoloMachine,
     log: Log,
@@ -132,7 +131,7 @@ fn run(plan: &Arc<Plan>, seed: u64, failing: Option<Failing>) -> Result<Run, Str
 impl Trials<'_> {
     fn ended(&mut self, phase: Phase, kind: &'static str, ended: Result<Option<Ending>, String>) -> ControlFlow<()> {
         match ended {
-            // The fault met nothing.
+            // The fault had no hits.
             Ok(None) => ControlFlow::Continue(()),
             Ok(Some(ending)) => {
                 self.number += 1;
@@ -147,7 +146,7 @@ impl Trials<'_> {
         }
     }
 
-    /// Every call of a life fails in turn, and some of a recovery.
+    /// Fails each append and sync of a lifetime in turn, and a sample of recovery calls.
     fn failing_calls(&mut self) -> ControlFlow<()> {
         let plan = Arc::new(Plan::one_by_one(self.seed));
         let seed = self.seed;
@@ -172,7 +171,7 @@ impl Trials<'_> {
                 Failing::Append(rng.below(3)),
                 Failing::Sync(rng.below(3)),
                 Failing::Room(rng.below(200)),
-                // Where few fail, the first to fail is not always one of the first.
+                // A low error rate lets the first failure occur later in the recovery.
                 Failing::Read(if rng.chance(1, 2) { 30_000 } else { 300_000 }),
             ] {
                 let ended = caught(|| fail_recovering(&plan, seed, &whole, boundary, failing, &mut rng));
@@ -186,7 +185,7 @@ impl Trials<'_> {
         ControlFlow::Continue(())
     }
 
-    /// Damage at every boundary of a workload.
+    /// Injects corruption at every boundary of a workload.
     fn damages(&mut self) -> ControlFlow<()> {
         let plan = Arc::new(Plan::of(self.seed));
         let seed = self.seed;
@@ -198,7 +197,7 @@ impl Trials<'_> {
             Err(message) => return self.ended(Phase::Normal, "no fault", Err(message)),
         };
         let (log, boundaries) = whole;
-        // The same lives with other values: its tables have the same numbers, and mostly the same lengths.
+        // The same plan with other values: its SSTables have the same numbers and mostly the same sizes.
         let twin = match caught(|| run(&Arc::new(plan.twin()), seed, None)).and_then(|run| run) {
             Ok(run) => run,
             Err(message) => return self.ended(Phase::Normal, "no fault", Err(message)),
@@ -224,12 +223,12 @@ fn all_kept(image: &DiskImage, seed: u64) -> SoloMachine {
     SoloMachine::found(image, &survivor, DiskSettings::default(), seed)
 }
 
-/// A call fails while the engine works.
+/// Injects an I/O error during normal operation.
 fn fail_living(plan: &Arc<Plan>, seed: u64, failing: Failing, rng: &mut Rng) -> Result<Option<Ending>, String> {
     let Run { machine, log, boundaries, stopped_by } = run(plan, seed, Some(failing))?;
     let error = match stopped_by {
         Some(error) => error.to_string(),
-        // A job may be tried again; what was promised holds all the same.
+        // A background job may retry, but the guarantees still apply.
         None if machine.faults_struck() > 0 => "a failure that stopped nobody".to_string(),
         None => return Ok(None),
     };
@@ -246,7 +245,7 @@ fn fail_living(plan: &Arc<Plan>, seed: u64, failing: Failing, rng: &mut Rng) -> 
         .map_err(|message| format!("after `{error}` {message}"))
 }
 
-/// The process is restarted when all has expired that was to, the engine recovered and written to; then power is lost.
+/// Restarts the process after all TTLs have expired, recovers and writes, then cuts power.
 fn killed_and_recovered(
     machine: &SoloMachine,
     plan: &Plan,
@@ -267,7 +266,7 @@ fn killed_and_recovered(
     }
 }
 
-/// A call fails while the engine recovers.
+/// Injects an I/O error during recovery.
 fn fail_recovering(
     plan: &Arc<Plan>,
     seed: u64,
@@ -286,7 +285,7 @@ fn fail_recovering(
     machine.set(DiskSettings::default());
     match opened {
         Ok(()) if machine.faults_struck() == 0 => return Ok(None),
-        // A full disk opens: what is there can be read, and deleted.
+        // The engine opens on a full disk, so that data can be read and deleted.
         Ok(()) if matches!(failing, Failing::Room(_) | Failing::RoomOnce(_)) => {}
         Ok(()) => return Err("a call failed while recovering, and nobody noticed".to_string()),
         Err(Error::Disk(_) | Error::OutOfSpace { .. }) => {}
@@ -296,8 +295,8 @@ fn fail_recovering(
     killed_and_recovered(&machine, plan, log, bounds, may_refuse, rng).map(Some)
 }
 
-/// Reads give other bytes than there are: everything read is right, or refused, or a cut end of the log is reported. When
-/// reads are right again, so is everything.
+/// Injects short or misdirected reads. Each result must be correct or an error, or recovery must report a truncated WAL. Once
+/// the fault ends, all reads must succeed.
 fn misread_everything(
     plan: &Arc<Plan>,
     seed: u64,

@@ -1,13 +1,13 @@
-//! Every crash state of one seed: the program is recorded, each state of the disk is expanded, each result judged.
+//! Explores a seed's crash states: traces the program, expands each disk state into post-crash states, and checks each one.
 //!
 //! ```text
-//!   life      script ─▶ recording ─▶ states of the disk x survivors ─▶ hash: seen? no ─▶ judge
-//!                                         │                ╰─ one of those with a torn tail, one with an unfinished renaming
-//!   recovery  script, on each ─▶ recording │ ─▶ the same
-//!   restart   script, on what a process leaves that is killed there: nothing is lost, and nothing is synced ─▶ the same
+//!   life      script ─▶ recording ─▶ disk states x survivors ─▶ hash: seen? no ─▶ check
+//!                                                    ╰─ keep one with a torn tail and one with an unfinished rename
+//!   recovery  script, on each of those two ─▶ recording ─▶ as above
+//!   restart   script, on the state left by a killed process, with nothing lost or synced ─▶ as above
 //! ```
 //!
-//! A crash state is counted once, by the hash of all names and bytes, however many crashes lead to it.
+//! Crash states are deduplicated by a hash of all file names and contents.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -22,39 +22,39 @@ use super::record::{Recording, Script, Studio};
 use super::story::{Bounds, Stamp, Story};
 use super::{Failure, Settings, Violation};
 
-/// The phase that begins with nothing.
+/// The phase that starts with an empty directory.
 const LIFE: &str = "life";
 
-/// The phases that begin with a torn log, with a file that was to be renamed, and where a process was killed.
+/// The phases that start from a torn WAL, an unfinished rename, and a killed process.
 const TORN: &str = "recovery";
 const UNFINISHED: &str = "recovery of an unfinished renaming";
 const KILLED: &str = "restart";
 
-/// Violations of one seed after which it is given up.
+/// Exploration of a seed stops after this many violations.
 const VIOLATIONS_MOST: usize = 3;
 
-/// What a seed's exploration came to.
+/// The result of exploring a seed.
 #[derive(Debug, Default)]
 pub struct Exploration {
     /// System calls that were recorded.
     pub calls: u64,
-    /// States in which the disk was, between two changes of what is on it or durable.
+    /// Disk states, each lasting until the next change in contents or durability.
     pub moments: u64,
-    /// Distinct crash states that were judged.
+    /// Distinct crash states checked.
     pub states: u64,
-    /// Those that the program itself opened as well.
+    /// States that were also opened by the `stormglass` binary.
     pub by_program: u64,
     /// Those whose log had a torn tail.
     pub torn: u64,
-    /// What went wrong, the first of it.
+    /// The first violations found.
     pub violations: Vec<Violation>,
 }
 
-/// Explores a seed. `watch` sees the hash of each distinct crash state once it was judged, and may end it all.
+/// Explores a seed. `watch` receives the hash of each distinct crash state after it is checked, and can stop the exploration.
 ///
 /// # Errors
 ///
-/// Strace or the program does not run, or a trace cannot be understood.
+/// Fails if strace or the program cannot run, or a trace cannot be interpreted.
 pub fn explore<W: World>(
     seed: u64,
     reality: &Reality<'_, W>,
@@ -88,14 +88,14 @@ struct Explorer<'a, W: World> {
     phase: &'static str,
     rng: Rng,
     watch: &'a mut dyn FnMut(u128) -> ControlFlow<()>,
-    /// The crash states of this phase that were judged.
+    /// The crash states checked in this phase.
     seen: BTreeMap<u128, Judged>,
-    /// What further lives begin with, by the name of their phase, and out of how many it was drawn.
+    /// For each later phase, the number of candidate starting states seen and the one selected.
     left: BTreeMap<&'static str, (u64, Left)>,
     found: Exploration,
 }
 
-/// What another life begins with: how many writes are found there, and when it was left.
+/// The starting state of a later phase, with its write count and crash time.
 struct Left {
     model: Model,
     count: usize,
@@ -143,7 +143,7 @@ impl<W: World> Explorer<'_, W> {
         played.map(|()| ended).map_err(Failure::Program)
     }
 
-    /// Everything that a power loss in one state of the disk can leave.
+    /// Checks the post-crash states of one disk state.
     fn moment(&mut self, story: &Story, model: &Model, made_by: &str, until: Stamp) -> ControlFlow<()> {
         let choices = Choices::of(model, &mut self.rng);
         for survivor in choices.survivors(self.settings.survivors_most, &mut self.rng) {
@@ -151,7 +151,7 @@ impl<W: World> Explorer<'_, W> {
             let crash = Crash { model, made_by, until, choices: &choices, survivor: &survivor };
             let hash_of_tree = hash(&tree);
             if let Some(judged) = self.seen.get(&hash_of_tree) {
-                // The same disk gives the same: only what must hold of it may differ.
+                // Identical disks recover identically; only the bounds can differ.
                 if let Err(message) = owed(story, until, judged) {
                     self.violated(&crash, story, &tree, message)?;
                 }
@@ -159,7 +159,7 @@ impl<W: World> Explorer<'_, W> {
             }
             self.judge(&crash, story, tree, hash_of_tree)?;
         }
-        // A process that is killed here leaves what every process sees; that was judged if it was right.
+        // A kill here leaves the currently visible state, which is in `seen` if it passed.
         if let Some(Judged { count, .. }) = self.seen.get(&hash(&model.tree())) {
             let left = Left { model: model.clone(), count: *count, until };
             self.leave(KILLED, left);
@@ -167,7 +167,7 @@ impl<W: World> Explorer<'_, W> {
         ControlFlow::Continue(())
     }
 
-    /// A further life may begin with this: each with the same chance, however many there will be.
+    /// Offers a starting state for a later phase. Reservoir sampling picks one uniformly.
     fn leave(&mut self, phase: &'static str, left: Left) {
         if self.phase != LIFE {
             return;
@@ -229,7 +229,7 @@ impl<W: World> Explorer<'_, W> {
     }
 }
 
-/// Whether what a state holds is what it owes at that time.
+/// Checks a state's contents against the guarantees at time `until`.
 fn owed(story: &Story, until: Stamp, judged: &Judged) -> Result<(), String> {
     within(judged.count, story.bounds(until), story)?;
     let is_whole = judged.copies.iter().copied().chain(std::iter::repeat(false));

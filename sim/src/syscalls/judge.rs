@@ -1,13 +1,13 @@
-//! One crash state, judged: written out as a directory, opened by the real engine on the real disk, and by the real program.
+//! Checks one crash state by writing it to a real directory and opening it with the engine and the `stormglass` binary.
 //!
 //! ```text
-//!   write out ─▶ open ─▶ sequence: a whole number of writes, within the bounds? ─▶ scan, gets = the writes up to there
-//!             ─▶ one more durable write ─▶ close, open again: it is there        one in so many: flush, compact, all again
-//!             ─▶ each copy: whole if it was made; missing, foreign or whole if not
-//!   one in so many, written out again:  stormglass verify: sound     stormglass scan: the same rows
+//!   write out ─▶ open ─▶ sequence: on a batch boundary, within the bounds? ─▶ scan, gets = the writes up to there
+//!             ─▶ one more durable write ─▶ close, reopen: it is present       a sample: flush, compact, check again
+//!             ─▶ each copy: complete if acknowledged; otherwise missing, not a database, or complete
+//!   a sample, written out again:  stormglass verify: passes     stormglass scan: the same rows
 //! ```
 //!
-//! Nothing was damaged, so there is nothing to refuse: any error is a violation.
+//! No corruption is injected, so any error is a violation.
 
 use std::fs;
 use std::io;
@@ -26,35 +26,35 @@ use super::model::Tree;
 use super::record::DATA;
 use super::story::{Bounds, Copy, Held, Stamp, Story};
 
-/// How the engine is reached: its world, and how to wait for it.
+/// Access to the real engine and binary.
 pub struct Reality<'a, W: World> {
-    /// The world that makes the engine's calls.
+    /// The I/O implementation for the engine.
     pub world: &'a W,
-    /// Waits for a call's end on this thread.
+    /// Blocks this thread until a call completes.
     pub wait: Wait,
-    /// The program that is recorded, and is to say the same.
+    /// The binary to trace. Its results must match the engine's.
     pub stormglass: &'a Path,
-    /// One for all jobs. A program that starts has, for a moment, a copy of every open file, and with it of every lock: it
-    /// starts while no job has a directory open.
+    /// Shared by all jobs. Between fork and exec, a child holds every open file and its lock, so processes are spawned only while
+    /// no job has a data directory open.
     pub starts: &'a RwLock<()>,
 }
 
-/// Runs a program to its end; it starts while nobody holds a lock of a directory.
+/// Runs a program to completion, spawning it while no directory lock is held.
 pub(super) fn run_program(command: &mut Command, starts: &RwLock<()>) -> io::Result<Output> {
     let program = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let child = {
-        // Spawning returns when the program has replaced the copy of this one.
+        // `spawn` returns after the child has called exec.
         let _nobody_is_open = starts.write().unwrap_or_else(PoisonError::into_inner);
         program.spawn()?
     };
     child.wait_with_output()
 }
 
-/// What a judge found right: how many writes are there, and how many in each copy, if it is one.
+/// The result of a passed check: the number of recovered writes and the status of each copy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Judged {
     pub(super) count: usize,
-    /// Copies that are whole, of those that were asked for.
+    /// Whether each requested copy is complete.
     pub(super) copies: Vec<bool>,
     /// Whether recovery found a torn tail.
     pub(super) is_torn: bool,
@@ -66,18 +66,18 @@ pub(super) struct Case<'a> {
     pub(super) tree: &'a Tree,
     pub(super) story: &'a Story,
     pub(super) until: Stamp,
-    /// Decides what is done beyond opening and reading.
+    /// Selects the optional checks.
     pub(super) number: u64,
 }
 
-/// One state in so many is flushed and compacted.
+/// One in this many states is flushed and compacted.
 const COMPACT_ONE_IN: u64 = 4;
 
-/// What makes a folder a data directory.
+/// The marker file of a data directory.
 const MARKER: &str = "data/STORMGLASS";
 
 impl<W: World> Reality<'_, W> {
-    /// Judges a state with the engine, in a folder of which nothing is left. `Err` says what is wrong.
+    /// Checks a state with the engine in `folder`, which is removed afterwards. `Err` describes the violation.
     pub(super) fn judge(&self, folder: &Path, case: Case<'_>) -> Result<Judged, String> {
         let judged = {
             let _nothing_starts = self.starts.read().unwrap_or_else(PoisonError::into_inner);
@@ -122,7 +122,7 @@ impl<W: World> Reality<'_, W> {
         BlockingDb::open(self.world.clone(), self.wait, directory, options)
     }
 
-    /// Every key, by a scan and by itself.
+    /// Checks every key by scan and by get.
     fn compare(&self, db: &BlockingDb<W>, story: &Story, held: &Held) -> Result<(), String> {
         let found = scan(db).map_err(|error| error.to_string())?;
         if let Some(key) = difference(&found, held) {
@@ -160,7 +160,7 @@ impl<W: World> Reality<'_, W> {
         db.close().map_err(words)
     }
 
-    /// Whether the copy is one; `Err` if it is neither whole nor missing.
+    /// Whether the copy is complete; `Err` if it is neither complete nor missing.
     fn judge_copy(&self, directory: &Path, story: &Story, copy: &Copy) -> Result<bool, String> {
         let (db, recovery) = match self.open(directory, false) {
             Ok(opened) => opened,
@@ -175,7 +175,7 @@ impl<W: World> Reality<'_, W> {
         Ok(true)
     }
 
-    /// Judges a state with the program, which must find so many writes.
+    /// Checks a state with the binary, which must find `held`.
     pub(super) fn judge_by_program(&self, folder: &Path, tree: &Tree, held: &Held) -> Result<(), String> {
         if !tree.contains_key(MARKER) {
             // Not yet a data directory: there is nothing for the program to find.
@@ -204,7 +204,7 @@ impl<W: World> Reality<'_, W> {
         self.program(Command::new(self.stormglass).arg("verify").arg(directory)).map(drop)
     }
 
-    /// What the program prints; when it fails, what it says.
+    /// Returns the program's stdout, or all its output as the error if it fails.
     fn program(&self, command: &mut Command) -> Result<Vec<u8>, String> {
         let output = run_program(command, self.starts);
         let output = output.map_err(|error| format!("{}: {error}", self.stormglass.display()))?;
@@ -216,7 +216,7 @@ impl<W: World> Reality<'_, W> {
     }
 }
 
-/// Whether so many writes are what must and may be there.
+/// Checks the number of recovered writes against `bounds`.
 pub(super) fn within(count: usize, bounds: Bounds, story: &Story) -> Result<(), String> {
     let Bounds { at_least, at_most } = bounds;
     if count < at_least {
@@ -232,7 +232,7 @@ pub(super) fn within(count: usize, bounds: Bounds, story: &Story) -> Result<(), 
     Ok(())
 }
 
-/// A copy that was said to be made is there.
+/// Checks that an acknowledged copy is complete.
 pub(super) fn made(copy: &Copy, is_made: bool, is_whole: bool) -> Result<(), String> {
     match is_made && !is_whole {
         true => Err(format!("{}: the copy was said to be made, and is no data directory", copy.path)),
@@ -240,7 +240,7 @@ pub(super) fn made(copy: &Copy, is_made: bool, is_whole: bool) -> Result<(), Str
     }
 }
 
-/// Every key of the user's.
+/// Scans all user keys.
 fn scan<W: World>(db: &BlockingDb<W>) -> Result<Held, Error> {
     let mut held = Held::new();
     let (snapshot, mut from) = (db.snapshot(), Bound::Included(key_in_partition(0, b"")));
@@ -276,7 +276,7 @@ pub(super) fn write_out(folder: &Path, tree: &Tree) -> io::Result<()> {
     Ok(())
 }
 
-/// Removes a folder that nobody needs any more. One that stays is in nobody's way but for its room.
+/// Removes a scratch directory. Errors are ignored, because a leftover only wastes space.
 fn remove(folder: &Path) {
     let _ = fs::remove_dir_all(folder);
 }

@@ -1,14 +1,14 @@
-//! What a power loss can leave: every legal combination of kept and lost changes while they are few, a sample beyond.
+//! Enumerates post-crash states: all legal combinations of kept and lost changes if there are few, otherwise a sample.
 //!
 //! ```text
-//!   names, not synced     each kept or lost              also in order: the first k of them, as a journal has them
-//!   bytes, not synced     each file for itself:
+//!   unsynced names        each kept or lost              also the first k in order, as with a file system journal
+//!   unsynced bytes        independently per file:
 //!     lost │ kept │ the first k writes │ all but one write │ the length without the bytes │
-//!     cut in the middle │ all but one sector │ each sector kept, lost or torn
+//!     truncated │ all but one sector │ each sector kept, lost or torn
 //! ```
 //!
-//! A rename is one change: the old name or the new one, never neither. Nothing else is promised: a renamed file may be
-//! empty, a file may be long and hold zeros, the second of two files may be there and the first not.
+//! A rename is atomic: either the old or the new name exists. Nothing else is guaranteed. A renamed file may be empty, a file may
+//! be extended with zeros, and a later file may survive without an earlier one.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,53 +19,53 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::model::{ByteChange, Content, Model, Node, Tree, tree};
 
-/// What a disk writes in one piece, if at all.
+/// The disk's sector size.
 const SECTOR_BYTES: usize = 512;
 
-/// Prefixes and holes of one file that are tried, at most, of each kind: the last writes, which are the newest.
+/// Only this many of a file's latest writes get prefix and missing-write outcomes.
 const WRITES_MOST: usize = 6;
 
-/// Places at which one file is cut, and tears of it, that are drawn.
+/// Number of random truncation points and torn variants per file.
 const DRAWN: usize = 3;
 
-/// What becomes of one file's unsynced bytes.
+/// The outcome for one file's unsynced bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
     /// None reached the medium.
     Lost,
-    /// All did.
+    /// All reached the medium.
     Kept,
-    /// The length did, the bytes did not.
+    /// Only the length was persisted.
     Zeros,
-    /// The first so many changes did.
+    /// The first n changes were persisted.
     First(usize),
-    /// All did but this one.
+    /// All changes but this one were persisted.
     Without(usize),
-    /// Those before this offset did, and the file ends there.
+    /// The file is truncated at this offset.
     Cut(usize),
-    /// All did but for one sector.
+    /// All but this sector were persisted.
     Hole(usize),
-    /// Each sector for itself: kept, lost or torn, drawn from this seed.
+    /// Each sector is independently kept, lost or torn, based on this seed.
     Torn(u64),
 }
 
 /// One way in which a power loss can end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Survivor {
-    /// Whether each change of names was kept.
+    /// Whether each directory entry change was kept.
     pub(super) names: Vec<bool>,
-    /// What became of each file with unsynced bytes.
+    /// The outcome for each file with unsynced bytes.
     pub(super) files: Vec<Fate>,
 }
 
-/// Everything that may survive of a moment.
+/// The possible outcomes of a crash at one point.
 pub(super) struct Choices {
     names: usize,
     files: Vec<(u64, Vec<Fate>)>,
 }
 
 impl Choices {
-    /// What may become of each change of names, and of each file that can be reached.
+    /// Lists the outcomes for each directory entry change and each reachable file.
     pub(super) fn of(model: &Model, rng: &mut Rng) -> Self {
         let reachable = model.reachable();
         let unsynced =
@@ -74,8 +74,8 @@ impl Choices {
         Self { names: model.changes.len(), files }
     }
 
-    /// Up to `most` ways in which a power loss can end. All of them if there are no more; else the simple ones first:
-    /// nothing kept, everything kept, the first names of a journal, one against the rest; then what the stream draws.
+    /// Up to `most` crash outcomes. If there are more, the structured ones come first (all lost, all kept, journal prefixes, one
+    /// differing from the rest), followed by random ones.
     pub(super) fn survivors(&self, most: usize, rng: &mut Rng) -> Vec<Survivor> {
         let of_names = 1_usize.checked_shl(u32::try_from(self.names).unwrap_or(u32::MAX)).unwrap_or(usize::MAX);
         let all = self.files.iter().fold(of_names, |product, (_, fates)| product.saturating_mul(fates.len()));
@@ -85,7 +85,7 @@ impl Choices {
         let mut survivors = vec![self.uniform(false), self.uniform(true)];
         self.journals(&mut survivors);
         self.one_against_the_rest(&mut survivors);
-        // Of many simple ones, those at the end are as good as those at the beginning.
+        // Drop structured outcomes at random, so that the early ones are not favored.
         while survivors.len() > most.div_ceil(2).max(2) {
             survivors.remove(2 + rng.below(survivors.len() as u64 - 2) as usize);
         }
@@ -97,7 +97,7 @@ impl Choices {
         survivors
     }
 
-    /// Combination number `number`, as digits of mixed bases.
+    /// Decodes combination `number` as a mixed-radix integer.
     fn numbered(&self, mut number: usize) -> Survivor {
         let mut digit = |base: usize| {
             let digit = number % base;
@@ -114,7 +114,7 @@ impl Choices {
         Survivor { names: vec![kept; self.names], files: vec![fate; self.files.len()] }
     }
 
-    /// Names in their order, as a journal keeps them, whatever became of the bytes.
+    /// Adds each prefix of the directory entry changes, as a journal would persist them, with each uniform data outcome.
     fn journals(&self, survivors: &mut Vec<Survivor>) {
         for kept in 0..=self.names {
             for fate in [Fate::Lost, Fate::Kept, Fate::Zeros] {
@@ -141,7 +141,7 @@ impl Choices {
         }
     }
 
-    /// The files and folders that are found after a power loss which ended like this.
+    /// The directory tree after a crash with this outcome.
     pub(super) fn found(&self, model: &Model, survivor: &Survivor) -> Tree {
         let mut names: BTreeMap<String, Node> = model.durable.clone();
         for ((_, change), _) in model.changes.iter().zip(&survivor.names).filter(|(_, kept)| **kept) {
@@ -154,7 +154,7 @@ impl Choices {
         })
     }
 
-    /// A way in which a power loss can end, in words.
+    /// Describes a crash outcome.
     pub(super) fn words(&self, model: &Model, survivor: &Survivor) -> String {
         let names = model.changes.iter().zip(&survivor.names);
         let names = names.map(|((_, change), kept)| format!("{change} {}", if *kept { "kept" } else { "lost" }));
@@ -197,8 +197,8 @@ fn fates(content: &Content, rng: &mut Rng) -> Vec<Fate> {
     fates
 }
 
-/// Where the file may end if all of its changes reached the medium but for the last of its length: never before what was
-/// durable, unless that was cut off since.
+/// The possible file lengths if all data was persisted but the final length was not. The minimum is the durable length, unless
+/// the file has since been truncated.
 fn loose(content: &Content) -> Range<usize> {
     let cuts = content.changes.iter().filter_map(|(_, change)| match change {
         ByteChange::Length(length) => Some(*length),
@@ -267,7 +267,7 @@ fn meet(content: &Content, fate: Fate) -> Vec<u8> {
     }
 }
 
-/// Each changed sector is kept, lost, or written up to any byte, with garbage or what was there behind.
+/// Each changed sector is kept, lost, or written up to a random byte and followed by garbage or the old contents.
 fn torn(new: &[u8], old: &[u8], changed: Range<usize>, rng: &mut Rng) -> Vec<u8> {
     let mut bytes = new.to_vec();
     let changed = changed.start.min(new.len())..changed.end.min(new.len());
@@ -290,7 +290,7 @@ fn torn(new: &[u8], old: &[u8], changed: Range<usize>, rng: &mut Rng) -> Vec<u8>
     bytes
 }
 
-/// The hash of every name and every byte.
+/// A hash of all file names and contents.
 pub(super) fn hash(tree: &Tree) -> u128 {
     let mut hasher = Xxh3::new();
     for (path, bytes) in tree {

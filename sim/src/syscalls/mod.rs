@@ -1,18 +1,17 @@
-//! The crash states of real system calls: what the real program asked of the kernel, expanded into everything that a power
-//! loss may leave of it, each opened by the real engine on a real disk (ALICE: Pillai et al., OSDI 2014).
+//! Crash testing from real system calls: traces the production binary, derives the states that a power loss could leave, and opens
+//! each with the real engine on a real disk (ALICE: Pillai et al., OSDI 2014).
 //!
 //! ```text
-//!   record    scripts for `stormglass`, under strace      strace   its text, as calls
-//!   replay    calls, on the model                         model    names and bytes, durable or not yet
-//!   legal     what may survive of a moment                story    what was asked and acknowledged by then
-//!   judge     one state, opened and read                  explore  all states of a seed
+//!   record    runs `stormglass` scripts under strace      strace   parses the trace
+//!   replay    applies the calls to the model              model    durable and unsynced names and bytes
+//!   legal     possible post-crash states                  story    writes issued and acknowledged by then
+//!   judge     opens and checks one state                  explore  all states of a seed
 //! ```
 //!
-//! The crash explorer (`crash`) takes the simulated disk's word for what the engine asks of a disk. Here nothing of the
-//! simulated world takes part: the calls are those of the production program, and a name or a sync that the real world
-//! forgets shows. What the kernel makes of the calls is the model's word still.
+//! The crash explorer (`crash`) sees only the engine's calls to the simulated disk. This module does not use the simulator, so it
+//! also catches a missing file or directory sync in the production I/O layer. The kernel's behavior is still a model.
 //!
-//! Only where a program is wired is the real world named, so the engine's world comes from outside ([`Reality`]).
+//! Only binaries refer to the production `World`, so the caller supplies it through [`Reality`].
 
 mod explore;
 mod judge;
@@ -31,16 +30,16 @@ use std::path::PathBuf;
 pub use self::explore::{Exploration, explore};
 pub use self::judge::Reality;
 
-/// How far the explorer goes, and where it works.
+/// Exploration limits and working directories.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Settings {
-    /// Survivors that are tried of each state of the disk, at most.
+    /// Maximum number of post-crash states per disk state.
     pub survivors_most: usize,
-    /// One crash state in so many is opened by the program as well.
+    /// One in this many crash states is also opened by the binary.
     pub program_one_in: u64,
-    /// A folder for recordings and states; in memory is fastest. Everything in it is removed again.
+    /// A directory for traces and states, fastest on a RAM disk. Its contents are removed afterwards.
     pub scratch: PathBuf,
-    /// A folder for the states that were wrong.
+    /// A directory in which failing states are saved.
     pub kept: PathBuf,
 }
 
@@ -54,31 +53,31 @@ impl Default for Settings {
 /// Why a seed could not be explored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// Strace, or a folder to work in.
+    /// strace or the scratch directory is unusable.
     #[error("{0}")]
     Environment(String),
-    /// The program did not do what the script asked, or in a way that is not understood.
+    /// The program failed the script, or made calls that the model does not support.
     #[error("{0}")]
     Program(String),
 }
 
-/// A crash state that holds less, more or other than it must.
+/// A crash state with missing, extra or incorrect data.
 #[derive(Debug, Clone)]
 pub struct Violation {
     /// The seed.
     pub seed: u64,
     /// The number of the crash state within its seed.
     pub state: u64,
-    /// How the life began in which power was lost: with nothing, with a recovery, or where another process was killed.
+    /// How the crashed process started: with an empty directory, after a power loss, or after a kill.
     pub phase: &'static str,
     /// When power was lost.
     pub moment: String,
-    /// What became of everything unsynced.
+    /// Which unsynced data survived.
     pub survivor: String,
-    /// Writes that must be there, and that may.
+    /// The minimum and maximum number of writes expected.
     pub expected: (usize, usize),
     /// What was found instead.
     pub message: String,
-    /// Where the state is kept: what `data` below it holds is as the power loss left it.
+    /// Where the state was saved. Its `data` subdirectory is exactly as the power loss left it.
     pub kept: Option<PathBuf>,
 }

@@ -1,16 +1,16 @@
-//! A file system as its promises describe it: what is on the medium for certain, and what a power loss may take.
+//! A file system model that separates durable state from changes that a power loss may discard.
 //!
 //! ```text
-//!   names    now      path ─▶ file or folder         what every process sees
-//!            durable  path ─▶ file or folder         what the medium certainly holds
-//!            changes  [ make x ] [ rename x ▶ y ] [ remove z ]      in call order, until their folder is synced
-//!   bytes    durable  ████████                       what the medium certainly holds
+//!   names    now      path ─▶ file or directory      visible to processes
+//!            durable  path ─▶ file or directory      guaranteed to be on the medium
+//!            changes  [ make x ] [ rename x ▶ y ] [ remove z ]      in call order, until their directory is synced
+//!   bytes    durable  ████████                       guaranteed to be on the medium
 //!            changes  [ write 8..20 ] [ cut 12 ] [ write 12..40 ]   in call order, until the file is synced
 //! ```
 //!
-//! A sync covers the changes that had ended when it began, of its file or folder and of nothing else (POSIX promises no more:
-//! Pillai et al., OSDI 2014, list what file systems do beyond it, and who relied on that). Folders keep their names, and
-//! files their folder.
+//! A sync covers only the changes to its own file or directory that completed before it started. POSIX guarantees no more; Pillai
+//! et al., OSDI 2014, list what file systems add and which applications relied on it. Directories are never renamed, and files
+//! never move between directories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -26,7 +26,7 @@ pub(super) enum Node {
     File(u64),
 }
 
-/// A change of names.
+/// A directory entry change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum NameChange {
     Make { path: String, node: Node },
@@ -55,7 +55,7 @@ impl NameChange {
         *node
     }
 
-    /// Makes the change, where what it takes away is still there.
+    /// Applies the change. The old name is removed only if it still refers to the same node.
     pub(super) fn apply(&self, names: &mut BTreeMap<String, Node>) {
         let (gone, made) = match self {
             Self::Make { path, .. } => (None, Some(path)),
@@ -80,12 +80,12 @@ pub(super) enum ByteChange {
         offset: usize,
         bytes: Arc<Vec<u8>>,
     },
-    /// Cuts the file to a length, or makes it longer with zeros.
+    /// Truncates the file or extends it with zeros.
     Length(usize),
 }
 
 impl ByteChange {
-    /// Makes the change, with its bytes or only with its effect on the length.
+    /// Applies the change, or only its effect on the length if `with_bytes` is false.
     pub(super) fn apply(&self, content: &mut Vec<u8>, with_bytes: bool) {
         match self {
             Self::Length(length) => content.resize(*length, 0),
@@ -108,7 +108,7 @@ pub(super) struct Content {
 }
 
 impl Content {
-    /// What every process sees.
+    /// The contents visible to processes.
     fn now(&self) -> Vec<u8> {
         let mut bytes = self.durable.to_vec();
         self.changes.iter().for_each(|(_, change)| change.apply(&mut bytes, true));
@@ -116,14 +116,14 @@ impl Content {
     }
 }
 
-/// What is synced.
+/// The target of a sync.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Synced {
     File(u64),
     Folder(String),
 }
 
-/// See the module.
+/// The file system state.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Model {
     pub(super) now: BTreeMap<String, Node>,
@@ -194,19 +194,19 @@ impl Model {
         self.change(NameChange::Make { path: path.to_string(), node: Node::Folder })
     }
 
-    /// Gives a file another name; `None` when there is no such file.
+    /// Renames a file; `None` if it does not exist.
     pub(super) fn rename(&mut self, from: &str, to: &str) -> Option<u64> {
         let node = Node::File(self.file(from)?);
         Some(self.change(NameChange::Rename { from: from.to_string(), to: to.to_string(), node }))
     }
 
-    /// Gives a file a second name.
+    /// Creates a hard link.
     pub(super) fn link(&mut self, existing: &str, link: &str) -> Option<u64> {
         let node = Node::File(self.file(existing)?);
         Some(self.change(NameChange::Make { path: link.to_string(), node }))
     }
 
-    /// Takes a name.
+    /// Unlinks a path.
     pub(super) fn remove(&mut self, path: &str) -> Option<u64> {
         let node = *self.now.get(path)?;
         Some(self.change(NameChange::Remove { path: path.to_string(), node }))
@@ -219,7 +219,7 @@ impl Model {
         Some(number)
     }
 
-    /// Bytes in a file, as every process sees it.
+    /// The file length visible to processes.
     pub(super) fn length(&self, file: u64) -> usize {
         self.files.get(&file).map_or(0, |content| content.now().len())
     }
@@ -241,7 +241,7 @@ impl Model {
         }
     }
 
-    /// A sync has ended well: what it covered is durable.
+    /// Makes the changes covered by a successful sync durable.
     pub(super) fn make_durable(&mut self, of: &Synced, covered: &BTreeSet<u64>) {
         match of {
             Synced::File(file) => {
@@ -267,7 +267,7 @@ impl Model {
         nodes.filter_map(|node| if let Node::File(file) = node { Some(file) } else { None }).collect()
     }
 
-    /// What every process sees.
+    /// The tree visible to processes.
     pub(super) fn tree(&self) -> Tree {
         tree(&self.now, |file| Arc::new(self.files[&file].now()))
     }
@@ -276,7 +276,7 @@ impl Model {
 /// Names that can be reached from the root, with the bytes of their files.
 pub(super) fn tree(names: &BTreeMap<String, Node>, bytes: impl Fn(u64) -> Arc<Vec<u8>>) -> Tree {
     let mut tree = Tree::new();
-    // A folder stands before what is in it.
+    // A directory sorts before its contents.
     for (path, node) in names {
         let folder = folder_of(path);
         if folder.is_empty() || tree.get(folder).is_some_and(Option::is_none) {

@@ -1,13 +1,13 @@
-//! Lets the real program work under strace, and takes down what it did, said and was asked.
+//! Runs the real program under strace and records its system calls, requests and acknowledgements.
 //!
 //! ```text
-//!   script, drawn from a seed     bench ─▶ put ─▶ compact ─▶ checkpoint ─▶ bench ...      one run of the program each
-//!   scratch/root/data             where it works          scratch/ledger.tsv     what the load notes
-//!   scratch/trace-N               strace's               ─▶ calls ─▶ replayed: the model ends as the directory did
+//!   script, from a seed           bench ─▶ put ─▶ compact ─▶ checkpoint ─▶ bench ...      one invocation each
+//!   scratch/root/data             the data directory      scratch/ledger.tsv     writes logged by `bench`
+//!   scratch/trace-N               strace output          ─▶ calls ─▶ replay: the final model must match the directory
 //! ```
 //!
-//! Memtables, segments, blocks and levels are so small that a few writes flush, compact and rotate. Threads and clocks are
-//! real, so a seed repeats what is asked, not the order of the calls.
+//! Memtables, segments, blocks and levels are small enough that a few writes cause flushes, compactions and WAL rotations. Threads
+//! and clocks are real, so a seed reproduces the requests but not the order of the system calls.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -49,12 +49,12 @@ enum Run {
 /// What the program is to do.
 #[derive(Debug, Clone)]
 pub(super) struct Script {
-    /// How the engine is opened.
+    /// Command-line options for the engine.
     engine: Vec<String>,
     runs: Vec<Run>,
 }
 
-/// Draws a script.
+/// Generates a script.
 struct Author {
     rng: Rng,
     keys: u64,
@@ -62,7 +62,7 @@ struct Author {
 }
 
 impl Script {
-    /// A new directory is filled and worked on, by several runs.
+    /// A script that fills and modifies a new directory over several invocations.
     pub(super) fn of_a_life(rng: Rng) -> Self {
         let mut author = Author::new(rng);
         let mut runs = vec![author.load("fill-random", author.keys)];
@@ -83,7 +83,7 @@ impl Script {
         Self { engine: author.engine(), runs }
     }
 
-    /// What a crash left is opened, and worked on.
+    /// A script that opens and modifies a post-crash directory.
     pub(super) fn of_a_recovery(rng: Rng) -> Self {
         let mut author = Author::new(rng);
         let runs = match author.rng.below(3) {
@@ -153,7 +153,7 @@ impl Author {
     }
 }
 
-/// Everything that is known of a script that was performed.
+/// The recording of an executed script.
 pub(super) struct Recording {
     base: Model,
     runs: Vec<Vec<Call>>,
@@ -162,7 +162,7 @@ pub(super) struct Recording {
     pub(super) story: Story,
 }
 
-/// The programs, and where they may work.
+/// The binary to trace and its scratch directory.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Studio<'a> {
     pub(super) stormglass: &'a Path,
@@ -172,13 +172,13 @@ pub(super) struct Studio<'a> {
 }
 
 impl Studio<'_> {
-    /// Performs a script on what every process sees of `base`, which holds the writes of `story`, and looks at every call.
+    /// Runs and traces a script on the visible state of `base`, which holds the writes of `story`.
     pub(super) fn record(&self, script: &Script, base: Model, mut story: Story) -> Result<Recording, Failure> {
         let _ = fs::remove_dir_all(self.scratch);
         let root = self.scratch.join("root");
         let io = |error: io::Error| Failure::Environment(format!("{}: {error}", root.display()));
         judge::write_out(&root, &base.tree()).map_err(io)?;
-        // strace shows what the program says, and that is what it was told.
+        // strace shows paths as the program passes them, so give it the canonical path.
         let root = root.canonicalize().map_err(io)?;
         let ledger = self.scratch.join("ledger.tsv");
         let (mut model, mut runs) = (base.clone(), Vec::new());
@@ -193,7 +193,7 @@ impl Studio<'_> {
             let place = Place { root: &root_text, ledger: &ledger_text };
             let notes =
                 replay(&mut model, &calls, place, &mut |_| ControlFlow::Continue(())).map_err(Failure::Program)?;
-            // The run numbers of a story begin at 1: 0 is long ago.
+            // Run numbers start at 1; 0 means before this recording.
             tell(&mut story, run, number + 1, &notes, &said).map_err(Failure::Program)?;
             runs.push(calls);
         }
@@ -238,7 +238,7 @@ impl Studio<'_> {
     }
 }
 
-/// Adds what a run was asked and said.
+/// Adds an invocation's requests and acknowledgements to the story.
 fn tell(story: &mut Story, run: &Run, number: usize, notes: &[Note], said: &str) -> Result<(), String> {
     let key_of = |key: &[u8]| key_in_partition(0, key).to_vec();
     story.opens((number, 0));
@@ -258,7 +258,7 @@ fn tell(story: &mut Story, run: &Run, number: usize, notes: &[Note], said: &str)
 }
 
 impl Recording {
-    /// Shows every state of the disk, with the time at which it ended.
+    /// Calls `see` with every disk state and the time at which it ended.
     pub(super) fn play(&self, see: &mut dyn FnMut(Lasted<'_>, Stamp) -> ControlFlow<()>) -> Result<(), String> {
         let (mut model, mut is_over) = (self.base.clone(), false);
         let place = Place { root: &self.root, ledger: &self.ledger };

@@ -1,14 +1,14 @@
-//! A trace, performed again on the model: which descriptor is which file, what each call changed, what each sync covered.
+//! Replays a trace on the model, tracking file descriptors, the effect of each call, and the changes covered by each sync.
 //!
 //! ```text
-//!   begin of a write, a rename, ...   may be on the medium from here on
-//!   begin of a sync                   covers what had ended by now
-//!   end of a sync                     is durable from here on
-//!   write to the ledger               what the program says to whoever asked it for writes: a note
+//!   start of a write, rename, ...     may be on the medium from here on
+//!   start of a sync                   covers the changes completed so far
+//!   end of a sync                     those changes are durable
+//!   write to the ledger               a note: the program logs a request or an acknowledgement
 //! ```
 //!
-//! Before the state of the disk changes it is shown: it has lasted from the change before to this one. Calls that would
-//! change files in a way that the model does not know are refused with their line, so that nothing is overlooked.
+//! Each disk state is reported just before the next change. A call that modifies files in a way that the model does not support is
+//! an error with its line number, so no change is silently ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 use super::model::{ByteChange, Model, Synced};
 use super::strace::Call;
 
-/// Every call that strace is to show: those that change files, and those that tell which descriptor is which file.
+/// The calls to trace: those that modify files or manage file descriptors.
 pub(super) const TRACED: &str = "trace=?open,openat,?creat,close,?dup,?dup2,dup3,fcntl,write,writev,pwrite64,pwritev,pwritev2,\
                                  ?truncate,ftruncate,fallocate,fsync,fdatasync,sync_file_range,?rename,?renameat,renameat2,\
                                  ?link,linkat,?symlink,symlinkat,?unlink,unlinkat,?rmdir,?mkdir,mkdirat,copy_file_range,\
@@ -26,23 +26,23 @@ pub(super) const TRACED: &str = "trace=?open,openat,?creat,close,?dup,?dup2,dup3
 /// Where the program worked.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Place<'a> {
-    /// The folder that is looked at: absolute, without a slash at its end.
+    /// The modeled directory, as an absolute path without a trailing slash.
     pub(super) root: &'a str,
-    /// The file to which the program writes what was asked and acknowledged; not below the root.
+    /// The file in which the program logs requests and acknowledgements. It is outside the root.
     pub(super) ledger: &'a str,
 }
 
-/// A state of the disk that has come to its end.
+/// A disk state that is about to change.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Lasted<'a> {
     pub(super) model: &'a Model,
     /// The line of the trace at which it ends.
     pub(super) until: u32,
-    /// The call that had made it.
+    /// The call that produced it.
     pub(super) made_by: &'a str,
 }
 
-/// What the program wrote to the ledger, and on which line it began to.
+/// A write to the ledger: the trace line on which it started, and its bytes.
 pub(super) type Note = (u32, Vec<u8>);
 
 /// What an open descriptor is.
@@ -53,14 +53,14 @@ enum Target {
     Ledger,
 }
 
-/// A call of which something is known that matters at its end.
+/// State kept from the start of a call until it completes.
 enum Pending {
     Opened(Target),
     Change(u64),
     Sync { of: Synced, covers: BTreeSet<u64> },
 }
 
-/// Performs the calls on `model`; `see` is shown every state of the disk, and may end it.
+/// Applies the calls to `model`. `see` receives every disk state and can stop the replay.
 pub(super) fn replay(
     model: &mut Model,
     calls: &[Call],
@@ -69,7 +69,7 @@ pub(super) fn replay(
 ) -> Result<Vec<Note>, String> {
     let mut moments = Vec::new();
     for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.returned.is_some_and(|value| value >= 0)) {
-        // Of a call on one line, the beginning first.
+        // For a call on a single line, the start sorts before the end.
         moments.push((call.begun, false, index));
         moments.extend(call.ended.map(|line| (line, true, index)));
     }
@@ -133,7 +133,7 @@ impl Player<'_> {
         Ok(inside.into_iter().flatten().collect())
     }
 
-    /// What the call's first argument is, if it is a file or folder that matters.
+    /// The target of the descriptor in the first argument, if it is tracked.
     fn target(&self, call: &Call) -> Result<Option<&Target>, String> {
         Ok(self.descriptors.get(&call.number(0)?))
     }
@@ -174,7 +174,7 @@ impl Player<'_> {
     fn begins(&mut self, index: usize, call: &Call) -> Result<(), String> {
         match call.name.as_str() {
             "open" | "openat" | "creat" => self.begin_open(index, call),
-            // Whoever gets the number again gets it later.
+            // Release the descriptor at the start of the call, since any reuse comes later.
             "close" => {
                 self.descriptors.remove(&call.number(0)?);
                 Ok(())
@@ -189,9 +189,9 @@ impl Player<'_> {
         }
     }
 
-    /// A call that the model does not know may only concern what lies elsewhere.
+    /// Rejects an unsupported call unless it affects only files outside the root.
     fn refuse_what_matters(&self, call: &Call) -> Result<(), String> {
-        // Whatever is asked of a descriptor but to copy it changes nothing.
+        // `fcntl` is harmless unless it duplicates the descriptor.
         let is_harmless = call.name == "fcntl" && !call.argument(1).unwrap_or_default().starts_with("F_DUPFD");
         let by_descriptor = match call.name.as_str() {
             "fcntl" | "dup" | "dup2" | "dup3" | "sync_file_range" | "copy_file_range" | "sendfile" => {
@@ -262,7 +262,7 @@ impl Player<'_> {
         let (number, length) = (*number, self.model.length(*number));
         let length = match call.name.as_str() {
             "ftruncate" => call.number(1)?,
-            // Room that is set aside shows only in the length, if that is to grow.
+            // Preallocation is visible only if it extends the file.
             _ if call.argument(1) == Some("0") => (call.number(2)? + call.number(3)?).max(length as i64),
             _ if call.argument(1) == Some("FALLOC_FL_KEEP_SIZE") => length as i64,
             _ => return Err(call.refused("changes files in a way that is not modelled")),
@@ -285,7 +285,7 @@ impl Player<'_> {
         };
         let mut covers = self.model.unsynced(&of);
         for pending in self.pending.values() {
-            // In the kernel's hands still: this sync need not cover it.
+            // Still in flight, so this sync is not guaranteed to cover it.
             if let Pending::Change(number) = pending {
                 covers.remove(number);
             }

@@ -1,13 +1,13 @@
-//! What was asked of the program and what it said, and what must therefore be found after a power loss.
+//! Records the program's requests and acknowledgements, and derives what must survive a power loss.
 //!
 //! ```text
-//!   sent<TAB>7<TAB>key<TAB>value       `stormglass bench --acked`: asked for; several keys are one batch
+//!   sent<TAB>7<TAB>key<TAB>value       `stormglass bench --acked`: issued; several keys form one batch
 //!   acked<TAB>7<TAB>42                 durable, with the sequence of its last key
-//!   put, delete                        asked for when the program begins, durable when it has ended
+//!   put, delete                        issued when the program starts, durable when it exits
 //! ```
 //!
-//! What was sent when a state of the disk came to its end may be in it; what was acknowledged by then must. Sequences say
-//! the order: what is found is a prefix of it.
+//! A disk state may contain the writes sent before it ended, and must contain those acknowledged by then. The recovered writes must
+//! be a prefix in sequence order.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub(super) type Stamp = (usize, u32);
 /// Before the first run of the program.
 const LONG_AGO: Stamp = (0, 0);
 
-/// When a run of the program has ended, and before the state of the disk that it left.
+/// The time at which a run exits: just before the end of its final disk state.
 fn end_of(run: usize) -> Stamp {
     (run, u32::MAX - 1)
 }
@@ -52,12 +52,12 @@ pub(super) struct Copy {
     pub(super) sequence: u64,
 }
 
-/// What must hold of one state of the disk, in writes.
+/// Bounds on the number of writes in one disk state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Bounds {
-    /// All of these were acknowledged.
+    /// Number of acknowledged writes.
     pub(super) at_least: usize,
-    /// More were not asked for.
+    /// Number of issued writes.
     pub(super) at_most: usize,
 }
 
@@ -65,14 +65,14 @@ pub(super) struct Bounds {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Story {
     writes: Vec<Write>,
-    /// What is held after each write.
+    /// The expected contents after each write.
     held: Vec<Arc<Held>>,
     copies: Vec<Copy>,
 }
 
 impl Story {
-    /// The first `count` writes, as a recovery found them. All were asked for long ago; what had been acknowledged by then
-    /// is owed from the beginning, the others when a run has shown them and ended.
+    /// The story after a recovery found the first `count` writes. Those acknowledged by `until` must be present from the start;
+    /// the others must be present once the first run has exited.
     pub(super) fn recovered(&self, count: usize, until: Stamp) -> Self {
         let acked = self.bounds(until).at_least;
         let old = |(place, write): (usize, &Write)| {
@@ -100,25 +100,25 @@ impl Story {
         self.writes.push(write);
     }
 
-    /// The program opens the directory: the first time it claims it, by a write of its own.
+    /// Records an open. The first open claims the directory with an internal write.
     pub(super) fn opens(&mut self, at: Stamp) {
         if self.writes.is_empty() {
             self.push(Write { changes: Vec::new(), asked_at: at, sequence: 1, acked_at: (usize::MAX, 0) });
         }
     }
 
-    /// One write by a run of the program, from its beginning to its end.
+    /// Records a single write that spans a whole run of the program.
     pub(super) fn writes(&mut self, key: Vec<u8>, value: Option<Vec<u8>>, run: usize) {
         let sequence = self.last_sequence() + 1;
         self.push(Write { changes: vec![(key, value)], asked_at: (run, 0), sequence, acked_at: end_of(run) });
     }
 
-    /// A run of the program made a copy, and said up to which sequence it goes.
+    /// Records a checkpoint and the last sequence reported for it.
     pub(super) fn copies(&mut self, path: String, sequence: u64, run: usize) {
         self.copies.push(Copy { path, asked_at: (run, 0), made_at: end_of(run), sequence });
     }
 
-    /// The writes of a load, by what it noted.
+    /// Records the writes of a `bench` run from its ledger.
     pub(super) fn notes(
         &mut self,
         notes: &[Note],
@@ -162,20 +162,20 @@ impl Story {
         Ok(())
     }
 
-    /// What must hold of a state of the disk that lasted until then.
+    /// The bounds for a disk state that ended at `until`.
     pub(super) fn bounds(&self, until: Stamp) -> Bounds {
         let at_least = self.writes.iter().rposition(|write| write.acked_at < until).map_or(0, |last| last + 1);
         let at_most = self.writes.iter().take_while(|write| write.asked_at < until).count();
         Bounds { at_least, at_most }
     }
 
-    /// The copies that had been asked for by then, and whether each was made.
+    /// The copies requested by `until`, and whether each had completed.
     pub(super) fn copies_at(&self, until: Stamp) -> impl Iterator<Item = (&Copy, bool)> {
         let asked = self.copies.iter().filter(move |copy| copy.asked_at < until);
         asked.map(move |copy| (copy, copy.made_at < until))
     }
 
-    /// How many writes make up everything to `sequence`; `None` when that is in the middle of one, or behind the last.
+    /// The number of writes up to `sequence`; `None` if it falls inside a batch or after the last write.
     pub(super) fn count_to(&self, sequence: u64) -> Option<usize> {
         match sequence {
             0 => Some(0),
@@ -188,7 +188,7 @@ impl Story {
         count.checked_sub(1).map_or(0, |last| self.writes[last].sequence)
     }
 
-    /// What is held after the first `count` writes.
+    /// The expected contents after the first `count` writes.
     pub(super) fn held_after(&self, count: usize) -> Arc<Held> {
         count.checked_sub(1).map_or_else(Arc::default, |last| Arc::clone(&self.held[last]))
     }

@@ -1,4 +1,4 @@
-//! What `strace -f -xx` wrote, as calls with a beginning and an end.
+//! Parses `strace -f -xx` output into calls with start and end positions.
 //!
 //! ```text
 //!   8830  pwritev(12, [{iov_base="\x53\x47", iov_len=2}], 1, 0 <unfinished ...>     begun on line 1
@@ -6,10 +6,9 @@
 //!   8830  <... pwritev resumed>)            = 2                                   ended on line 3
 //! ```
 //!
-//! strace stops a thread where its call begins and where it ends, and writes each stop down before the thread goes on. So
-//! when one thread acts on what another thread's call has done, the end of that call stands before the beginning of the
-//! action, and line numbers are an order to judge by. With `-xx` every byte of a string is two hexadecimal digits, so that
-//! no string can be taken for anything else.
+//! strace stops a thread at the entry and exit of each call and logs the stop before resuming it. If one thread acts on the result
+//! of another thread's call, the end of that call therefore precedes the action in the trace: line order respects causality. With
+//! `-xx`, every string byte is hex-escaped, so string contents cannot be mistaken for syntax.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +21,7 @@ pub(super) struct Call {
     pub(super) ended: Option<u32>,
     /// Its name.
     pub(super) name: String,
-    /// What stands between its brackets, strings in hexadecimal digits.
+    /// The raw argument list, with hex-escaped strings.
     arguments: String,
     /// What it returned; -1 is an error, `None` that it did not return.
     pub(super) returned: Option<i64>,
@@ -43,13 +42,13 @@ impl Call {
         Ok(found)
     }
 
-    /// The argument at this place, counted in commas outside of strings and brackets, as a number.
+    /// Parses argument `place` as a number. Arguments are separated by top-level commas.
     pub(super) fn number(&self, place: usize) -> Result<i64, String> {
         let text = self.argument(place).unwrap_or_default();
         text.parse().map_err(|_| self.refused(&format!("`{text}` where a number should be")))
     }
 
-    /// The argument at this place, as it is written.
+    /// The raw text of argument `place`.
     pub(super) fn argument(&self, place: usize) -> Option<&str> {
         let mut depth = 0_usize;
         let is_comma = |char: char| {
@@ -63,7 +62,7 @@ impl Call {
         self.arguments.split(is_comma).nth(place).map(str::trim)
     }
 
-    /// Why it cannot be understood.
+    /// Formats an error about this call.
     pub(super) fn refused(&self, what: &str) -> String {
         let arguments: String = self.arguments.chars().take(80).collect();
         format!("line {} of the trace, {}({arguments}...): {what}", self.begun, self.name)
@@ -76,7 +75,7 @@ fn unescaped(digits: &str) -> Option<Vec<u8>> {
     let mut bytes = bytes.map(|digits| (digits.len() == 2).then(|| u8::from_str_radix(digits, 16).ok()).flatten());
     match digits {
         "" => Some(Vec::new()),
-        // Nothing stands before the first byte.
+        // Skip the empty piece before the first `\x`.
         _ if digits.starts_with("\\x") => bytes.by_ref().skip(1).collect(),
         _ => None,
     }

@@ -1,8 +1,7 @@
-//! The small readers that every section of a scenario is read with: a time, a node, groups of members. Each notes what is
-//! wrong and goes on.
+//! Field parsers shared by all scenario sections: durations, nodes, member groups. Each records errors and continues.
 //!
-//! Every reader here returns a value in any case: the one in the file, the default where there is none, and a harmless
-//! stand-in where the file's is wrong (which is noted). So one flaw hides no other.
+//! A parser always returns a value: the one in the file, the default if the field is missing, or a placeholder if it is invalid.
+//! One error therefore does not hide others.
 
 use cluster::world::NodeId;
 
@@ -14,7 +13,7 @@ use super::text::{LatencyText, Text, TextOrMap};
 use super::tree::Note;
 use super::units;
 
-/// What was found so far, and what the sections need to know of each other.
+/// The errors found so far, and the context shared between sections.
 #[derive(Default)]
 pub(crate) struct Checker {
     pub(crate) notes: Vec<Note>,
@@ -43,8 +42,8 @@ impl Checker {
         self.optional(text, parse).unwrap_or(default)
     }
 
-    /// The value of a field that others are compared with: `missing` where it is missing, and `stand_in`, which nothing
-    /// contradicts, where it is wrong.
+    /// Parses a field that others are validated against. Returns `missing` if it is absent. If it is invalid, returns `stand_in`,
+    /// which must not cause follow-on errors.
     pub(crate) fn measure<T>(
         &mut self,
         text: &Option<Text>,
@@ -71,7 +70,7 @@ impl Checker {
         }
     }
 
-    /// The text of a field that every scenario has; empty where it is missing.
+    /// The text of a required field; empty if it is missing.
     pub(crate) fn required(
         &mut self,
         text: &Option<Text>,
@@ -120,7 +119,7 @@ impl Checker {
         self.optional(&Some(text.clone()), |name| node_name(name, count))
     }
 
-    /// A node's name that must be there.
+    /// Parses a required node name.
     pub(crate) fn node_required(&mut self, text: &Option<Text>, path: &FieldPath) -> Option<NodeId> {
         match text {
             Some(text) => self.node(text),
@@ -177,7 +176,7 @@ impl Checker {
     }
 }
 
-/// The meaning of one of a few words.
+/// Maps a keyword to its value.
 pub(crate) fn word<T: Copy>(text: &str, meanings: &[(&'static str, T)]) -> Result<T, Flaw> {
     let same = |word: &str| word.replace('-', "_") == text.replace('-', "_").to_lowercase();
     if let Some((_, meaning)) = meanings.iter().find(|(word, _)| same(word)) {

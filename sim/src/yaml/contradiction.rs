@@ -1,10 +1,10 @@
-//! What a scenario may not ask for although each of its values is possible: the sentences that refuse contradictions.
+//! Errors for scenario values that are valid individually but not in combination.
 //!
-//! Two kinds stand here. Some could never be carried out (three replicas on two nodes). The others could, and would prove
-//! nothing (a comparison that always holds, a fault that may never fire, a demand that the workload is too short for):
-//! the run's verdict would be `vacuous`, and it is kinder to say so before it.
+//! Some combinations are impossible, such as three replicas on two nodes. Others would run but prove nothing: a comparison that is
+//! always true, a fault that may never fire, or a minimum that the workload is too short to reach. Those runs would be `vacuous`,
+//! so they are rejected up front.
 
-/// Why values that are possible by themselves are refused together.
+/// An invalid combination of individually valid values.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs)] // Each variant's message is its documentation.
 pub enum Contradiction {

@@ -1,38 +1,38 @@
-//! What can be wrong with one place of a scenario file: the sentence that its author reads, with what to write instead.
+//! Errors at one location in a scenario file, with messages that suggest a fix.
 //!
 //! ```text
 //!   node n9 does not exist; the cluster has n1 to n5
 //!   unknown key 'bit_rott' in faults[0]; did you mean 'bit_rot'? the keys there are ...
 //! ```
 //!
-//! Values that are possible by themselves and not together are in `contradiction`.
+//! Invalid combinations of values are in `contradiction`.
 
 use super::contradiction::Contradiction;
 
-/// What is wrong with one place of a file.
+/// An error at one location in a file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Flaw {
-    /// Not YAML, in the words of the YAML reader.
+    /// A syntax error reported by the YAML parser.
     #[error("not YAML: {message}")]
     Syntax {
-        /// Without its position.
+        /// The parser's message, without the position.
         message: String,
     },
-    /// `stale_reads: >= 1`.
+    /// An unquoted comparison, such as `stale_reads: >= 1`.
     #[error("not YAML: text cannot begin with `>`; write the comparison in quotes, as in \">= 1\"")]
     ComparisonUnquoted,
-    /// Nothing in it.
+    /// The file is empty.
     #[error("the file is empty; a scenario begins with `name: ...`")]
     Empty,
-    /// Not text.
+    /// The file is not UTF-8.
     #[error("the file is not UTF-8 text")]
     NotText,
-    /// Beyond any scenario that a person would write.
+    /// The file exceeds the size limit.
     #[error("the file has {bytes} bytes; a scenario has at most {bytes_max}")]
     TooBig {
-        /// What it has.
+        /// The file size.
         bytes: usize,
-        /// What it may have.
+        /// The limit.
         bytes_max: usize,
     },
     /// The same key twice in one map.
@@ -52,7 +52,7 @@ pub enum Flaw {
     UnknownKey {
         /// As written.
         key: String,
-        /// The map it stands in.
+        /// The enclosing map.
         place: String,
         /// The valid key that looks most like it.
         nearest: Option<String>,
@@ -62,26 +62,26 @@ pub enum Flaw {
     /// A list where a map is needed, and the like.
     #[error("{expected} is needed here, and this is {found}")]
     WrongShape {
-        /// In words.
+        /// A description of the expected type.
         expected: String,
-        /// In words.
+        /// A description of the actual type.
         found: &'static str,
     },
-    /// The reader below refused what the shape allowed.
+    /// Deserialization failed although the value had the expected structure.
     #[error("cannot be read: {message}")]
     Unshaped {
-        /// In the words of serde.
+        /// The serde error message.
         message: String,
     },
-    /// A field that every scenario needs.
+    /// A required field is missing.
     #[error("'{key}' is missing: {purpose}")]
     Missing {
         /// The field.
         key: &'static str,
-        /// What it would say.
+        /// A description of the field.
         purpose: &'static str,
     },
-    /// A word outside the list.
+    /// An unknown keyword.
     #[error("'{word}' is not one of {};{} mend the word", .valid.join(", "), did_you_mean(.nearest))]
     UnknownWord {
         /// As written.
@@ -91,12 +91,12 @@ pub enum Flaw {
         /// All valid words.
         valid: Vec<String>,
     },
-    /// A value that cannot be read as what the field holds.
+    /// A value that cannot be parsed as the field's type.
     #[error("'{text}' is not {expected}")]
     NotUnderstood {
         /// As written.
         text: String,
-        /// What the field holds, with an example.
+        /// The expected format, with an example.
         expected: &'static str,
     },
     /// A number, time or share outside its bounds.
@@ -131,14 +131,14 @@ pub enum Flaw {
         /// How many clients there are.
         count: u64,
     },
-    /// Each value is possible, and together they are not.
+    /// An invalid combination of individually valid values.
     #[error(transparent)]
     Contradiction(#[from] Contradiction),
 }
 
 impl Flaw {
-    /// Whether a value has another shape than its place needs, or its key is unknown: whatever hangs on it looks missing or
-    /// wrong then, and is not worth telling yet.
+    /// Whether this is a structural error: a wrong type or an unknown key. Such errors cause follow-on errors that are not worth
+    /// reporting yet.
     pub(crate) fn is_of_shape(&self) -> bool {
         matches!(self, Self::UnknownKey { .. } | Self::WrongShape { .. } | Self::Unshaped { .. })
     }
@@ -157,7 +157,7 @@ fn did_you_mean(nearest: &Option<String>) -> String {
     nearest.as_ref().map_or_else(String::new, |nearest| format!(" did you mean '{nearest}'?"))
 }
 
-/// The candidate that `word` was probably meant to be: few letters away, or the beginning of it.
+/// The likely intended candidate: one within a small edit distance of `word`, or one that starts with it.
 pub(crate) fn nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<String> {
     let word = word.to_lowercase();
     let letters_wrong_max = (word.chars().count() / 3).clamp(1, 4);

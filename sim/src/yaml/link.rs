@@ -1,18 +1,18 @@
-//! What the network and its faults are described by: the ends of links, and how long something takes.
+//! Types that describe the network and its faults: link endpoints and latencies.
 //!
-//! A link is directed, from one [`Member`] to another. A time that varies is given by two points of its distribution,
-//! which is what people know of their networks and disks; the simulated world draws the rest of the curve through them.
+//! A link is directed, from one [`Member`] to another. A latency distribution is given by its median and p99, which users tend to
+//! know for their networks and disks. The simulator fits the rest of the distribution to those points.
 
 use std::fmt;
 
 use cluster::world::NodeId;
 
-/// How long something takes: half of the cases the median or less, 99 of 100 cases `p99` or less.
+/// A latency distribution, given by its median and 99th percentile.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Latency {
     /// Microseconds.
     pub median_micros: u64,
-    /// Microseconds; not below the median, and equal to it where the time is always the same.
+    /// Microseconds; at least the median, and equal to it for a constant latency.
     pub p99_micros: u64,
 }
 

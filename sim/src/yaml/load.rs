@@ -1,11 +1,10 @@
-//! YAML text to a tree, and the line of a path: the only file that knows the YAML library.
+//! Parses YAML text into a tree and maps field paths to line numbers. Only this file uses the YAML library.
 //!
-//! The library tells positions in its errors and nowhere else. That is enough: to find the line of a path, the text is
-//! read once more by a visitor that walks down the path and fails where it ends, and the position of that failure is the
-//! answer. It is right for block style, flow style, comments and multi-line strings alike, because the library's own
-//! parser found it. It costs one more parse per error and nothing per file that is right.
+//! The library reports positions only in errors. To find the line of a path, a visitor parses the text again and fails on purpose
+//! when it reaches the path. The position comes from the library's own parser, so it is correct for block style, flow style,
+//! comments and multi-line strings. This costs one extra parse per error and nothing for a valid file.
 //!
-//! Anchors and aliases are read as copies (the library bounds how far they multiply); tags are refused.
+//! Aliases are expanded into copies, within the library's expansion limit. Tags are rejected.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -19,7 +18,7 @@ use super::flaw::Flaw;
 use super::path::FieldPath;
 use super::tree::{Node, Note};
 
-/// A flaw, its place, and its line where one is known.
+/// An error with its field path and, if known, its line.
 pub(crate) type PlacedFlaw = (Option<usize>, FieldPath, Flaw);
 
 /// Reads the text as one YAML document.
@@ -47,13 +46,13 @@ pub(crate) fn tree(text: &str) -> Result<Node, Box<PlacedFlaw>> {
     if source.is_some_and(|source| source.contains(": >=")) {
         return Err(Box::new((line, FieldPath::root(), Flaw::ComparisonUnquoted)));
     }
-    // The position stands before the message already.
+    // The position is already printed before the message.
     let message = message.split(" at line ").next().unwrap_or_default().to_string();
     Err(Box::new((line, FieldPath::root(), Flaw::Syntax { message })))
 }
 
-/// The line, from 1, on which the key or list item at `path` stands; where there is none (a missing field), the line of
-/// what is around it. `None` for the whole file.
+/// The 1-based line of the key or list item at `path`. For a missing field, the line of its nearest existing ancestor. `None` for
+/// the root.
 pub(crate) fn line_of(text: &str, path: &FieldPath) -> Option<usize> {
     let mut target = path.clone();
     while !target.is_root() {
@@ -66,7 +65,7 @@ pub(crate) fn line_of(text: &str, path: &FieldPath) -> Option<usize> {
     None
 }
 
-/// Builds a [`Node`]; a flaw that only the tree can see (a key twice, a tag) is left in `refused`.
+/// Builds a [`Node`]. Errors found while building it (a duplicate key, a tag) are stored in `refused`.
 struct NodeSeed<'a> {
     path: FieldPath,
     refused: &'a RefCell<Option<Note>>,
@@ -123,7 +122,7 @@ impl<'de> Visitor<'de> for NodeSeed<'_> {
         Ok(Node::Scalar(value.to_string()))
     }
 
-    /// The shortest decimal that is this number: what was written, as far as a scenario's numbers go.
+    /// Uses the shortest round-trip decimal, which matches the source for the numbers used in scenarios.
     fn visit_f64<E>(self, value: f64) -> Result<Node, E> {
         Ok(Node::Scalar(value.to_string()))
     }
@@ -157,7 +156,7 @@ impl<'de> Visitor<'de> for NodeSeed<'_> {
     }
 }
 
-/// Reads a key, and fails on it (so that the failure has the key's position) when it is no word or was seen before.
+/// Reads a key and fails if it is a duplicate or not a string, so that the error has the key's position.
 struct KeySeed<'a, 'n> {
     map: &'a NodeSeed<'n>,
     seen: &'a BTreeSet<String>,
@@ -214,7 +213,7 @@ impl<'de> Visitor<'de> for KeySeed<'_, '_> {
     }
 }
 
-/// Walks towards `target` and fails on arrival; `Ok` when there is no such place.
+/// Walks to `target` and fails on reaching it. Returns `Ok` if the path does not exist.
 struct Finder<'a> {
     target: &'a FieldPath,
     here: FieldPath,
@@ -296,7 +295,7 @@ impl<'de> Visitor<'de> for Finder<'_> {
     }
 }
 
-/// Reads a key, and fails on it when it is the target: a field stands where its key stands.
+/// Reads a key and fails if it is the target, because a field's position is that of its key.
 struct KeyFinder<'a, 'f> {
     map: &'a Finder<'f>,
 }

@@ -1,12 +1,12 @@
-//! What every part of a scenario file is read and written with: YAML with places, values with units, and what is wrong with them.
+//! Shared support for reading and writing scenario files: YAML with field paths, values with units, and validation errors.
 //!
 //! ```text
 //!   text ──load──▶ Node ──tree──▶ Text, with its FieldPath ──checker, units──▶ 1_500_000 microseconds, node n2, ...
-//!                                                                 ╰──▶ Flaw: what is wrong there, and what to write
+//!                                                                 ╰──▶ Flaw: the error and a suggested fix
 //!          ◀─────────────────────────────write──────────────────────────────────────────────────────╯
 //! ```
 //!
-//! `scenario` and `fault` both stand on this room; it knows neither of them, and no key of theirs.
+//! `scenario` and `fault` both depend on this module. It depends on neither, and does not define their keys.
 
 mod checker;
 mod contradiction;

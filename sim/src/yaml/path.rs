@@ -1,11 +1,11 @@
-//! Where a value stands in a scenario file: `faults[0].partition[1]`, the name by which errors speak of it.
+//! Field paths such as `faults[0].partition[1]`, which identify a value in error messages.
 //!
-//! A path is text and nothing else: the loader finds the line of a path by walking the file and comparing names, so that
-//! no value has to carry its line.
+//! A path is just a string. The loader finds its line by walking the file and comparing paths, so values do not need to carry line
+//! numbers.
 
 use std::fmt;
 
-/// The name of one place in a file; empty for the whole of it.
+/// The path of a value in a file; empty for the root.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct FieldPath(String);
 
@@ -20,12 +20,12 @@ impl FieldPath {
         Self(text)
     }
 
-    /// The value of `key` in the map at this place.
+    /// The path of `key` in the map at this path.
     pub fn key(&self, key: &str) -> Self {
         Self(if self.0.is_empty() { key.to_string() } else { format!("{}.{key}", self.0) })
     }
 
-    /// The item at `index`, counted from 0, of the list at this place.
+    /// The path of item `index`, from 0, in the list at this path.
     pub fn index(&self, index: usize) -> Self {
         Self(format!("{}[{index}]", self.0))
     }
@@ -35,7 +35,7 @@ impl FieldPath {
         self.0.is_empty()
     }
 
-    /// True when `other` is this place or lies inside of it.
+    /// Whether `other` is this path or a descendant of it.
     pub(crate) fn contains(&self, other: &FieldPath) -> bool {
         match other.0.strip_prefix(self.0.as_str()) {
             None => false,
@@ -43,7 +43,7 @@ impl FieldPath {
         }
     }
 
-    /// The place around this one; `None` for the whole file.
+    /// The parent path; `None` for the root.
     pub(crate) fn parent(&self) -> Option<FieldPath> {
         if self.is_root() {
             return None;

@@ -1,6 +1,6 @@
-//! Values as a scenario file has them: text and its place, and the shapes in which it may stand.
+//! Unparsed scenario values: scalar text with its path, and the alternative forms that a field can take.
 //!
-//! Every scalar stays text until it is judged, so that reading never stops at the first thing that is wrong.
+//! Scalars stay text until validation, so deserialization does not stop at the first invalid value.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::path::FieldPath;
 
-/// A scalar as written, and where it stands.
+/// A scalar as written, with its path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Text {
     pub(crate) text: String,
@@ -37,7 +37,7 @@ impl<'de> Deserialize<'de> for Text {
     }
 }
 
-/// A value that is written short, as one scalar, or at length.
+/// A value in short form (a scalar) or long form (a map).
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum TextOrMap<T> {
@@ -53,7 +53,7 @@ pub(crate) enum TextOrList {
     List(Vec<Text>),
 }
 
-/// One demand, or several.
+/// One expectation or a list of them.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum MapOrList<T> {
@@ -61,7 +61,7 @@ pub(crate) enum MapOrList<T> {
     List(Vec<T>),
 }
 
-/// One demand, short or at length, or several.
+/// One expectation, in short or long form, or a list of them.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum TextMapOrList<T> {
@@ -70,7 +70,7 @@ pub(crate) enum TextMapOrList<T> {
     List(Vec<T>),
 }
 
-/// How long something takes, at length: see [`Latency`](super::Latency).
+/// The long form of a [`Latency`](super::Latency).
 #[derive(Debug, Clone, Default, Deserialize)]
 pub(crate) struct LatencyText {
     pub(crate) median: Option<Text>,

@@ -1,20 +1,19 @@
-//! The file as a tree of maps, lists and scalars, and how serde reads types out of it while collecting what is wrong.
+//! The file as a tree of maps, lists and scalars, and a serde deserializer over it that collects errors.
 //!
-//! serde stops at the first error and tells it as a sentence. An author wants all of them, with places. So types are read
-//! from this tree rather than from the YAML text: a key that a struct does not know is noted and skipped, a value of the
-//! wrong shape is noted and read as an empty one. The reading therefore always finishes, and whoever asked looks at the
-//! notes before using the result.
+//! serde stops at the first error, but an author wants all errors with their locations. Types are therefore deserialized from this
+//! tree instead of the YAML text. An unknown key is recorded and skipped, and a value of the wrong type is recorded and read as
+//! empty. Deserialization always finishes, and the caller must check the recorded errors before using the result.
 //!
 //! ```text
-//!   what a type asks for     what the tree gives
-//!   struct                   a map; the struct's own field list is the list of valid keys
+//!   requested type           what the tree provides
+//!   struct                   a map; the struct's fields are the valid keys
 //!   Option                   absent where the value is missing or null
 //!   enum                     the variant named after the shape: `text`, `map` or `list` (so `latency: 1ms` and
 //!                            `latency: { median: 1ms, p99: 5ms }` are one type)
-//!   tuple struct of two      a scalar: its text, and its path (this is how values know where they stand)
+//!   tuple struct of two      a scalar's text and path (this is how values get their location)
 //! ```
 //!
-//! What it does not do: units, names, sense. Those are validation's.
+//! Units, names and semantics are checked later, by validation.
 
 use std::cell::RefCell;
 
@@ -30,7 +29,7 @@ use super::path::FieldPath;
 pub(crate) enum Node {
     /// `~`, `null`, or nothing after the colon.
     Null,
-    /// Text, number or truth value, as text.
+    /// A string, number or boolean, as text.
     Scalar(String),
     /// In order.
     List(Vec<Node>),
@@ -38,7 +37,7 @@ pub(crate) enum Node {
     Map(Vec<(String, Node)>),
 }
 
-/// A part of the file that is read later, by whoever knows its keys.
+/// Captures a subtree for later parsing by the code that knows its keys.
 impl<'de> Deserialize<'de> for Node {
     fn deserialize<D: de::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(AnyNode)
@@ -79,16 +78,16 @@ impl<'de> Visitor<'de> for AnyNode {
     }
 }
 
-/// A place and what is wrong there.
+/// An error and its location.
 pub(crate) type Note = (FieldPath, Flaw);
 
-/// Reads a `T` out of the tree. `Ok` even where notes were taken: the value then has holes.
+/// Deserializes a `T` from the tree. The value may be `Some` despite errors, in which case it is incomplete.
 pub(crate) fn read<'de, T: Deserialize<'de>>(tree: &Node) -> (Option<T>, Vec<Note>) {
     let mut notes = Vec::new();
     (value(tree, &FieldPath::root(), &mut notes), notes)
 }
 
-/// Reads a `T` out of the tree at `path`. What has another shape than a `T` is noted, and read as an empty one.
+/// Deserializes a `T` from the node at `path`. A node of the wrong type is recorded as an error and read as empty.
 pub(crate) fn value<'de, T: Deserialize<'de>>(node: &Node, path: &FieldPath, notes: &mut Vec<Note>) -> Option<T> {
     let taken = RefCell::new(Vec::new());
     let read = T::deserialize(Reader { node, path: path.clone(), notes: &taken });
@@ -102,7 +101,7 @@ pub(crate) fn value<'de, T: Deserialize<'de>>(node: &Node, path: &FieldPath, not
     }
 }
 
-/// The entries of a map whose keys a table knows rather than a struct. Other keys, and what is no map, are noted.
+/// The entries of a map whose valid keys come from a table instead of a struct. Records errors for unknown keys or a non-map.
 pub(crate) fn entries<'n>(
     node: &'n Node,
     path: &FieldPath,
@@ -122,7 +121,7 @@ pub(crate) fn entries<'n>(
     found
 }
 
-/// What serde says where a type refuses what the tree gave.
+/// A serde error raised when a type rejects a value from the tree.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct ShapeError(String);
@@ -133,7 +132,7 @@ impl de::Error for ShapeError {
     }
 }
 
-/// A place in the tree, being read.
+/// A deserializer for one node of the tree.
 struct Reader<'a> {
     node: &'a Node,
     path: FieldPath,
@@ -157,7 +156,7 @@ impl<'a> Reader<'a> {
         Reader { node, path, notes: self.notes }
     }
 
-    /// The entries whose keys are `fields`; the others are noted.
+    /// Returns the entries whose keys are in `fields`, and records errors for the others.
     fn known_entries<'e>(&self, entries: &'e [(String, Node)], fields: &[&'static str]) -> Vec<&'e (String, Node)> {
         let (known, unknown): (Vec<_>, Vec<_>) = entries.iter().partition(|(key, _)| fields.contains(&key.as_str()));
         for (key, _) in unknown {
@@ -275,7 +274,7 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
         let shape = self.node.shape();
         let variant = match variants.iter().find(|variant| **variant == shape) {
             Some(variant) => variant,
-            // The first variant notes that the shape is not its own, with less to say than this.
+            // Report all accepted shapes here, and discard the less helpful error from the first variant.
             None => {
                 let expected: Vec<_> = variants.iter().map(|variant| shape_described(variant)).collect();
                 self.note_shape(&expected.join(" or "));

@@ -1,15 +1,15 @@
-//! Times, shares, rates and numbers as people write them, read exactly: decimals become integers without a float between.
+//! Parses durations, percentages, rates and numbers exactly: decimals are converted to integers without floating point.
 //!
 //! ```text
-//!   time     80us  1ms  1.5s  1m30s  1h   whole microseconds, at most 24 hours; `5 seconds` is one as well
+//!   time     80us  1ms  1.5s  1m30s  1h   whole microseconds, at most 24 hours; `5 seconds` also works
 //!   signed   -200ms                       clock skews and steps
-//!   range    1s..3s                       both ends possible; one time alone is the range of just it
+//!   range    1s..3s                       inclusive; a single time is a range of one value
 //!   share    0.1%  5%  200ppm             whole parts per million, at most 100%
-//!   drift    100ppm  -50ppm  0.01%        parts per million, either way
-//!   rate     200/s                        whole operations a second
+//!   drift    100ppm  -50ppm  0.01%        signed parts per million
+//!   rate     200/s                        whole operations per second
 //! ```
 //!
-//! A value finer than its integer can hold (`0.1us`) is refused rather than rounded.
+//! A value with too much precision (`0.1us`) is rejected instead of rounded.
 
 use std::fmt;
 
@@ -17,18 +17,18 @@ use engine::world::Rng;
 
 use super::flaw::Flaw;
 
-/// No time in a scenario is longer: 24 hours. Sums of a few never overflow.
+/// The maximum duration in a scenario, 24 hours. Adding a few such values cannot overflow.
 pub const TIME_MICROS_MAX: u64 = 24 * 60 * 60 * 1_000_000;
 
-/// No number of bytes in a scenario is larger: 1 PiB.
+/// The maximum size in a scenario, 1 PiB.
 pub(crate) const BYTES_MAX: u64 = 1 << 50;
 
-/// The whole, in parts per million.
+/// 100% in parts per million.
 pub const WHOLE_PPM: u32 = 1_000_000;
 
 /// How fast a clock may drift, either way: 10%.
 const DRIFT_PPM_MAX: u64 = 100_000;
-/// A workload sends no faster.
+/// The maximum workload rate, in operations per second.
 pub(crate) const RATE_MAX: u64 = 1_000_000;
 
 const TIME_UNITS: [(&[&str], u64); 5] = [
@@ -52,7 +52,7 @@ const SIZE_RANGE: &str = "a number of bytes or a range of them: write 32, or 16.
 const EXPONENT: &str = "an exponent: write a number with at most three decimals, as in 0.99";
 const PERCENTILE: &str = "a percentile: write p50, p99, p99.9 or max";
 
-/// A time that is drawn: each microsecond from the shortest to the longest is as likely as the next.
+/// A duration sampled uniformly from an inclusive range of microseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimeRange {
     /// The shortest, in microseconds.
@@ -62,12 +62,12 @@ pub struct TimeRange {
 }
 
 impl TimeRange {
-    /// Always the same.
+    /// A range with a single value.
     pub const fn fixed(micros: u64) -> Self {
         Self { least_micros: micros, most_micros: micros }
     }
 
-    /// A time in the range.
+    /// Samples a duration from the range.
     pub fn draw(self, rng: &mut Rng) -> u64 {
         assert!(self.least_micros <= self.most_micros, "validation refuses ranges that end before they begin");
         rng.within(self.least_micros..self.most_micros + 1)
@@ -119,7 +119,7 @@ pub(crate) fn drift(text: &str) -> Result<i64, Flaw> {
     })
 }
 
-/// Operations a second.
+/// Operations per second.
 pub(crate) fn rate(text: &str) -> Result<u64, Flaw> {
     let per_second = text.strip_suffix("/s").and_then(|number| scaled(number.trim_end(), 1));
     let per_second = per_second.ok_or_else(|| not_understood(text, RATE))?;
@@ -168,7 +168,7 @@ pub(crate) fn percentile(text: &str) -> Result<u32, Flaw> {
     ppm.map(|ppm| ppm as u32).ok_or_else(|| not_understood(text, PERCENTILE))
 }
 
-/// A time in the largest unit that needs no decimals, as it may be written in a scenario: `1500ms` is `1.5s`.
+/// Formats a duration in scenario syntax, choosing the unit by magnitude: `1500ms` is `1.5s`.
 pub fn time_text(micros: u64) -> String {
     let (unit, factor) = match micros {
         0 => ("s", 1),

@@ -1,6 +1,6 @@
-//! The pieces of YAML that are written on one line: `{ node: n1, files: [wal, table] }`.
+//! Helpers for single-line (flow style) YAML: `{ node: n1, files: [wal, table] }`.
 //!
-//! Whoever writes a plan puts its values together with these, so that everything that is written looks alike.
+//! All plan serialization uses them, so that the output is formatted consistently.
 
 use std::fmt::Display;
 
