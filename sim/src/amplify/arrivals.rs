@@ -1,42 +1,42 @@
-//! When more is written than usual: in bursts, by day. A seed moves the bursts about and makes some of them worse.
+//! Write rate variation: bursts and a daily cycle. A seed randomizes the timing and size of the bursts.
 //!
 //! ```text
-//!   no seed    ─────────┐▔▔▔▔┌─────────┐▔▔▔▔┌──      a burst ends each period
-//!   a seed     ───┐▔▔▔▔┌──────────────┐▁▁▁▁┌───      it begins anywhere in its period, with half to three halves of the more
-//!   day        ▁▂▃▅▇█▇▅▃▂▁▁▂▃▅▇█▇▅▃▂▁                 hour by hour, twelve hours from the least to the most
+//!   no seed    ─────────┐▔▔▔▔┌─────────┐▔▔▔▔┌──      a burst at the end of each period
+//!   a seed     ───┐▔▔▔▔┌──────────────┐▁▁▁▁┌───      anywhere in its period, with 0.5 to 1.5 times the extra load
+//!   day        ▁▂▃▅▇█▇▅▃▂▁▁▂▃▅▇█▇▅▃▂▁                 hourly steps, twelve hours from trough to peak
 //! ```
 
 use engine::world::Rng;
 
-/// How many times as much as usual comes, over time.
+/// The write rate multiplier over time.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Arrivals {
     /// Bursts, if there are any.
     pub burst: Option<Burst>,
-    /// How many times as much comes in the busiest hour of a day as in the quietest.
+    /// The ratio of the busiest hour's rate to the quietest hour's.
     pub day_times: Option<f64>,
-    /// What the bursts and the first hour are drawn from; `None` for bursts like clockwork.
+    /// The seed for the bursts and the starting hour; `None` for strictly periodic bursts.
     pub seed: Option<u64>,
 }
 
-/// A time in which more is written.
+/// A recurring interval with a higher write rate.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Burst {
-    /// From the beginning of one to that of the next, in seconds.
+    /// The period, in seconds.
     pub every_seconds: f64,
-    /// How long one is, in seconds.
+    /// The duration of a burst, in seconds.
     pub for_seconds: f64,
-    /// How many times as much as usual comes.
+    /// The rate multiplier during a burst.
     pub times: f64,
 }
 
 const HOUR_SECONDS: f64 = 3_600.0;
 
-/// Times are compared with this much room, in seconds.
+/// Tolerance for time comparisons, in seconds.
 const TICK_SECONDS: f64 = 1e-6;
 
 impl Arrivals {
-    /// How many times as much as usual comes at a time, and until when at least.
+    /// The rate multiplier at a time, and the earliest time at which it can change.
     pub(super) fn at(&self, seconds: f64) -> (f64, f64) {
         let (of_burst, burst_changes) = self.burst.map_or((1.0, f64::INFINITY), |burst| self.burst_at(burst, seconds));
         let Some(day_times) = self.day_times else { return (of_burst, burst_changes) };
@@ -68,7 +68,7 @@ impl Arrivals {
         }
     }
 
-    /// Refuses what cannot be.
+    /// Validates the settings.
     pub(super) fn check(&self) -> Result<(), String> {
         if let Some(Burst { every_seconds, for_seconds, times }) = self.burst {
             if !(for_seconds >= 1.0 && for_seconds < every_seconds) {

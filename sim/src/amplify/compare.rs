@@ -1,11 +1,11 @@
-//! The model held against the real engine: the same workloads, strategies and options for both.
+//! Validates the model against the real engine, using the same workloads, strategies and options for both.
 //!
 //! ```text
-//!   workload x strategy ─┬─▶ simulate ─▶ bytes written, bytes kept ─┬─▶ how far apart
-//!                        ╰─▶ the engine in the sealed world ────────╯
+//!   workload x strategy ─┬─▶ simulate ─▶ bytes written, bytes stored ─┬─▶ relative error
+//!                        ╰─▶ the engine on a simulated machine ───────╯
 //! ```
 //!
-//! The last four cases were chosen when the model was done, and it was not changed for them.
+//! The last four cases are held out: the model was not tuned on them.
 
 use engine::Error;
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
@@ -18,9 +18,9 @@ use super::{real, simulate};
 /// A workload under a strategy.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Case {
-    /// The strategy in a few words.
+    /// A short label for the strategy.
     pub strategy_name: &'static str,
-    /// The workload in a few words.
+    /// A short label for the workload.
     pub workload_name: &'static str,
     /// The strategy.
     pub strategy: Strategy,
@@ -28,31 +28,31 @@ pub struct Case {
     pub workload: Workload,
 }
 
-/// What both say.
+/// The results of the model and the engine.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Comparison {
-    /// Bytes of flushes and compactions for each byte that was put: the model's, the engine's.
+    /// Flush and compaction bytes per user byte: (model, engine).
     pub write_amplification: (f64, f64),
-    /// Bytes of tables at the end: the model's, the engine's.
+    /// Final SSTable bytes: (model, engine).
     pub table_bytes: (u64, u64),
 }
 
 impl Comparison {
-    /// How far the model is off, of what the engine wrote.
+    /// The model's relative error in bytes written.
     pub fn writes_off(&self) -> f64 {
         self.write_amplification.0 / self.write_amplification.1 - 1.0
     }
 
-    /// How far the model is off, of what the engine kept.
+    /// The model's relative error in space used.
     pub fn space_off(&self) -> f64 {
         self.table_bytes.0 as f64 / self.table_bytes.1 as f64 - 1.0
     }
 }
 
-/// The memtable of all cases.
+/// The memtable size in all cases.
 const MEMTABLE_BYTES: usize = 128 << 10;
 
-/// Bytes of a table that a merge writes.
+/// Target size of compaction output files.
 const TABLE_BYTES: u64 = 128 << 10;
 
 fn workload() -> Workload {

@@ -4,15 +4,15 @@
 //!   name: the orders of a shop
 //!   workload:
 //!     { keys: 100M, key_bytes: 16, value_bytes: 1000, load: random | ascending, overwrites: 300M,
-//!       distribution: uniform | zipf | { zipf: 0.99 }, deletes: 10%, expires: 7d, rate: 50k }        # writes, and writes a second
+//!       distribution: uniform | zipf | { zipf: 0.99 }, deletes: 10%, expires: 7d, rate: 50k }        # rate: writes per second
 //!   engine:
-//!     { preset: stormglass | rocksdb | cassandra_leveled | cassandra_size_tiered }          # or, each for itself:
-//!     { memtable: 64MiB, compactions: 2, strategy: { kind: leveled | tiered | lazy-leveled | fifo, fanout: 10, ... } }   # as Options has them
-//!   disk: { rate: 200MB/s, burst: { every: 1h, for: 5m, times: 4 }, day: { times: 3 } }     # bytes a second, read and written
+//!     { preset: stormglass | rocksdb | cassandra_leveled | cassandra_size_tiered }          # or individual settings:
+//!     { memtable: 64MiB, compactions: 2, strategy: { kind: leveled | tiered | lazy-leveled | fifo, fanout: 10, ... } }   # as in Options
+//!   disk: { rate: 200MB/s, burst: { every: 1h, for: 5m, times: 4 }, day: { times: 3 } }     # combined read and write bandwidth
 //! ```
 //!
-//! What is left out is the default; only `keys` has none. For a database that is there (`storm amplify --from DIR`), keys and
-//! values are its own, and what is written are `overwrites`: each key once more, if nothing else is said.
+//! Only `keys` is required. For an existing database (`storm amplify --from DIR`), the key count and sizes come from the directory,
+//! and the workload consists of `overwrites`, which defaults to the number of keys.
 
 use std::sync::Arc;
 
@@ -28,20 +28,20 @@ use super::popularity::Distribution;
 use super::workload::{Load, Workload};
 use crate::quantity;
 
-/// What is asked.
+/// The configuration of a simulation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Config {
-    /// What the file calls it.
+    /// The name given in the file.
     pub name: String,
-    /// What is written.
+    /// The write workload.
     pub workload: Workload,
-    /// Which tables are merged, and when.
+    /// The compaction strategy.
     pub strategy: Strategy,
-    /// Memory at which a memtable is written to a table, in bytes.
+    /// The memtable size that triggers a flush, in bytes.
     pub memtable_bytes: u64,
     /// Compactions that run at once.
     pub compaction_jobs: usize,
-    /// The disk below, if one was named.
+    /// The disk bandwidth and arrival pattern, if configured.
     pub pace: Option<Pace>,
 }
 
@@ -92,7 +92,7 @@ struct RawWorkload {
 }
 
 impl RawWorkload {
-    /// The workload, over what was found if that is where it begins.
+    /// Builds the workload, on top of an existing database if `found` is given.
     fn workload(self, found: Option<Arc<Found>>) -> Result<Workload, String> {
         let given = |quantity: Option<Quantity>, default: u64| quantity.map_or(default, |quantity| quantity.0);
         let is_own =
@@ -105,7 +105,7 @@ impl RawWorkload {
                 );
             }
             Some(found) => {
-                // The model asks for keys that it can number.
+                // The model needs keys long enough to hold a key number.
                 let (keys, key_bytes, value_bytes) = (found.keys, found.key_bytes.clamp(8, 1_024), found.value_bytes);
                 (Load::Found(found), keys, key_bytes, value_bytes, keys)
             }
@@ -145,18 +145,18 @@ struct RawEngine {
     strategy: Option<Strategy>,
 }
 
-/// Settings that people know, as near as our strategies come to them.
+/// The closest approximations of well-known configurations.
 #[derive(Debug, Clone, Copy, Deserialize, Default)]
 #[serde(rename_all = "snake_case")]
 enum Preset {
     /// Our defaults.
     #[default]
     Stormglass,
-    /// RocksDB as it comes: leveled with dynamic level sizes, 64 MiB files and memtables, 256 MiB in the base level.
+    /// RocksDB defaults: leveled with dynamic level sizes, 64 MiB files and memtables, 256 MiB in the base level.
     Rocksdb,
     /// Cassandra's LeveledCompactionStrategy: files of 160 MiB, ten of them in the base level.
     CassandraLeveled,
-    /// Cassandra's SizeTieredCompactionStrategy: four runs of like size become one, each one file.
+    /// Cassandra's SizeTieredCompactionStrategy: merges four runs of similar size, with one file per run.
     CassandraSizeTiered,
 }
 
@@ -202,7 +202,7 @@ enum RawDistribution {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 struct Quantity(u64);
 
-/// Hundredths.
+/// A percentage.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 struct Percent(f64);
 
@@ -255,18 +255,18 @@ fn told(text: &str, error: &serde_yaml::Error) -> String {
 
 const YEAR_SECONDS: u64 = 31_557_600;
 
-/// What a simulation may come to: it should end while somebody waits for it.
+/// Limits that keep a simulation fast enough for interactive use.
 const SECONDS_MOST: u64 = 100 * YEAR_SECONDS;
 const BURSTS_MOST: f64 = 1e6;
 const MEMTABLES_MOST: f64 = 1e7;
 
 impl Config {
-    /// Reads a file's text. The error says what to change, with the line where YAML knows it.
+    /// Parses a configuration file. The error says what to change and, if known, on which line.
     pub fn parse(text: &str) -> Result<Self, String> {
         Self::of(serde_yaml::from_str(text).map_err(|error| told(text, &error))?, None)
     }
 
-    /// The same for a tree that is there already; without a text, each of its keys is written once more.
+    /// Parses a configuration for an existing database. Without `text`, the workload has as many overwrites as there are keys.
     pub fn parse_over(text: Option<&str>, found: Found) -> Result<Self, String> {
         let file = match text {
             Some(text) => serde_yaml::from_str(text).map_err(|error| told(text, &error))?,
@@ -300,7 +300,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Refuses what has no answer.
+    /// Validates the configuration.
     fn check(&self) -> Result<(), String> {
         let Workload { keys, rate, key_bytes, value_bytes, distribution, .. } = &self.workload;
         let writes = self.workload.writes();

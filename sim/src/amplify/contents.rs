@@ -1,56 +1,56 @@
-//! What a table holds, without holding it: which part of the keys in its range, written when.
+//! A statistical summary of an SSTable's contents: the fraction of keys in its range that it holds, and when they were written.
 //!
 //! ```text
-//!   loaded    part of the keys that were written once each, at the beginning          0 to 1 on average
-//!   writes    writes after that, to the whole key space, as many as its range saw of  0 on
-//!   deletes   the newest of them among which tombstones are still there               0 to `writes`
+//!   loaded    fraction of the keys from the initial load                              0 to 1 on average
+//!   writes    later writes that it covers, counted over the whole key space           0 or more
+//!   deletes   the newest of those writes, whose tombstones are not yet purged         0 to `writes`
 //!
-//!   merge     newest first: everything is added                keys that both hold are held once
-//!   purge     nothing older lies below: tombstones and what has expired go
+//!   merge     newest first: the fields are added               a key in both inputs counts once
+//!   purge     no older data below: tombstones and expired values are dropped
 //! ```
 //!
-//! A table that covers half of the key space and holds the last thousand writes saw about five hundred of them; it is said
-//! to hold a thousand, so that tables of any ranges can be added.
+//! An SSTable that covers half the key space and the last 1,000 writes received about 500 of them. Its `writes` is still 1,000, so
+//! that SSTables with any key ranges can be added.
 
 use super::popularity::Popularity;
 
-/// What happens to keys beside being written.
+/// The mix of operations other than puts.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Habits {
-    /// Part of the writes that delete a key.
+    /// The fraction of writes that are deletes.
     pub deletes: f64,
 }
 
 /// What a range of keys holds.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub(super) struct Contents {
-    /// Part of its keys that the load wrote.
+    /// The fraction of its keys written by the initial load.
     pub(super) loaded: f64,
-    /// Writes since.
+    /// Writes after the load.
     pub(super) writes: f64,
-    /// The newest of them among which tombstones are left.
+    /// The newest writes, whose tombstones are not yet purged.
     pub(super) deletes: f64,
 }
 
 impl Contents {
-    /// What `writes` new writes leave.
+    /// The contents produced by `writes` new writes.
     pub(super) fn written(writes: f64) -> Self {
         Self { loaded: 0.0, writes, deletes: writes }
     }
 
-    /// What writing a part of all keys once each leaves.
+    /// The contents produced by loading a fraction of the keys once each.
     pub(super) fn loaded(part: f64) -> Self {
         Self { loaded: part, ..Self::default() }
     }
 
-    /// This and what is older.
+    /// Merges these contents with older ones.
     pub(super) fn over(self, older: Self) -> Self {
         Self {
             // The load writes each key once, so the inputs hold different keys. A table spreads its keys evenly over its
             // range, which can lift the sum above 1 in one place and lowers it elsewhere: a cap would lose those keys.
             loaded: self.loaded + older.loaded,
             writes: self.writes + older.writes,
-            // What is older is purged only where nothing is below it, so its purged part stays the oldest.
+            // Only the bottommost data is purged, so the purged writes remain the oldest.
             deletes: self.writes + older.deletes,
         }
     }
@@ -60,13 +60,13 @@ impl Contents {
         Self { deletes: 0.0, ..self }
     }
 
-    /// The part of the keys of a range that it has an entry of, tombstones included.
+    /// The fraction of keys in the range that have an entry, including tombstones.
     pub(super) fn entries(&self, popularity: &Popularity, habits: Habits) -> f64 {
         let (all, recent) = (popularity.touched(self.writes), popularity.touched(self.deletes));
         recent + (1.0 - habits.deletes) * (all - recent) + (1.0 - all) * self.loaded
     }
 
-    /// The part of the keys of a range that it has a tombstone of.
+    /// The fraction of keys in the range that have a tombstone.
     pub(super) fn tombstones(&self, popularity: &Popularity, habits: Habits) -> f64 {
         habits.deletes * popularity.touched(self.deletes)
     }

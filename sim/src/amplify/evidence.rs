@@ -1,4 +1,4 @@
-//! The simulator held against the engine and against theory, as facts for the amplification report.
+//! Validation data for the amplification report: the model compared with the engine and with theory.
 //!
 //! ```text
 //!   compare   24 workloads, simulated and run by the real engine     textbook   12 growing trees, simulated and by formula

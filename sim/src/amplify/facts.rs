@@ -1,9 +1,9 @@
-//! A config answered: what the report shows of it.
+//! Computes the data for the amplification report from a configuration.
 //!
 //! ```text
-//!   config ─▶ measure (the real engine, once) ─┬─▶ simulate ─▶ who wrote which byte, levels, reads
-//!                                              ├─▶ against the clock, if a disk is named
-//!                                              ╰─▶ the same with one thing changed, the most helpful first
+//!   config ─▶ measure (the real engine, once) ─┬─▶ simulate ─▶ bytes written by source, levels, read costs
+//!                                              ├─▶ timed simulation, if a disk is configured
+//!                                              ╰─▶ single-setting alternatives, best first
 //! ```
 
 use engine::Options;
@@ -19,14 +19,14 @@ use super::real::{self, Measures};
 use super::simulate::{Outcome, simulate_flushed};
 use super::workload::{Load, Workload};
 
-/// Changes that are told.
+/// Maximum number of alternatives reported.
 const CHANGES_MOST: usize = 3;
 
-/// Hears how many settings of a sweep were tried, and how many there are.
+/// A progress callback: (settings tried, total).
 pub type Progress<'p> = &'p dyn Fn(usize, usize);
 
-/// Answers a config. `command` is how it was asked; where somebody hears of a sweep, one is made. Errors are those of the
-/// real engine, which is measured first.
+/// Computes the report data. `command` is the invoking command line, and passing `sweeping` enables a parameter sweep. Errors come
+/// from the real engine, which is measured first.
 pub fn facts(
     config: &Config,
     command: String,
@@ -73,13 +73,13 @@ pub(super) fn options(config: &Config) -> Options {
     Options { compaction_jobs: config.compaction_jobs, ..real::options(config.strategy.clone(), memtable_bytes) }
 }
 
-/// What is alive in the end, in bytes of tables.
+/// The final live data size, in SSTable bytes.
 fn live_bytes(workload: &Workload, measures: &Measures) -> u64 {
     let popularity = Popularity::new(workload.keys, workload.distribution);
     let contents = Contents::written(workload.overwrites as f64).over(Contents::loaded(1.0)).purged();
     let mut keys = workload.keys as f64 * contents.entries(&popularity, workload.habits);
     if let Some(lives) = workload.lives_micros {
-        // No more can be alive than was written in the time that a value lives.
+        // Live data is bounded by what was written within one TTL.
         keys = keys.min(workload.rate as f64 * lives as f64 / 1e6);
     }
     (keys * measures.sizes.value_bytes) as u64
@@ -97,7 +97,7 @@ fn levels(outcome: &Outcome) -> Vec<LevelFact> {
         .collect()
 }
 
-/// Blocks that reads need when no block is in memory, with ten bits of filter a key, shared out as the engine does.
+/// Block reads with a cold cache and 10 filter bits per key, allocated across levels as the engine does.
 fn reads(outcome: &Outcome, live_bytes: u64) -> ReadFact {
     let entries: Vec<u64> = outcome.levels.iter().map(|held| held.entries).collect();
     let bits = filter_millibits(&entries, 10_000);
@@ -106,12 +106,12 @@ fn reads(outcome: &Outcome, live_bytes: u64) -> ReadFact {
     for (held, bits) in outcome.levels.iter().zip(bits) {
         let rate = false_positive_rate(bits);
         let of_level = held.runs as f64 * rate;
-        // On average half of its own level's other runs are asked first.
+        // On average, half of the other runs in the key's level are probed first.
         hit += held.entries as f64 / all * (1.0 + passed + (of_level - rate).max(0.0) / 2.0);
         passed += of_level;
         runs += held.runs as f64;
     }
-    // A long range is read with all that is kept of it.
+    // A long scan also reads the obsolete data in its range.
     let scan_bytes = outcome.table_bytes() as f64 / live_bytes.max(1) as f64;
     ReadFact { hit_blocks: hit, miss_blocks: passed, seek_blocks: runs, scan_bytes }
 }
@@ -137,10 +137,10 @@ fn budget(config: &Config, outcome: &Outcome, paced: Paced) -> BudgetFact {
     }
 }
 
-/// Tables that may be written before nobody waits for the same with one thing changed, unless a sweep is made.
+/// Alternatives are skipped if compactions write more SSTables than this, because they would be slow. Sweeps are unaffected.
 const TABLES_MOST: u64 = 400_000;
 
-/// The same with one thing changed: those that write least. Nothing for a tree so large that each takes seconds.
+/// The single-setting alternatives with the lowest write amplification. Empty for a tree so large that each would take seconds.
 fn changes(config: &Config, measures: &Measures, live_bytes: u64, now: &Outcome) -> Vec<ChangeFact> {
     if now.compacted_bytes() / config.strategy.table_bytes() > TABLES_MOST {
         return Vec::new();
@@ -155,9 +155,9 @@ fn changes(config: &Config, measures: &Measures, live_bytes: u64, now: &Outcome)
     found
 }
 
-/// What a changed config does. `measures` are those of the config as it was.
+/// Simulates a changed configuration. `measures` are those of the original.
 fn effect(change: String, changed: &Config, was: &Config, measures: &Measures, live_bytes: u64) -> ChangeFact {
-    // What a memtable takes grows with it.
+    // Memtable capacity scales with its size.
     let measures = measures.of_memtables(changed.memtable_bytes as f64 / was.memtable_bytes as f64);
     let outcome = simulate_flushed(&changed.workload, &options(changed), &measures);
     let reads = reads(&outcome, live_bytes);
@@ -201,7 +201,7 @@ fn sweep(config: &Config, measures: &Measures, live_bytes: u64, done: Progress<'
     found
 }
 
-/// What somebody might try, each with one thing changed.
+/// Candidate configurations, each with one setting changed.
 pub(super) fn alternatives(config: &Config) -> Vec<(String, Config)> {
     let strategy = |change: &str, strategy| (change.to_string(), Config { strategy, ..config.clone() });
     let mut tried = Vec::new();

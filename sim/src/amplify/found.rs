@@ -1,14 +1,14 @@
-//! A tree that is there already: the tables of a real data directory, as its manifest names them.
+//! Builds the model's starting tree from the manifest of a real data directory.
 //!
 //! ```text
-//!   real keys      a ───── f ── k ────────── q ─ z          every first key and end of a table is a bound
-//!   tables         [ 900 entries   ]                        each spreads its entries evenly over its range
+//!   real keys      a ───── f ── k ────────── q ─ z          each SSTable's start and end keys are boundaries
+//!   tables         [ 900 entries   ]                        entries are assumed uniform over an SSTable's range
 //!                          [ 200 ][ 800        ]
-//!   key space      0 ───── 600 ─ 900 ──────── 1,600         between two bounds: as many keys as the table with the most
+//!   key space      0 ───── 600 ─ 900 ──────── 1,600         keys between two boundaries: the maximum over the SSTables
 //! ```
 //!
-//! A table with something older in its range holds writes over it, one without holds keys that were written once. What a
-//! manifest does not say, how keys lie between two bounds, is taken from their first bytes that differ.
+//! An SSTable that overlaps older data is modeled as overwrites, and any other as keys written once. The manifest does not record
+//! the key distribution between boundaries, so it is interpolated from the first bytes in which they differ.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,7 +23,7 @@ use engine::world::Disk;
 pub struct Found {
     /// Runs with their levels, the newest first.
     pub(super) runs: Vec<(usize, Vec<Spread>)>,
-    /// Keys that they hold, as far as the manifest tells.
+    /// The number of keys, estimated from the manifest.
     pub keys: u64,
     /// Bytes of a key, on average.
     pub key_bytes: usize,
@@ -39,11 +39,11 @@ pub(super) struct Spread {
     pub(super) facts: TableFacts,
     pub(super) from: u64,
     pub(super) to: u64,
-    /// Whether something older lies in its range.
+    /// Whether it overlaps older data.
     pub(super) is_over: bool,
 }
 
-/// Bytes of the keyspace's number in front of each key.
+/// Size of the keyspace id that prefixes each key.
 const KEYSPACE_BYTES: u64 = 2;
 
 /// Reads what a data directory holds; `None` when it has no tables yet. Only the manifest is read, and one table.
@@ -83,11 +83,11 @@ pub async fn found<D: Disk>(disk: &D, directory: &Path) -> Result<Option<Found>,
     }))
 }
 
-/// Gives every table its place in the key space, and counts the keys.
+/// Maps every SSTable to a range of the model's key space, and counts the keys.
 fn spread(shape: &Shape<TableFacts>) -> (Vec<(usize, Vec<Spread>)>, u64) {
     let tables = || shape.newest_first().flat_map(|(_, run)| run.iter());
     let bounds = tables().flat_map(|table| [&table.smallest[..], &table.end[..]]);
-    // Keys between a bound and the next, as many as the table with the most has there.
+    // The key count from each boundary to the next: the maximum over the SSTables that cover it.
     let mut keys: BTreeMap<&[u8], u64> = bounds.map(|bound| (bound, 1)).collect();
     for table in tables() {
         let (first, end) = (&table.smallest[..], &table.end[..]);

@@ -1,9 +1,9 @@
-//! Merging tables that hold no data: their ranges are cut where any of them begins or ends, each piece gets what all that
-//! cover it hold, and the pieces are packed into tables as the engine would.
+//! Simulates compaction of SSTables that hold no data. Splits the key space at every input boundary, sums the contents that cover
+//! each piece, and packs the pieces into output SSTables as the engine would.
 //!
 //! ```text
-//!   newer    │ a ──────────── m │                     what newer and older hold together of a .. c, c .. m, m .. p
-//!   older          │ c ───────────── p │        ─▶    │ table │ table │ table │    closed at a size, and at `cut_at`
+//!   newer    │ a ──────────── m │                     the combined contents of a .. c, c .. m, m .. p
+//!   older          │ c ───────────── p │        ─▶    │ table │ table │ table │    split at the target size and at `cut_at`
 //! ```
 
 use bytes::Bytes;
@@ -12,28 +12,28 @@ use engine::compaction::TableFacts;
 use super::contents::{Contents, Habits};
 use super::popularity::Popularity;
 
-/// A key is the eight bytes of its place in the key space.
+/// Encodes a position in the key space as an 8-byte key.
 pub(super) fn key(place: u64) -> Bytes {
     Bytes::copy_from_slice(&place.to_be_bytes())
 }
 
-/// The place of a key.
+/// Decodes a key to its position.
 pub(super) fn place(key: &[u8]) -> u64 {
     u64::from_be_bytes(key.try_into().expect("keys have eight bytes"))
 }
 
-/// What entries take in a table, in bytes.
+/// Entry sizes in an SSTable, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Sizes {
     /// A value with its key.
     pub value_bytes: f64,
     /// A tombstone with its key.
     pub tombstone_bytes: f64,
-    /// A table without entries.
+    /// The fixed overhead of an SSTable.
     pub table_bytes: f64,
 }
 
-/// What is known of all keys.
+/// Properties of the whole key space.
 #[derive(Debug, Clone)]
 pub(super) struct Keys {
     pub(super) popularity: Popularity,
@@ -56,11 +56,11 @@ impl engine::compaction::HasFacts for Table {
 
 /// How outputs are packed.
 pub(super) struct Packing<'a> {
-    /// Bytes at which a table is closed.
+    /// The target SSTable size.
     pub(super) table_bytes: u64,
-    /// Keys in front of which one is closed too.
+    /// Keys before which an output is also split.
     pub(super) cut_at: &'a [Bytes],
-    /// Whether tombstones go.
+    /// Whether tombstones are dropped.
     pub(super) is_purged: bool,
 }
 
@@ -79,21 +79,21 @@ struct Packer<'a> {
     template: TableFacts,
     next_number: &'a mut u64,
     done: Vec<Table>,
-    /// First key and end of each of them, one after the other: they share one allocation.
+    /// The start and end keys of all finished SSTables, concatenated to share one allocation.
     done_keys: Vec<u8>,
     open: Vec<Piece>,
     open_bytes: f64,
     cuts_passed: usize,
 }
 
-/// The tables that come out when `inputs` are merged, newest first, in key order.
+/// Merges `inputs`, given newest first, and returns the outputs in key order.
 pub(super) fn merge(keys: &Keys, inputs: &[&Table], packing: &Packing<'_>, next_number: &mut u64) -> Vec<Table> {
     let range = |table: &Table| (place(&table.facts.smallest), place(&table.facts.end));
     let mut bounds: Vec<u64> = inputs.iter().flat_map(|table| <[u64; 2]>::from(range(table))).collect();
     bounds.sort_unstable();
     bounds.dedup();
     let Some(template) = together(inputs) else { return Vec::new() };
-    // What covers a piece is found by walking along the bounds: each input enters once and leaves once.
+    // Sweep over the boundaries: each input enters and leaves the covering set once.
     let mut entering: Vec<(u64, usize)> = inputs.iter().enumerate().map(|(age, table)| (range(table).0, age)).collect();
     entering.sort_unstable();
     let (mut entered, mut covering) = (0, std::collections::BTreeSet::new());
@@ -187,7 +187,7 @@ impl Packer<'_> {
             let keys = (piece.to - piece.from) as f64;
             entries += keys * piece.contents.entries(popularity, *habits);
             tombstones += keys * piece.contents.tombstones(popularity, *habits);
-            // One table is as one piece from now on: it holds what its pieces hold on average.
+            // The SSTable becomes a single piece with the average contents of its pieces.
             let share = keys / (to - from) as f64;
             held.loaded += share * piece.contents.loaded;
             held.writes += share * piece.contents.writes;

@@ -1,15 +1,15 @@
-//! The compaction simulator: what a workload makes an LSM tree write, read and keep, by the engine's own choices over
-//! tables without data.
+//! The compaction simulator: estimates an LSM tree's write, read and space amplification by running the engine's own compaction
+//! picker on SSTables that hold no data.
 //!
 //! ```text
-//!   workload ─▶ memtables ─▶ tree: engine::compaction::pick ─▶ merge of expectations ─▶ books: who wrote which byte
+//!   workload ─▶ memtables ─▶ tree: engine::compaction::pick ─▶ merge of expected contents ─▶ bytes written by source
 //!                                                            popularity, contents
-//!   evidence, structures   the model beside engine and theory; what the engine keeps beside the data
-//!   real     the engine itself under the same workload, which the model is held against
+//!   evidence, structures   the model compared with the engine and theory; the engine's metadata overhead
+//!   real     runs the real engine on the same workload, to validate the model
 //! ```
 //!
-//! A table is a key range and a number of writes; how many keys it holds follows from their popularity, its size from what
-//! the real engine was seen to write for an entry. So terabytes cost milliseconds, and nothing is fitted to a result.
+//! An SSTable is modeled as a key range and a write count. Its key count follows from the key distribution, and its size from entry
+//! sizes measured on the real engine. Terabytes therefore take milliseconds, and no parameter is fitted to the results.
 
 mod arrivals;
 pub mod compare;

@@ -1,10 +1,10 @@
-//! How likely writers are held back: the same workload under bursts that a seed moves about, and the same with one thing
-//! changed.
+//! Estimates the probability of write stalls under randomized bursts, for a configuration and for alternatives that change one
+//! setting.
 //!
 //! ```text
-//!   seeds 1 ─▶ bursts, hours ─▶ simulate_paced ─▶ held back? since when? how long? ─┐
-//!         2 ─▶ ...                                                                 ├─▶ odds as it is, and of each change
-//!         n ─▶ ...                                                                 ┘    those that help most come first
+//!   seeds 1 ─▶ bursts, hours ─▶ simulate_paced ─▶ stalled? from when? for how long? ─┐
+//!         2 ─▶ ...                                                                   ├─▶ the baseline, then each alternative,
+//!         n ─▶ ...                                                                   ┘    best first
 //! ```
 
 use serde::Serialize;
@@ -15,45 +15,45 @@ use super::facts::{Progress, alternatives, options};
 use super::pace::{Pace, Paced, simulate_paced};
 use super::real::{self, Measures};
 
-/// What came of a setting over all seeds.
+/// The results for one configuration over all seeds.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Odds {
-    /// What was changed; empty for the setting as it is.
+    /// The changed setting; empty for the baseline.
     pub change: String,
     /// Seeds that were tried.
     pub seeds: u64,
-    /// Those in which writers were held back, for a second or more in all.
+    /// Number of seeds in which writes stalled for at least one second in total.
     pub stalls: u64,
-    /// Half of these held writers back for the first time by then, in seconds.
+    /// The median time to the first stall among those seeds, in seconds.
     pub first_seconds_median: Option<f64>,
-    /// The part of the time for which writers were held back, over all seeds.
+    /// The fraction of time for which writes were stalled, over all seeds.
     pub held_back_part: f64,
-    /// Bytes a second that the disk had to read and write while writes came as usual.
+    /// The disk bandwidth needed at the base write rate, in bytes per second.
     pub needed_bytes_per_second: f64,
-    /// Bytes a second that it can.
+    /// The available disk bandwidth, in bytes per second.
     pub given_bytes_per_second: u64,
 }
 
-/// Writers that wait for less, in seconds, have not noticed.
+/// A shorter total delay, in seconds, does not count as a stall.
 const STALL_SECONDS: f64 = 1.0;
 
-/// Changes that are told.
+/// Maximum number of alternatives reported.
 const CHANGES_MOST: usize = 3;
 
 impl Odds {
-    /// The part of the seeds in which writers were held back.
+    /// The fraction of seeds in which writes stalled.
     pub fn probability(&self) -> f64 {
         self.stalls as f64 / self.seeds.max(1) as f64
     }
 
-    /// The part of the disk that is left when writes come as usual; below 0, it never catches up.
+    /// The fraction of disk bandwidth left at the base write rate. If negative, compaction never catches up.
     pub fn headroom(&self) -> f64 {
         1.0 - self.needed_bytes_per_second / self.given_bytes_per_second.max(1) as f64
     }
 }
 
-/// The odds of a config that names a disk, and of the changes that help most, the best first. Nothing without a disk.
-/// Errors are those of the real engine, which is measured first.
+/// The stall odds for `config`, followed by the most helpful alternatives, best first. Empty if no disk is configured.
+/// Errors come from the real engine, which is measured first.
 pub fn odds(config: &Config, seeds: u64, done: Progress<'_>) -> Result<Vec<Odds>, engine::Error> {
     let Some(pace) = &config.pace else { return Ok(Vec::new()) };
     let measures = real::measure(&config.workload, &options(config))?;
@@ -63,7 +63,7 @@ pub fn odds(config: &Config, seeds: u64, done: Progress<'_>) -> Result<Vec<Odds>
     let all = tried.len() + 2;
     done(0, all);
     let now = of(String::new(), config, &measures, seeds, pace);
-    // Merges come in bursts, and flushes wait behind them: that takes half of a disk.
+    // Compactions are bursty and delay flushes, so allow twice the average bandwidth.
     let disk_bytes_per_second = (now.needed_bytes_per_second * 2.0).ceil() as u64;
     if disk_bytes_per_second > pace.disk_bytes_per_second {
         let change = format!("a disk of {:.1} MB a second", disk_bytes_per_second as f64 / 1e6);

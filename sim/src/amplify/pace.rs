@@ -1,13 +1,13 @@
-//! The same tree against the clock: writes arrive at their own pace, flushes and compactions share a disk, and who writes
-//! has to wait when they fall behind, by the engine's own rule.
+//! The timed simulation: writes arrive at a given rate, flushes and compactions share the disk bandwidth, and the engine's own
+//! throttling rule stalls writes when they fall behind.
 //!
 //! ```text
-//!   arrivals ─▶ memtable ─full─▶ frozen ─ flush ─▶ level 0 ─ compactions ─▶ ...      each job gets an even share of the disk
-//!      ▲                                                                │            that the log leaves
-//!      └──── engine::Backlog: what may still be admitted ◀── debt ──────┘
+//!   arrivals ─▶ memtable ─full─▶ frozen ─ flush ─▶ level 0 ─ compactions ─▶ ...      jobs share equally the bandwidth
+//!      ▲                                                                │            that the WAL leaves
+//!      └──── engine::Backlog: the admitted write rate ◀───── debt ──────┘
 //! ```
 //!
-//! Time goes from event to event: a memtable is full, a job is done, the rate of arrivals changes.
+//! Time advances by discrete events: a memtable fills, a job finishes, or the arrival rate changes.
 
 use engine::compaction::debt;
 use engine::{Backlog, Options};
@@ -18,27 +18,27 @@ use super::simulate::{Loading, Outcome, outcome};
 use super::tree::{Memtable, Running, Tree};
 use super::workload::Workload;
 
-/// The disk below, and how the writes above it come.
+/// The disk bandwidth and the write arrival pattern.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Pace {
-    /// Bytes that are read and written in a second, all together.
+    /// Combined read and write bandwidth, in bytes per second.
     pub disk_bytes_per_second: u64,
-    /// When more comes than usual.
+    /// Variation in the write rate.
     pub arrivals: Arrivals,
 }
 
-/// What the clock saw.
+/// The result of a timed simulation.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Paced {
     /// What was written and kept.
     pub outcome: Outcome,
-    /// All of it, in seconds.
+    /// Total duration, in seconds.
     pub seconds: f64,
-    /// How long writers were held back, in seconds.
+    /// Total write stall time, in seconds.
     pub held_back_seconds: f64,
-    /// When they were for the first time, in seconds from the beginning.
+    /// The time of the first stall, in seconds from the start.
     pub first_held_back_seconds: Option<f64>,
-    /// What was asked for now and then, for charts: at most a few hundred.
+    /// Periodic samples for charts; at most a few hundred.
     pub samples: Vec<Sample>,
 }
 
@@ -47,21 +47,21 @@ pub struct Paced {
 pub struct Sample {
     /// Seconds from the beginning.
     pub seconds: f64,
-    /// Writes that were admitted in a second.
+    /// Admitted writes per second.
     pub writes_per_second: f64,
-    /// Writes that came in a second.
+    /// Offered writes per second.
     pub offered_per_second: f64,
-    /// Bytes owed to the shape.
+    /// Compaction debt, in bytes.
     pub debt_bytes: u64,
 }
 
-/// Memtables that may wait: the next one is not begun while as many do.
+/// Writes stop while this many immutable memtables await a flush.
 const FROZEN_MOST: usize = 8;
 
 /// Samples that are taken.
 const SAMPLES: f64 = 400.0;
 
-/// Flushes drain so many bytes a second until one was seen, as the engine assumes.
+/// The engine's assumed flush rate, in bytes per second, before the first flush.
 const DRAIN_BYTES_FIRST: f64 = 64.0 * 1024.0 * 1024.0;
 
 /// A job and the bytes that it has still to read or write.
@@ -82,13 +82,13 @@ struct Machine<'a> {
     flush: Option<Work<f64>>,
     compactions: Vec<Work<Running>>,
     drain_bytes: f64,
-    /// What a write takes on the disk before anything is merged, in bytes.
+    /// WAL bytes per write.
     log_bytes: f64,
     entry_bytes: f64,
     paced: Paced,
 }
 
-/// Simulates a workload against the clock. It ends when every write was admitted.
+/// Runs a timed simulation until every write has been admitted.
 pub fn simulate_paced(workload: &Workload, options: &Options, measures: &Measures, pace: &Pace) -> Paced {
     let mut loading = Loading::new(workload, measures);
     let log_bytes = (workload.key_bytes + workload.value_bytes) as f64 + LOG_BYTES_A_WRITE;
@@ -125,11 +125,11 @@ pub fn simulate_paced(workload: &Workload, options: &Options, measures: &Measure
     paced
 }
 
-/// Bytes of a record of the log beside key and value, about.
+/// Approximate WAL record overhead beyond the key and value.
 const LOG_BYTES_A_WRITE: f64 = 40.0;
 
 impl Machine<'_> {
-    /// Lets time pass until so many writes were admitted.
+    /// Advances time until `writes` writes have been admitted.
     fn fill(&mut self, mut writes: f64) {
         while writes > 0.5 {
             self.begin_jobs();
@@ -158,7 +158,7 @@ impl Machine<'_> {
         }
     }
 
-    /// Does what is left to do; nobody waits for it any more.
+    /// Finishes the remaining flushes and compactions without advancing time.
     fn come_to_rest(&mut self) {
         for work in std::mem::take(&mut self.compactions) {
             self.tree.finish(work.job);
@@ -169,7 +169,7 @@ impl Machine<'_> {
         self.tree.settle();
     }
 
-    /// Writes that are let in, of those that come.
+    /// The admitted write rate for an offered rate.
     fn admitted(&self, offered: f64) -> f64 {
         if self.frozen.len() >= FROZEN_MOST {
             return 0.0;
@@ -185,11 +185,11 @@ impl Machine<'_> {
             0 => f64::INFINITY,
             bytes => bytes as f64 / self.log_bytes,
         };
-        // The log comes first, but takes no more than there is.
+        // The WAL has priority, up to 90% of the disk bandwidth.
         offered.min(most).min(self.pace.disk_bytes_per_second as f64 * 0.9 / self.log_bytes)
     }
 
-    /// Bytes a second that each running job gets.
+    /// The bandwidth of each running job, in bytes per second.
     fn share(&self, admitted: f64) -> f64 {
         let left = self.pace.disk_bytes_per_second as f64 - admitted * self.log_bytes;
         left.max(1.0) / (self.compactions.len() + usize::from(self.flush.is_some())).max(1) as f64
@@ -211,7 +211,7 @@ impl Machine<'_> {
         }
     }
 
-    /// Lets every job read and write so many bytes.
+    /// Advances every job by `bytes` of I/O.
     fn work(&mut self, bytes: f64) {
         if let Some(work) = &mut self.flush {
             work.bytes_left -= bytes;

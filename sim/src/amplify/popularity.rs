@@ -1,22 +1,22 @@
-//! How many different keys so many writes touch: what decides how much a merge can throw away.
+//! Estimates the number of distinct keys that a number of writes touch, which determines how much a compaction can discard.
 //!
 //! ```text
-//!   key k is drawn with probability p(k); after d writes it was touched with 1 - exp(-p(k) d)
+//!   key k is chosen with probability p(k); after d writes it has been touched with probability 1 - exp(-p(k) d)
 //!   touched(d) = the sum of that over all keys / the number of keys                    from 0 to 1
 //!
-//!   uniform   1 - exp(-d / keys)          zipf   the same sum, over ranks taken together where they are alike
+//!   uniform   1 - exp(-d / keys)          zipf   the same sum, with similar ranks grouped
 //! ```
 //!
-//! Writes are taken for independent, so two tables that hold the writes d1 and d2 of one key range hold, once merged, what
-//! d1 + d2 writes touch: merging is adding. Keys are spread over the key space without regard to their popularity, as
-//! hashed keys are, so every part of it looks like the whole.
+//! Writes are assumed independent, so merging SSTables that hold d1 and d2 writes of one key range gives the keys touched by
+//! d1 + d2 writes. A key's position is independent of its popularity, as with hashed keys, so all key ranges have the same
+//! distribution.
 
 /// How often each key is written.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Distribution {
-    /// Each as often as the next.
+    /// All keys are equally likely.
     Uniform,
-    /// The k-th most popular key proportionally to k to the power of minus `exponent`.
+    /// The k-th most popular key has a probability proportional to k to the power of minus `exponent`.
     Zipf {
         /// From 0 (uniform) to a few.
         exponent: f64,
@@ -26,10 +26,10 @@ pub enum Distribution {
 /// Ranks up to this one are summed one by one.
 const RANKS_ALONE: u64 = 256;
 
-/// Ranks that are taken together differ by this factor at most.
+/// Maximum ratio between the ranks in one group.
 const RANKS_TOGETHER: f64 = 1.03;
 
-/// Keys that are alike: how many, and the probability of each.
+/// A group of similarly popular keys: their count, and the probability of each.
 #[derive(Debug, Clone, Copy)]
 struct Group {
     keys: f64,
@@ -41,7 +41,7 @@ struct Group {
 pub(super) struct Popularity {
     keys: u64,
     groups: Vec<Group>,
-    /// `touched` at powers of [`STEP`], from [`FIRST`] writes on; empty where the sum is short.
+    /// A lookup table of `touched` at powers of [`STEP`], from [`FIRST`] writes on; empty if there is only one group.
     table: Vec<f64>,
 }
 
@@ -60,7 +60,7 @@ impl Popularity {
         let mut popularity = Self { keys, groups, table: Vec::new() };
         if popularity.groups.len() > 1 {
             let mut writes = FIRST;
-            // Until every key was touched, as far as a number can tell.
+            // Until every key is touched, within floating-point precision.
             while popularity.table.last().is_none_or(|last| *last < 1.0 - 1e-12) && writes < 1e18 {
                 popularity.table.push(popularity.sum(writes));
                 writes *= STEP;
@@ -74,7 +74,7 @@ impl Popularity {
         self.keys
     }
 
-    /// The part of all keys that `writes` writes touch.
+    /// The fraction of all keys that `writes` writes touch.
     pub(super) fn touched(&self, writes: f64) -> f64 {
         if writes <= 0.0 {
             return 0.0;
@@ -84,7 +84,7 @@ impl Popularity {
         }
         let place = libm::log(writes / FIRST) / libm::log(STEP);
         if place <= 0.0 {
-            // So few that hardly two are of one key.
+            // With so few writes, repeated keys are negligible.
             return self.table[0] * writes / FIRST;
         }
         let (below, part) = (place as usize, place - libm::floor(place));
@@ -94,7 +94,7 @@ impl Popularity {
         }
     }
 
-    /// Writes that touch a part of all keys, which is below 1; a great many for all of them.
+    /// The inverse of `touched`. Returns a large finite number for a fraction of 1.
     pub(super) fn writes_touching(&self, part: f64) -> f64 {
         let (mut least, mut most) = (0.0, 1.0);
         while self.touched(most) < part.min(0.999) {

@@ -1,8 +1,8 @@
-//! The real engine under the same workload, on a machine of its own without a disk's latencies: what the model is held
-//! against, and where it learns how many bytes an entry takes.
+//! Runs a workload on the real engine, on a simulated machine without disk latency. Used to validate the model and to measure
+//! entry sizes.
 //!
 //! ```text
-//!   write some ─▶ let time pass, in which every flush and compaction ends ─▶ write some ─▶ ...  ─▶ statistics
+//!   write ─▶ pause until all flushes and compactions finish ─▶ write ─▶ ...  ─▶ statistics
 //! ```
 
 use std::path::Path;
@@ -22,21 +22,21 @@ use crate::world::{DiskSettings, SoloMachine, SoloWorld};
 /// Writes between two pauses.
 const WRITES_A_PAUSE: u64 = 16;
 
-/// What entries take: in a table, and in a memtable.
+/// Measured entry sizes in SSTables and memtables.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Measures {
-    /// In a table.
+    /// Entry sizes in an SSTable.
     pub sizes: Sizes,
-    /// Writes that fill a memtable when each is of another key.
+    /// Writes that fill a memtable when all keys are distinct.
     pub keys_a_memtable: f64,
-    /// Writes that fill one when all are of a few keys.
+    /// Writes that fill a memtable when they repeat a few keys.
     pub versions_a_memtable: f64,
-    /// Deletes that fill one when each is of another key.
+    /// Deletes that fill a memtable when all keys are distinct.
     pub tombstones_a_memtable: f64,
 }
 
 impl Measures {
-    /// The same for memtables so many times as large.
+    /// Scales the measurements to memtables `times` as large.
     pub(super) fn of_memtables(&self, times: f64) -> Self {
         Self {
             keys_a_memtable: self.keys_a_memtable * times,
@@ -47,7 +47,7 @@ impl Measures {
     }
 }
 
-/// The engine's options for a strategy: nothing is compressed, nothing is synced one by one.
+/// Engine options for a strategy, without compression or per-write syncs.
 pub fn options(strategy: Strategy, memtable_bytes: usize) -> Options {
     Options {
         durability: Durability::None,
@@ -60,14 +60,14 @@ pub fn options(strategy: Strategy, memtable_bytes: usize) -> Options {
     }
 }
 
-/// The key with this number: as long as it must be, and in the order of numbers.
+/// Encodes a key number, padded to `key_bytes`. Keys sort in numeric order.
 pub(super) fn key(number: u64, key_bytes: usize) -> Vec<u8> {
     let mut key = number.to_be_bytes().to_vec();
     key.resize(key_bytes.max(8), b'k');
     key
 }
 
-/// What the engine did of a workload.
+/// Runs a workload on the engine and returns its statistics.
 pub fn run(workload: &Workload, options: &Options, seed: u64) -> Result<Statistics, Error> {
     run_on(&SoloMachine::new(DiskSettings::default(), seed), workload, options, seed)
 }
@@ -75,7 +75,7 @@ pub fn run(workload: &Workload, options: &Options, seed: u64) -> Result<Statisti
 /// Where the engine keeps its data.
 pub(super) const DATA: &str = "data";
 
-/// The same on a machine whose disk can be looked at afterwards.
+/// Like `run`, on a machine whose disk the caller can inspect afterwards.
 pub(super) fn run_on(
     machine: &SoloMachine,
     workload: &Workload,
@@ -124,7 +124,7 @@ impl Writer {
             }
         };
         let chooser = KeyChooser::new(keys, distribution);
-        // Popular keys lie anywhere, as hashed ones do.
+        // Scatter the popular keys, as hashing would.
         let mut places: Vec<u64> = (0..self.workload.keys).collect();
         for place in (1..places.len()).rev() {
             places.swap(place, self.rng.below(place as u64 + 1) as usize);
@@ -156,7 +156,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Time moves when nothing else can: whatever the engine has to do is done by then.
+    /// Virtual time advances only when all tasks are idle, so all background work finishes during the pause.
     async fn pause(&self) {
         let clock = self.world.clock();
         let pause = Duration::from_micros(WRITES_A_PAUSE * 1_000_000 / self.workload.rate);
@@ -167,13 +167,13 @@ impl Writer {
 /// Keys of the smaller of two tables that are measured.
 const MEASURED_KEYS: u64 = 2_000;
 
-/// Memtables that are filled to see how much one takes.
+/// Number of memtables filled to measure their capacity.
 const MEASURED_MEMTABLES: u64 = 4;
 
-/// Larger memtables are taken to hold as much more as they are larger.
+/// The capacity of larger memtables is extrapolated linearly.
 const MEASURED_MEMTABLE_BYTES_MAX: usize = 2 << 20;
 
-/// Measures what the entries of a workload take, whatever the strategy.
+/// Measures a workload's entry sizes, which do not depend on the strategy.
 pub fn measure(workload: &Workload, options: &Options) -> Result<Measures, Error> {
     let memtable_bytes = options.memtable_bytes.min(MEASURED_MEMTABLE_BYTES_MAX);
     let larger = options.memtable_bytes as f64 / memtable_bytes as f64;
@@ -182,7 +182,7 @@ pub fn measure(workload: &Workload, options: &Options) -> Result<Measures, Error
     let writes = |keys, deletes| Ok::<f64, Error>(writes_a_memtable(workload, &of_memtables, keys, deletes)? * larger);
     let mut sizes = sizes(workload, &of_tables)?;
     if let Load::Found(found) = &workload.load {
-        // Compressed or not: as large as they were found to be.
+        // Use the entry size of the existing database, which reflects any compression.
         sizes.value_bytes = found.entry_bytes;
     }
     Ok(Measures {
@@ -197,7 +197,7 @@ fn writer(world: SoloWorld, db: Db<SoloWorld>, workload: &Workload) -> Writer {
     Writer { world, db, written: 0, rng: Rng::from_seed(1), workload: workload.clone() }
 }
 
-/// Writes a memtable takes when they are about so many keys in turn.
+/// The number of writes that fill a memtable when they are spread over `keys` keys.
 fn writes_a_memtable(workload: &Workload, options: &Options, keys: u64, deletes: bool) -> Result<f64, Error> {
     let options = options.clone();
     SoloMachine::new(DiskSettings::default(), 1).run(1, |world| async move {
@@ -205,7 +205,7 @@ fn writes_a_memtable(workload: &Workload, options: &Options, keys: u64, deletes:
         let mut writer = writer(world, db, workload);
         let mut number = 0_u64;
         while writer.db.statistics().flushes.jobs < MEASURED_MEMTABLES {
-            // Mixed, so that no order of keys is special.
+            // Scramble the keys to avoid any effect of insertion order.
             writer.write(number.wrapping_mul(0x9e37_79b9_7f4a_7c15) % keys, deletes).await?;
             number += 1;
         }
@@ -213,7 +213,7 @@ fn writes_a_memtable(workload: &Workload, options: &Options, keys: u64, deletes:
     })
 }
 
-/// What entries take in a table: the difference between a larger and a smaller one.
+/// Measures entry sizes from the difference between a large and a small SSTable.
 fn sizes(workload: &Workload, options: &Options) -> Result<Sizes, Error> {
     let options = options.clone();
     SoloMachine::new(DiskSettings::default(), 1).run(1, |world| async move {

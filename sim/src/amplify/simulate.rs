@@ -1,7 +1,7 @@
-//! A workload through a tree without data, memtable by memtable.
+//! Runs a workload through the modeled tree, one memtable at a time.
 //!
 //! ```text
-//!   memtable full ─▶ flush ─▶ every compaction that is wanted ─▶ the next memtable
+//!   memtable full ─▶ flush ─▶ all pending compactions ─▶ the next memtable
 //! ```
 
 use std::collections::BTreeMap;
@@ -15,12 +15,12 @@ use super::real::Measures;
 use super::tree::{Memtable, Traffic, Tree, Way};
 use super::workload::{Load, Workload};
 
-/// What came of a workload.
+/// The result of a simulation.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Outcome {
     /// Bytes of keys and values that callers wrote.
     pub user_bytes: f64,
-    /// What was written, by the levels it moved between.
+    /// I/O by source and destination level.
     pub traffic: BTreeMap<Way, Traffic>,
     /// The levels at the end.
     pub levels: Vec<Held>,
@@ -33,9 +33,9 @@ pub struct Held {
     pub runs: usize,
     /// Tables.
     pub tables: u64,
-    /// Entries of them, tombstones included.
+    /// Entries, including tombstones.
     pub entries: u64,
-    /// Bytes of them.
+    /// Total size, in bytes.
     pub bytes: u64,
 }
 
@@ -50,7 +50,7 @@ impl Outcome {
         self.traffic.iter().filter(|(way, _)| way.from.is_some()).map(|(_, traffic)| traffic.bytes_written).sum()
     }
 
-    /// Bytes a second that a disk has to read and write for the log, flushes and compactions while writes come as usual.
+    /// The disk bandwidth needed for the WAL, flushes and compactions at the base write rate, in bytes per second.
     pub fn needed_bytes_per_second(&self, workload: &Workload) -> f64 {
         let moved: u64 = self.traffic.values().map(|traffic| traffic.bytes_read + traffic.bytes_written).sum();
         (moved as f64 + self.user_bytes) / workload.writes() as f64 * workload.rate as f64
@@ -62,7 +62,7 @@ impl Outcome {
     }
 }
 
-/// Simulates a workload to which compactions always keep up. As in a running engine, the writes that do not fill the last
+/// Simulates a workload, assuming that compaction always keeps up. As in a running engine, the writes that do not fill the last
 /// memtable stay in memory.
 pub fn simulate(workload: &Workload, options: &Options, measures: &Measures) -> Outcome {
     run(Loading { flushes_whole_load: false, ..Loading::new(workload, measures) }, options)
@@ -84,7 +84,7 @@ fn run(mut loading: Loading<'_>, options: &Options) -> Outcome {
     outcome(workload, tree)
 }
 
-/// What a tree has come to.
+/// Summarizes the final tree.
 pub(super) fn outcome(workload: &Workload, tree: Tree) -> Outcome {
     let depth = tree.shape.depth();
     Outcome {
@@ -104,7 +104,7 @@ fn held(tree: &Tree, level: usize) -> Held {
     }
 }
 
-/// How far a workload is.
+/// Progress through a workload.
 pub(super) struct Loading<'a> {
     workload: &'a Workload,
     measures: &'a Measures,
@@ -156,11 +156,11 @@ impl<'a> Loading<'a> {
         Some(Memtable { from: 0, to: keys, contents, writes, lives_micros })
     }
 
-    /// Writes until the memory is full: a key that is there already takes less.
+    /// The number of overwrites that fill a memtable. A key that is already present uses less memory.
     fn overwrites_a_memtable(&self, popularity: &Popularity) -> u64 {
         let Measures { keys_a_memtable, versions_a_memtable, tombstones_a_memtable, .. } = *self.measures;
         let deletes = self.workload.habits.deletes;
-        // A delete takes so much of what a value takes, of a new key and of one that is there.
+        // Average entry size relative to a put, given the fraction of deletes. Applies to both new and existing keys.
         let lighter = 1.0 - deletes + deletes * keys_a_memtable / tombstones_a_memtable;
         let taken = |writes: f64| {
             let new = popularity.touched(writes) * popularity.keys() as f64;

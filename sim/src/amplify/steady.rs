@@ -1,13 +1,13 @@
-//! Trees whose data stay as large as they are while every key is overwritten again and again: what the engine's own
-//! choices keep and write then, beside what the theory allows.
+//! Steady state: the live data size is constant while keys are repeatedly overwritten. Compares the space and write amplification
+//! of the engine's compaction picker with the theoretical bounds.
 //!
 //! ```text
-//!   dynamic level sizes     last level: all that lives; above it a T-th, a T²-th, ... of it       space at most T / (T - 1)
-//!   filter memory           divided over runs by the engine                                     R = the optimum of Monkey
+//!   dynamic level sizes     last level: all live data; above it 1/T, 1/T², ... of that            space at most T / (T - 1)
+//!   filter memory           allocated across runs by the engine                                   R = Monkey's optimum
 //! ```
 //!
-//! Lazy leveling keeps to the bound when its last level is full; a last level that was just begun is one run beside as much
-//! above it. Merging table by table writes less to the last level than merging it whole: about half of `fanout`.
+//! Lazy leveling meets the bound when its last level is full. A newly started last level is one run with as much data above it.
+//! Compacting one SSTable at a time writes less to the last level than compacting whole levels: about half of `fanout`.
 //!
 //! Dong and others, Optimizing Space Amplification in RocksDB (CIDR 2017); Dayan, Athanassoulis and Idreos, Monkey (SIGMOD
 //! 2017), with the runs of Dostoevsky (SIGMOD 2018).
@@ -22,19 +22,19 @@ use super::real::Measures;
 use super::simulate::Loading;
 use super::workload::{Load, Workload};
 
-/// What overwriting comes to.
+/// Steady-state amplification.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Steady {
-    /// The most bytes below level 0 for each byte that lives, at any time.
+    /// Peak space amplification: bytes below level 0 per live byte.
     pub space_most: f64,
-    /// Bytes written to the last level for each byte that is put.
+    /// Bytes written to the last level per user byte.
     pub last_level: f64,
 }
 
 /// Keys, and bytes, of a memtable and of a table.
 const KEYS_A_MEMTABLE: u64 = 1_000;
 
-/// The strategies that keep little beside what lives, for memtables of a thousand keys of a byte.
+/// The strategies with low space amplification, sized for memtables of 1,000 one-byte entries.
 pub fn strategies(fanout: u64) -> [(&'static str, Strategy); 2] {
     let table_bytes = KEYS_A_MEMTABLE;
     let leveled = Leveled { fanout, base_bytes: 4 * table_bytes, table_bytes, ..Leveled::default() };
@@ -42,7 +42,7 @@ pub fn strategies(fanout: u64) -> [(&'static str, Strategy); 2] {
     [("leveled", Strategy::Leveled(leveled)), ("lazy leveled", Strategy::LazyLeveled(lazy))]
 }
 
-/// Overwrites each of so many memtables' worth of keys `times` times, as the engine would merge it.
+/// Loads `memtables` memtables of keys and overwrites each key `times` times on average, using the engine's compaction picker.
 pub fn steady(strategy: Strategy, memtables: u64, times: u64) -> Steady {
     let workload = Workload {
         keys: memtables * KEYS_A_MEMTABLE,
@@ -66,7 +66,7 @@ pub fn steady(strategy: Strategy, memtables: u64, times: u64) -> Steady {
     let mut loading = Loading::new(&workload, &measures);
     let mut tree = loading.tree(&options);
     let (mut arrived, mut space_most, mut written_before) = (0, 0.0_f64, 0);
-    // One more round than is measured, in which the tree finds its shape.
+    // The load and the first round of overwrites are warm-up and are not measured.
     let begins = 2 * memtables;
     while let Some(memtable) = loading.next_memtable(&tree) {
         tree.flush(memtable);
@@ -89,8 +89,8 @@ pub fn steady(strategy: Strategy, memtables: u64, times: u64) -> Steady {
     Steady { space_most, last_level: 0.0 }
 }
 
-/// Blocks that a read of an absent key costs in a tree of `levels` levels, each `fanout` times the one above, with `upper`
-/// runs a level and `last` in the last one, when the engine divides `bits` of filter a key over the runs.
+/// Block reads for an absent key, in a tree of `levels` levels with size ratio `fanout`, `upper` runs per upper level and `last`
+/// runs in the last. The engine allocates `bits` filter bits per key across the runs.
 pub fn point_miss(fanout: u64, levels: u32, (upper, last): (u64, u64), bits: u64) -> f64 {
     let runs: Vec<u64> = (1..=levels)
         .flat_map(|level| {
@@ -102,7 +102,7 @@ pub fn point_miss(fanout: u64, levels: u32, (upper, last): (u64, u64), bits: u64
     filter_millibits(&runs, bits * 1_000).into_iter().map(false_positive_rate).sum()
 }
 
-/// The same in Monkey's closed form, for a tree of endless levels.
+/// Monkey's closed form for [`point_miss`], for a tree with infinitely many levels.
 pub fn point_miss_optimum(fanout: u64, (upper, last): (u64, u64), bits: u64) -> f64 {
     let (fanout, upper, last) = (fanout as f64, upper as f64, last as f64);
     let ln2 = core::f64::consts::LN_2;

@@ -1,10 +1,10 @@
-//! What the engine keeps beside the data, and what it takes: the real engine under one workload in the sealed world, and its
-//! own dump of every table that it left.
+//! Measures the disk and memory use of the engine's data structures, by running one workload on a simulated machine and inspecting
+//! every resulting SSTable.
 //!
 //! ```text
-//!   load, overwrite ─▶ statistics: bytes of log, manifest, tables
-//!   the disk that is left ─▶ inspect::table ─▶ data │ indexes │ filters │ properties       what lies in tables
-//!                         ╰▶ opened again, read at random ─▶ statistics: memory
+//!   load, overwrite ─▶ statistics: bytes of WAL, manifest, SSTables
+//!   final disk state ─▶ inspect::table ─▶ data │ indexes │ filters │ properties       SSTable breakdown
+//!                    ╰▶ reopen, random reads ─▶ statistics: memory
 //! ```
 
 use std::collections::BTreeMap;
@@ -25,10 +25,10 @@ use crate::world::{DiskSettings, SoloMachine, SoloWorld};
 const KEYS: u64 = 100_000;
 const MIB: u64 = 1 << 20;
 
-/// Memory for blocks while keys are read, in bytes: a third of the data.
+/// Block cache size for the read phase, in bytes: a third of the data.
 const CACHE_BYTES: usize = 4 << 20;
 
-/// What lies on the disk, in bytes.
+/// Disk usage, in bytes.
 #[derive(Default)]
 struct Files {
     /// Parts of tables, by the names that the engine's dump gives them.
@@ -71,7 +71,7 @@ pub fn structures(seed: u64) -> Result<StructureFacts, Error> {
     })
 }
 
-/// Looks at every file.
+/// Totals the disk usage of every file.
 async fn files(world: SoloWorld) -> Result<Files, Error> {
     let (disk, folder, mut found) = (world.disk(), Path::new(real::DATA), Files::default());
     for entry in disk.list(folder).await? {

@@ -1,16 +1,16 @@
-//! The trees that papers reckon with: level *i* holds `fanout` to the power of *i* memtables at a time, and nothing else
-//! happens than that full levels go down. They have closed forms, which the simulator must meet.
+//! The idealized LSM trees of the literature: level *i* holds `fanout` to the power of *i* memtables, and the only operation is
+//! merging a full level down. The simulator must match their closed-form costs.
 //!
 //! ```text
 //!   fanout 4, merging                    spills when full       the fourth arrival fills level 1, which is written, and then
-//!   level 1  1 ─▶ 2 ─▶ 3 ─▶ 4                                   merged into level 2: (T + 1) / 2 a level
+//!   level 1  1 ─▶ 2 ─▶ 3 ─▶ 4                                   merged into level 2: (T + 1) / 2 per level
 //!   level 2  └──────────────┴▶ 4
-//!                                        straight down          the fourth arrival goes to level 2 at once, with the three
-//!                                                               that are there: (T - 1) / 2 a level
+//!                                        straight down          the fourth arrival goes directly to level 2, with the three
+//!                                                               in level 1: (T - 1) / 2 per level
 //! ```
 //!
-//! Dayan and Idreos, Dostoevsky (SIGMOD 2018), sections 2 and 3. The log is left out. Once the last level is full and every
-//! write is of a key that it holds, a merge into it writes all of it for a `fanout`-th of it: `fanout` bytes for each.
+//! Dayan and Idreos, Dostoevsky (SIGMOD 2018), sections 2 and 3. The WAL is excluded. Once the last level is full and all writes are
+//! overwrites, each merge rewrites the whole level to add 1/`fanout` of it, for a write amplification of `fanout`.
 
 use engine::compaction::{Added, Edit, HasFacts, Place, Shape, apply};
 
@@ -18,16 +18,16 @@ use super::contents::{Contents, Habits};
 use super::merge::{Keys, Packing, Sizes, Table, key, merge};
 use super::popularity::{Distribution, Popularity};
 
-/// When a level gives what it has to the next.
+/// When a level is merged into the next.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Spill {
     /// Once it is full.
     WhenFull,
-    /// With the arrival that would fill it, which is written below at once.
+    /// On the arrival that would fill it, which is written directly to the next level.
     StraightDown,
 }
 
-/// A tree of a paper.
+/// An idealized LSM tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Textbook {
     /// How many times larger each level is than the one above.
@@ -36,14 +36,14 @@ pub struct Textbook {
     pub levels: usize,
     /// Whether upper levels are one run each.
     pub merges_upper: bool,
-    /// Whether the last level is.
+    /// Whether the last level is a single run.
     pub merges_last: bool,
-    /// When levels go down.
+    /// When a level is merged into the next.
     pub spill: Spill,
 }
 
 impl Textbook {
-    /// Bytes written for each byte that is put, by level, when the tree grows until its last level is full: the closed form.
+    /// The closed-form write amplification of each level, for a tree that grows until its last level is full.
     pub fn expected(&self) -> Vec<f64> {
         let fanout = self.fanout as f64;
         let memtables = libm::pow(fanout, self.levels as f64);
@@ -61,7 +61,7 @@ impl Textbook {
         if level + 1 == self.levels { self.merges_last } else { self.merges_upper }
     }
 
-    /// The same, counted in tables that move.
+    /// The simulated write amplification of each level.
     pub fn simulated(&self) -> Vec<f64> {
         let memtables = self.fanout.pow(self.levels as u32) - u64::from(self.spill == Spill::StraightDown);
         let mut tree = self.planted(memtables);
@@ -72,8 +72,8 @@ impl Textbook {
         tree.written_for_each(memtables)
     }
 
-    /// Bytes written to the last level for each byte that is put over others once it is full, when levels spill full:
-    /// `fanout`, if it is one run.
+    /// The last level's write amplification for overwrites once it is full, with `Spill::WhenFull`. Equals `fanout` if that level
+    /// is a single run.
     pub fn overwriting(&self) -> f64 {
         let memtables = self.fanout.pow(self.levels as u32);
         let mut tree = self.planted(memtables);
@@ -98,7 +98,7 @@ impl Textbook {
     }
 }
 
-/// Keys of a memtable: enough that rounding is nothing.
+/// Keys per memtable: enough to make rounding errors negligible.
 const KEYS_A_MEMTABLE: u64 = 1_000;
 
 struct Grown<'a> {
@@ -112,7 +112,7 @@ struct Grown<'a> {
 }
 
 impl Grown<'_> {
-    /// Bytes written for each byte of so many memtables, by level.
+    /// The write amplification of each level after `memtables` memtables.
     fn written_for_each(&self, memtables: u64) -> Vec<f64> {
         let bytes = (memtables * KEYS_A_MEMTABLE) as f64;
         self.written.iter().map(|written| *written as f64 / bytes).collect()

@@ -1,8 +1,8 @@
-//! An LSM tree of tables without data, kept in shape by the engine's own choices, with the books of what it writes.
+//! An LSM tree of SSTables without data. The engine's compaction picker maintains it, and it accounts for all I/O.
 //!
 //! ```text
 //!   memtable ─ flush ─▶ shape ─ engine::compaction::pick ─▶ job ─ merge ─▶ engine::compaction::apply ─▶ shape
-//!                                                                └─▶ books: bytes by the levels they moved between
+//!                                                                └─▶ traffic: bytes by source and destination level
 //! ```
 
 use std::collections::BTreeMap;
@@ -16,21 +16,21 @@ use super::contents::Contents;
 use super::found::{Found, Spread};
 use super::merge::{Keys, Packing, Table, key, merge};
 
-/// Where bytes were written: from the newest level of the inputs to that of the output; `None` for a flush.
+/// The source and destination levels of a flush or compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Way {
-    /// The newest level that went in.
+    /// The newest input level; `None` for a flush.
     pub from: Option<usize>,
-    /// The level that it came out in.
+    /// The output level.
     pub to: usize,
 }
 
-/// What one way cost.
+/// The I/O for one pair of levels.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Traffic {
     /// Jobs.
     pub jobs: u64,
-    /// Bytes that went down; the others lay in the way.
+    /// Input bytes from the source level. The remaining input is overlapping data from lower levels.
     pub bytes_moved: u64,
     /// Bytes read.
     pub bytes_read: u64,
@@ -57,13 +57,13 @@ pub(super) struct Tree {
 /// What a full memtable holds.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Memtable {
-    /// The part of the key space that it lies in.
+    /// The start of its key range.
     pub(super) from: u64,
     pub(super) to: u64,
     pub(super) contents: Contents,
     /// Writes in it.
     pub(super) writes: u64,
-    /// How long its values live; `None` for ever.
+    /// The TTL of its values; `None` if they never expire.
     pub(super) lives_micros: Option<u64>,
 }
 
@@ -84,7 +84,7 @@ impl Tree {
         }
     }
 
-    /// Takes the place of a tree that is there.
+    /// Initializes the tree from an existing database.
     pub(super) fn begin_as(&mut self, found: &Found) {
         let mut added = Vec::new();
         for (level, tables) in found.runs.iter().rev() {
@@ -136,14 +136,14 @@ impl Tree {
         self.change(&Edit::flush(tables));
     }
 
-    /// Does every compaction that the strategy wants, one after the other.
+    /// Runs all pending compactions serially.
     pub(super) fn settle(&mut self) {
         while let Some(job) = self.begin() {
             self.finish(job);
         }
     }
 
-    /// Begins the next compaction that the strategy wants, if running ones leave it any.
+    /// Starts the next pending compaction that does not conflict with a running one.
     pub(super) fn begin(&mut self) -> Option<Running> {
         let context = Context {
             now_micros: self.now_micros,
@@ -182,7 +182,7 @@ impl Tree {
         Some(Running { number: self.jobs_begun, edit: Edit { removed: job.removed(), added }, traffic })
     }
 
-    /// Lets the outputs of a compaction take the place of its inputs.
+    /// Replaces a compaction's inputs with its outputs.
     pub(super) fn finish(&mut self, job: Running) {
         self.running.retain(|(number, _)| *number != job.number);
         if let Some((way, traffic)) = job.traffic {
@@ -191,7 +191,7 @@ impl Tree {
         self.change(&job.edit);
     }
 
-    /// Lets an edit happen where it is: nobody keeps the shape as it was.
+    /// Applies an edit in place, since nothing refers to the previous shape.
     fn change(&mut self, edit: &Edit<Table>) {
         let shape = std::mem::take(&mut self.shape);
         self.shape = applied(shape, edit).expect("what was picked fits the shape, whatever ended meanwhile");
@@ -206,7 +206,7 @@ impl Tree {
     }
 }
 
-/// The tables that a job takes: those of a run lie side by side.
+/// A job's input SSTables. Those from one run are contiguous.
 fn inputs<'a>(shape: &'a Shape<Table>, job: &Job) -> Vec<&'a Table> {
     let mut tables = Vec::new();
     for input in &job.inputs {

@@ -1,8 +1,8 @@
-//! What is written: once every key, then whatever wears the tree out. The model and the real engine get the same.
+//! The write workload: an initial load of every key, followed by overwrites. The model and the real engine run the same one.
 //!
 //! ```text
-//!   load       every key once, in random order or in that of the keys          growing data
-//!   overwrite  keys drawn by their popularity, some of them deleted            data that stays as large as it is
+//!   load       every key once, in random or ascending order                    growing data
+//!   overwrite  keys chosen by popularity, with some deletes                    constant data size
 //! ```
 
 use std::sync::Arc;
@@ -14,39 +14,39 @@ use super::popularity::Distribution;
 /// The order in which keys are written for the first time.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Load {
-    /// Any key may be next, as with hashes.
+    /// Random order, as with hashed keys.
     Random,
-    /// Each is greater than all before it, as with time.
+    /// Ascending order, as with timestamps.
     Ascending,
-    /// None comes in: they are there already, as a real database has them.
+    /// No load: the keys come from an existing database.
     Found(Arc<Found>),
 }
 
 /// A workload.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Workload {
-    /// Different keys.
+    /// Number of distinct keys.
     pub keys: u64,
-    /// How they come in.
+    /// The initial load.
     pub load: Load,
-    /// Writes after that.
+    /// Number of writes after the load.
     pub overwrites: u64,
-    /// Which keys these are about.
+    /// The key distribution of the overwrites.
     pub distribution: Distribution,
-    /// How many of them delete.
+    /// The fraction of overwrites that are deletes.
     pub habits: Habits,
     /// Bytes of a key.
     pub key_bytes: usize,
     /// Bytes of a value.
     pub value_bytes: usize,
-    /// Writes a second.
+    /// Writes per second.
     pub rate: u64,
-    /// How long a value lives; `None` for ever.
+    /// The TTL of values; `None` if they never expire.
     pub lives_micros: Option<u64>,
 }
 
 impl Workload {
-    /// All writes.
+    /// The total number of writes.
     pub fn writes(&self) -> u64 {
         let loaded = if matches!(self.load, Load::Found(_)) { 0 } else { self.keys };
         loaded + self.overwrites

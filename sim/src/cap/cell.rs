@@ -1,15 +1,15 @@
-//! One cell of the survey: how large the cluster is, how many replicas reads and writes ask, and what goes wrong.
+//! One cell of the CAP survey: a cluster size, read and write consistency levels, and a fault.
 //!
 //! ```text
-//!   0 s ───── calm ───── 1/4 ═════ the fault is in force ═════ 3/4 ───── calm ───── duration
+//!   0 s ─── no fault ─── 1/4 ══════ the fault is active ══════ 3/4 ─── no fault ─── duration
 //!
 //!   N = 3   n1 | n2 n3           minority | majority          n1 | n2 | n3           no majority anywhere
 //!   N = 5   n1 n2 | n3 n4 n5                                  n1 n2 | n3 n4 | n5
 //! ```
 //!
-//! Every node holds every key, so that a side of the network decides alone who gets an answer; only where data moves there is one node
-//! more than replicas. A cell is made into the text
-//! of a scenario, and the plan is what that text says: whoever replays the file runs what was measured.
+//! Every node replicates every key, so availability depends only on the side of the partition. The exception is the rebalancing
+//! cell, which has one more node than replicas. A cell is rendered as scenario text and its plan is parsed from that text, so
+//! replaying the file runs exactly what was measured.
 
 use std::fmt;
 use std::ops::Range;
@@ -19,63 +19,63 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::scenario::{self, Plan, ScenarioError, time_text};
 
-/// The sizes of cluster that are surveyed.
+/// The cluster sizes surveyed.
 pub const SIZES: [u16; 2] = [3, 5];
 
-/// The levels that are surveyed.
+/// The consistency levels surveyed.
 pub const LEVELS: [Level; 3] = [Level::ONE, Level::Quorum, Level::All];
 
-/// Seeds of a cell begin below this, so that people can read them.
+/// Upper bound on a cell's first seed, to keep seeds readable.
 const FIRST_SEED_BELOW: u64 = 1_000_000_000;
 
-/// How far clocks are set from true time, one this way and the next that way.
+/// Clock offset from true time. The sign alternates between nodes.
 const SKEW_MICROS: u64 = 200_000;
 
 /// What all cells have in common.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Settings {
-    /// What the seeds of all runs follow from.
+    /// The base seed from which all run seeds are derived.
     pub seed: u64,
     /// Virtual time of each run's workload; at least [`Settings::DURATION_MICROS_MIN`].
     pub duration_micros: u64,
 }
 
 impl Settings {
-    /// In less than this, faults that come again and again might not come once.
+    /// In a shorter run, a recurring fault might never fire.
     pub const DURATION_MICROS_MIN: u64 = 4_000_000;
 
-    /// Operations a second.
+    /// Operations per second.
     pub const RATE: u64 = 200;
 
-    /// Keys of the workload: few, so that what is written is soon read.
+    /// Number of keys. Kept small so that writes are soon read.
     pub const KEYS: u64 = 8;
 
-    /// When the fault is in force.
+    /// The interval in which the fault is active.
     pub fn fault_micros(&self) -> Range<u64> {
         self.duration_micros / 4..self.duration_micros / 4 * 3
     }
 }
 
-/// What goes wrong.
+/// The fault injected in a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// Nothing.
+    /// No fault.
     None,
-    /// A minority and the majority hear nothing of each other.
+    /// A minority is partitioned from the majority.
     MinorityCutOff,
     /// Three sides, none of them a majority.
     MajoritySplit,
-    /// Nobody hears the minority, and the minority hears everybody.
+    /// Messages from the minority are dropped; messages to it are delivered.
     OneWay,
-    /// The minority is cut off and back, twice a second.
+    /// The minority is partitioned and reconnected twice per second.
     Flapping,
     /// One node's disk and network are slow.
     SlowNode,
-    /// One node loses power again and again, also while it recovers.
+    /// One node repeatedly loses power, including during recovery.
     CrashLoop,
     /// Clocks differ, within what the cluster tolerates.
     SkewedClocks,
-    /// A node more is there, and what one of them holds moves away and back.
+    /// The cluster has an extra node, and one node's data is moved away and back.
     MovingData,
 }
 
@@ -93,7 +93,7 @@ impl Fault {
         Self::MovingData,
     ];
 
-    /// What cells name it by.
+    /// The name used in cell keys.
     pub fn key(self) -> &'static str {
         match self {
             Self::None => "none",
@@ -114,11 +114,11 @@ impl Fault {
 pub struct Cell {
     /// Nodes, and replicas of each key.
     pub nodes: u16,
-    /// How many replicas reads ask.
+    /// The read consistency level.
     pub read: Level,
-    /// How many replicas writes ask.
+    /// The write consistency level.
     pub write: Level,
-    /// What goes wrong.
+    /// The injected fault.
     pub fault: Fault,
 }
 
@@ -150,13 +150,13 @@ impl Cell {
         (of(self.read), of(self.write))
     }
 
-    /// Whether every read quorum meets every write quorum.
+    /// Whether read and write quorums intersect (R + W > N).
     pub fn quorums_meet(&self) -> bool {
         let (read, write) = self.replicas();
         read + write > usize::from(self.nodes)
     }
 
-    /// Whether clocks are in step.
+    /// Whether clocks are synchronized.
     pub fn in_step(&self) -> bool {
         self.fault != Fault::SkewedClocks
     }
@@ -166,8 +166,8 @@ impl Cell {
         xxh3_64_with_seed(self.to_string().as_bytes(), settings.seed) % FIRST_SEED_BELOW + run
     }
 
-    /// The sides into which a lasting partition cuts the cluster, as places of nodes counted from 0; one side of all nodes
-    /// where there is none. In `OneWay` too a side reaches itself and nobody else, and be it only that answers are lost.
+    /// The sides of a lasting partition, as 0-based node indexes; a single side if there is no partition. `OneWay` also has two
+    /// sides, because either the requests or the responses between them are lost.
     pub fn sides(&self) -> Vec<Vec<usize>> {
         let nodes = usize::from(self.nodes);
         let minority = nodes - majority(nodes);
@@ -180,7 +180,7 @@ impl Cell {
         }
     }
 
-    /// The nodes that the fault strikes, where it strikes some more than others.
+    /// The nodes that the fault targets; empty if it affects all nodes equally.
     pub fn struck(&self) -> Vec<usize> {
         let nodes = usize::from(self.nodes);
         match self.fault {
@@ -242,12 +242,13 @@ impl Cell {
         text
     }
 
-    /// The plan that the text says. An error is a bug of ours: the text says what cannot be.
+    /// The plan parsed from the cell's scenario text. An error indicates a bug in that text.
     pub fn plan(&self, settings: &Settings, run: u64) -> Result<Plan, ScenarioError> {
         scenario::parse(&format!("{self}.yaml"), &self.text(settings, run))
     }
 
-    /// Two clocks, or two pairs, apart; the last node's is right. No node differs from most others by too much.
+    /// Skews one or two pairs of clocks in opposite directions, leaving the last node accurate. No node exceeds the maximum offset
+    /// from a majority.
     fn clocks(&self) -> String {
         let mut text = "clocks:\n".to_string();
         for node in 1..self.nodes {

@@ -1,7 +1,7 @@
-//! The survey in the report's own words, so that the reports crate needs to know nothing of the laboratory.
+//! Converts survey results to the report's types, so that the reports crate does not depend on the simulator.
 //!
 //! ```text
-//!   cells, their runs, settings ──▶ CapFacts { faults in words, cells with what theory says of them }
+//!   cells, their runs, settings ──▶ CapFacts { fault descriptions, cells with their theoretical predictions }
 //! ```
 
 use reports::cap::{CapCell, CapFacts, CapFault, CapRun};
@@ -10,7 +10,7 @@ use super::cell::{Fault, Settings};
 use super::surveyed::Surveyed;
 use super::theory::theory;
 
-/// The facts of a report. `folder` is where the scenario files of the cells lie, and `command` makes the report again.
+/// Builds the report data. `folder` holds the cells' scenario files, and `command` regenerates the report.
 pub fn facts<C: Into<Surveyed> + Copy>(
     cells: &[C],
     runs: Vec<Vec<CapRun>>,

@@ -1,11 +1,11 @@
-//! From one run of a cell to its numbers: who got an answer, what was stale and by how much, what was lost, how long it took.
+//! Measures one run of a cell: availability, stale reads and their age, lost writes, and latency.
 //!
 //! ```text
-//!   fault in force   ├──────────────────────────────────────────┤
-//!   counted          ╰─ 100 ms ─ operations invoked here ─ 100 ms ─╯   what straddles an end belongs to neither side
+//!   fault active     ├──────────────────────────────────────────┤
+//!   counted          ╰─ 100 ms ─ operations invoked here ─ 100 ms ─╯   the margins exclude operations that span an edge
 //! ```
 //!
-//! Staleness and loss are judged by the same checks as everywhere, over the whole run.
+//! Stale reads and lost writes are found by the standard checkers, over the whole run.
 
 use std::collections::BTreeMap;
 
@@ -17,17 +17,17 @@ use crate::history::{History, Operation, OperationKind};
 use crate::run::{Seen, run_unjudged};
 use crate::scenario::{Plan, Target};
 
-/// Kept from both ends of the fault: longer than the slowest message and the slowest sync take together. Where only answers are
-/// lost, a request that takes 15 ms is answered after the fault, and the answer arrives.
+/// Margin at both ends of the fault, longer than the slowest message plus the slowest sync. Without it, when only responses are
+/// lost, a request that takes 15 ms could be answered successfully after the fault ends.
 const MARGIN_MICROS: u64 = 100_000;
 
-/// Where replicas agree nobody is refused: what they cannot agree on waits, as long as a client does, and is answered when all has healed.
+/// Extra end margin for consensus operations. They wait until the client timeout instead of failing, and succeed once the fault heals.
 const PATIENCE_MICROS: u64 = 1_000_000;
 
 /// Runs a cell once and measures it.
 ///
 /// # Panics
-/// When the cell's text is no scenario: a bug of ours.
+/// If the cell's scenario text is invalid, which is a bug.
 pub fn measure(cell: &Cell, settings: &Settings, run: u64) -> CapRun {
     let plan = cell.plan(settings, run).unwrap_or_else(|error| panic!("the cell {cell} is no scenario: {error}"));
     measure_plan(cell, settings, cell.seed(settings, run), &plan)
@@ -69,7 +69,7 @@ fn of_seen(cell: &Cell, settings: &Settings, seed: u64, seen: &Seen, target: Tar
     measured
 }
 
-/// By node: answered, asked.
+/// By node: (successful, total) operations.
 fn answered(cell: &Cell, counted: &[&Operation], kind: OperationKind) -> Vec<(u64, u64)> {
     let mut by_node = vec![(0, 0); usize::from(cell.nodes)];
     for operation in counted.iter().filter(|operation| operation.kind == kind) {
@@ -94,7 +94,7 @@ fn percentiles(counted: &[&Operation], kind: OperationKind) -> Option<(u64, u64)
 }
 
 fn add_staleness(measured: &mut CapRun, stale: &Findings, history: &History, window: &Phase) {
-    // A read that lacks several things is one stale read, as old as the last of them.
+    // A read that misses several writes counts as one stale read, with the age of the most recent.
     let mut by_read: BTreeMap<u32, u64> = BTreeMap::new();
     for anomaly in &stale.anomalies {
         if let Some(id) = anomaly.operations.first() {
@@ -126,8 +126,8 @@ fn add_staleness(measured: &mut CapRun, stale: &Findings, history: &History, win
     measured.stale_age_max_micros = behind.last().copied();
 }
 
-/// Every answered read before which something was acknowledged on its key, and how long before: of what had been
-/// acknowledged by then, what was invoked last, as `stale_reads` counts it.
+/// Each successful read that follows an acknowledged write to its key, with the time since that acknowledgement. As in
+/// `stale_reads`, the reference is the last-invoked write among those acknowledged before the read.
 fn ages(history: &History) -> Vec<(&Operation, u64)> {
     let mut by_key: BTreeMap<&str, Vec<Acknowledged>> = BTreeMap::new();
     for operation in &history.operations {
@@ -160,7 +160,7 @@ fn ages(history: &History) -> Vec<(&Operation, u64)> {
 /// An acknowledged write or delete.
 struct Acknowledged {
     completed: u64,
-    /// Of those completed until then, the one that was invoked last: when it was, and when it completed.
+    /// The (invocation, completion) times of the last-invoked write among those completed so far.
     newest: (u64, u64),
 }
 

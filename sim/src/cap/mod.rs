@@ -1,14 +1,14 @@
-//! The survey behind the CAP report: every choice of N, R and W under every kind of fault, run many times and measured.
+//! The survey behind the CAP report: measures each combination of N, R and W under each fault type, over many runs.
 //!
 //! ```text
-//!   cell     N, R, W, fault ──▶ a scenario's text ──▶ plan         the text is what `storm run` replays: nothing else is run
-//!   surveyed the same for keys that keep siblings, and for settings of the Raft group
-//!   measure  plan, seed ──▶ run ──▶ history ──▶ CapRun             counts and percentiles, no shares yet
-//!   survey   cells x runs over all processors; done in turns, so that an interrupted one has as many of each
-//!   theory   what must hold of a cell, whatever the seed: quorums that meet, sides too small to answer, ...
+//!   cell     N, R, W, fault ──▶ scenario text ──▶ plan             `storm run` replays the same text
+//!   surveyed additional cells for siblings, linearizable registers and Raft group settings
+//!   measure  plan, seed ──▶ run ──▶ history ──▶ CapRun             raw counts and percentiles
+//!   survey   cells x runs on all cores, round-robin so that an interrupted survey is balanced
+//!   theory   properties that must hold for every seed: quorum intersection, unavailability of small sides, ...
 //! ```
 //!
-//! Shares, intervals and pictures are the business of the reports crate.
+//! The reports crate computes the ratios, confidence intervals and charts.
 
 mod cell;
 mod facts;

@@ -1,9 +1,9 @@
-//! Every run of every cell, over all processors. Each run is a world of its own on a thread of its own, so how many run at
-//! once changes no result.
+//! Executes every run of every cell on all cores. Each run is an independent single-threaded simulation, so parallelism does not
+//! affect the results.
 //!
 //! ```text
-//!   turn 0   cell 0  cell 1  ...  cell 215      in turns over the cells: whenever it is interrupted, each has as many runs
-//!   turn 1   cell 0  ...                        as the next, give or take one
+//!   round 0   cell 0  cell 1  ...  cell 215     round-robin over the cells: after an interruption, their run counts
+//!   round 1   cell 0  ...                       differ by at most one
 //! ```
 
 use std::collections::BTreeMap;
@@ -16,11 +16,11 @@ use reports::cap::CapRun;
 use super::cell::Settings;
 use super::surveyed::Surveyed;
 
-/// Runs that were made before, by cell and run.
+/// Previously completed runs, by cell and run number.
 pub type Done = BTreeMap<(String, u64), CapRun>;
 
-/// Makes `runs` runs of each cell, but for those in `done`, `jobs` at a time. `hear` is told each new run, from any thread.
-/// Returns the runs of each cell, in order.
+/// Executes `runs` runs of each cell, `jobs` at a time, skipping those in `done`. `hear` receives each new run, on any thread.
+/// Returns each cell's runs in order.
 pub fn survey<C: Into<Surveyed> + Copy + Sync>(
     cells: &[C],
     settings: &Settings,

@@ -1,13 +1,13 @@
-//! What is surveyed beside choices of R and W: keys that are kept in another way than "the newest write wins".
+//! Extends the survey beyond R and W to conflict modes other than last-write-wins.
 //!
 //! ```text
-//!   n3-quorum-one-flapping    rows of which the newest wins, R and W as named
-//!   n3-siblings-flapping      a cart to which clients add; what was written at the same time stands side by side; R and W are quorum
-//!   n3-registers-flapping     keys with compare-and-set: writes are agreed on, key by key
-//!   n3-group-flapping         settings of the Raft group: every read and write is agreed on by most of its members
+//!   n3-quorum-one-flapping    last-write-wins rows, with R and W as named
+//!   n3-siblings-flapping      carts that clients add to; concurrent writes become siblings; R and W are quorum
+//!   n3-registers-flapping     compare-and-set keys, with per-key consensus
+//!   n3-group-flapping         Raft group settings: every read and write needs a majority of the group
 //! ```
 //!
-//! Sides, faults and seeds are those of the cell with both levels at quorum: that is how many nodes each of them needs.
+//! Each of these modes needs a quorum, so it uses the sides, faults and seeds of the quorum/quorum cell.
 
 use std::fmt;
 
@@ -18,14 +18,14 @@ use super::cell::{Cell, Fault, SIZES, Settings, cells};
 use super::measure::{measure, measure_plan};
 use crate::scenario;
 
-/// A cell of the report, by what its keys are.
+/// A cell of the report, by type of key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Surveyed {
-    /// Rows of which the newest wins.
+    /// Last-write-wins rows.
     Newest(Cell),
     /// Carts in a keyspace that keeps siblings.
     Siblings(Cell),
-    /// Keys of a keyspace whose writes are agreed on.
+    /// Linearizable registers (CASPaxos).
     Registers(Cell),
     /// Settings of the metadata group.
     Group(Cell),
@@ -60,14 +60,14 @@ pub fn surveyed() -> Vec<Surveyed> {
 }
 
 impl Surveyed {
-    /// How many nodes there are, how many must answer, and what goes wrong.
+    /// The underlying cluster size, consistency levels and fault.
     pub fn cell(&self) -> &Cell {
         match self {
             Self::Newest(cell) | Self::Siblings(cell) | Self::Registers(cell) | Self::Group(cell) => cell,
         }
     }
 
-    /// What stands in the place of the levels, where they are no choice.
+    /// The label shown instead of the consistency levels, for modes in which they are fixed.
     pub fn word(&self) -> Option<&'static str> {
         match self {
             Self::Newest(_) => None,
@@ -77,7 +77,7 @@ impl Surveyed {
         }
     }
 
-    /// Whether clocks can make it forget or go back: only where a stamp decides which write is the newer one.
+    /// Whether clock skew can cause lost writes or stale reads, which is the case only when timestamps order writes.
     pub fn believes_clocks(&self) -> bool {
         matches!(self, Self::Newest(_))
     }
@@ -94,14 +94,14 @@ impl Surveyed {
         };
         let text = text.replacen(&format!("CAP cell {cell}"), &format!("CAP cell {self}"), 1);
         let text = text.replacen("One cell of the CAP report.", &format!("One cell of the CAP report. {about}"), 1);
-        // Data that moves brings the group along.
+        // The rebalancing cell already has a metadata group.
         let text = if text.contains("metadata: true") {
             text
         } else {
             text.replacen(", partitions: 16", ", partitions: 16, metadata: true", 1)
         };
         let text = text.replacen("workload:\n", &format!("workload:\n  target: {target}\n"), 1);
-        // What a skewed clock excuses elsewhere is demanded here.
+        // These modes must tolerate clock skew, so add the expectations that the base cell omits.
         match cell.in_step() {
             true => text,
             false => text.replacen("expect:\n", "expect:\n  stale_reads: 0\n  lost_writes: 0\n", 1),
@@ -111,7 +111,7 @@ impl Surveyed {
     /// Runs it once and measures it.
     ///
     /// # Panics
-    /// When its text is no scenario: a bug of ours.
+    /// If its scenario text is invalid, which is a bug.
     pub fn measure(&self, settings: &Settings, run: u64) -> CapRun {
         if let Self::Newest(cell) = self {
             return measure(cell, settings, run);

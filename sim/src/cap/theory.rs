@@ -1,19 +1,19 @@
-//! What must hold of a cell whatever the seed, and whether its runs obey. A cell that does not is a bug: of the database, of
-//! the laboratory, or of the theory as it stands here.
+//! Checks a cell's runs against properties that must hold for every seed. A violation is a bug in the database, the test harness,
+//! or the properties as stated here.
 //!
-//! | demand | where | why |
+//! | property | when | why |
 //! |---|---|---|
-//! | no stale read | R + W > N, clocks in step | every read quorum meets every write quorum (Gifford 1979) |
-//! | no acknowledged write lost | clocks in step | it is durable before it is acknowledged, and the newest stamp is the newest |
-//! | no answer | on a side with fewer replicas than the level asks | nobody may count replicas that it cannot hear |
-//! | always an answer | on a side with enough of them | a partition is no excuse there |
+//! | no stale read | R + W > N, clocks synchronized | read and write quorums intersect (Gifford 1979) |
+//! | no acknowledged write lost | clocks synchronized | writes are durable before acknowledgement, and timestamps follow real time |
+//! | unavailable | on a side with fewer replicas than the level requires | a coordinator must not count unreachable replicas |
+//! | available | on a side with enough replicas | the partition does not affect its quorum |
 //! | stale reads at most C(N - W, R) / C(N, R) | no fault, R + W <= N | PBS (Bailis et al. 2012), equation 1 |
-//! | none beyond the time that a write takes to spread | no fault | every message arrives |
-//! | comes to rest | everywhere | all heals |
+//! | no stale read after the write propagation time | no fault | every message is delivered |
+//! | converges | always | all faults heal |
 //!
-//! Keys with siblings or compare-and-set, and settings of the Raft group, owe the first two whatever clocks say: no stamp decides there.
-//! Whoever writes a key that others write too begins again when they were first, and a group that
-//! elects a new leader keeps its clients waiting meanwhile, so it owes no answer at once.
+//! Siblings, compare-and-set keys and Raft group settings do not use timestamps, so the first two properties hold for them even with
+//! clock skew. Compare-and-set keys and group settings need not always be available: contended writes retry, and clients wait during a
+//! leader election.
 
 use reports::cap::{AGE_CLASSES, AGE_EDGES_MICROS, CapRun, TheoryFact};
 use reports::statistics::share;
@@ -21,14 +21,14 @@ use reports::statistics::share;
 use super::cell::{Cell, Fault};
 use super::surveyed::Surveyed;
 
-/// Always, but for so many of a thousand: a message may take longer than an operation has, if hardly ever.
+/// The success rate per thousand that counts as "always available". A message can, rarely, exceed the operation timeout.
 const ALWAYS_OF_THOUSAND: u64 = 999;
 
-/// The first class of age by which a write has spread where every message arrives: the slowest takes 40 ms, the slowest sync
-/// 8 ms.
+/// The first age bucket by which a write has propagated on a lossless network. The slowest message takes 40 ms and the slowest
+/// sync 8 ms.
 const SPREAD_MICROS: u64 = 100_000;
 
-/// What theory demands of a cell, and what its runs say.
+/// The properties that apply to a cell, and whether its runs satisfy them.
 pub(super) fn theory(surveyed: &Surveyed, runs: &[CapRun]) -> Vec<TheoryFact> {
     let cell = surveyed.cell();
     let clocks_are_no_excuse = cell.in_step() || !surveyed.believes_clocks();
@@ -81,16 +81,16 @@ fn sum(runs: &[CapRun], of: impl Fn(&CapRun) -> (u64, u64)) -> (u64, u64) {
     runs.iter().map(of).fold((0, 0), |sum, (part, whole)| (sum.0 + part, sum.1 + whole))
 }
 
-/// Who must and who cannot get an answer, where theory knows.
+/// Which coordinators must be available or unavailable, where theory predicts it.
 fn answers(cell: &Cell, runs: &[CapRun]) -> Vec<TheoryFact> {
     let (read, write) = cell.replicas();
     let mut facts = Vec::new();
-    // Nodes, how many replicas they hear for certain, and whether they hear no others for certain.
+    // (nodes, number of replicas they can certainly reach, whether they certainly reach no others)
     let groups: Vec<(Vec<usize>, usize, bool)> = match cell.fault {
         Fault::None | Fault::MinorityCutOff | Fault::MajoritySplit | Fault::OneWay | Fault::MovingData => {
             cell.sides().into_iter().map(|side| (side.clone(), side.len(), true)).collect()
         }
-        // Whoever is not struck hears all the others who are not.
+        // Unaffected nodes can all reach each other.
         Fault::SlowNode | Fault::CrashLoop => {
             let (struck, nodes) = (cell.struck(), usize::from(cell.nodes));
             let others: Vec<usize> = (0..nodes).filter(|node| !struck.contains(node)).collect();
@@ -158,7 +158,7 @@ fn bounded_staleness(cell: &Cell, runs: &[CapRun]) -> Vec<TheoryFact> {
     ]
 }
 
-/// The chance that R of N replicas, chosen at random, miss W given ones.
+/// The probability that R of N replicas, chosen at random, include none of W given ones.
 fn miss(nodes: usize, read: usize, write: usize) -> f64 {
     (0..read).fold(1.0, |chance, place| chance * nodes.saturating_sub(write + place) as f64 / (nodes - place) as f64)
 }

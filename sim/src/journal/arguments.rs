@@ -1,4 +1,4 @@
-//! What a call is given, and what it returned: the values of events, as each model has them.
+//! Parses the arguments and results of calls from event values, according to the model.
 //!
 //! ```text
 //!   :value 5     write 5          :value [3 4]    cas 3 to 4          :value [:k 5]    write 5 to key :k
@@ -25,7 +25,7 @@ impl Joiner {
         }
     }
 
-    /// Takes the key out of the field or the value.
+    /// Extracts the key from the `key` field or from the value.
     pub(super) fn key_and_payload(&mut self, text: &[u8], event: &Event) -> Result<(Value, Form), Fault> {
         if self.keys == KeyStyle::Auto {
             self.keys = style(text, event, self.journal.values.dialect);
@@ -43,7 +43,7 @@ impl Joiner {
         }
     }
 
-    /// What a call is given.
+    /// Parses a call's arguments.
     pub(super) fn arguments(
         &mut self,
         text: &[u8],
@@ -85,7 +85,7 @@ impl Joiner {
         })
     }
 
-    /// What a counter is given: `increment` and `decrement` may leave it out.
+    /// Parses a counter delta, which `increment` and `decrement` may omit.
     fn amount(&mut self, text: &[u8], sign: i8, form: &Form) -> Result<Value, Fault> {
         let amount = if form.is_nothing() && sign != 0 { Value(1) } else { self.journal.values.of(text, form)? };
         let number = self.journal.integer(amount).filter(|number| number.unsigned_abs() < 1 << 40);
@@ -114,7 +114,7 @@ impl Joiner {
         }
     }
 
-    /// The steps of a transaction over several keys. What it read is known once it is done, and nil says nothing.
+    /// Parses the steps of a multi-key transaction. Read results are known only on completion, and nil reads are ignored.
     pub(super) fn transaction(&mut self, text: &[u8], payload: Form, is_done: bool) -> Result<Value, Fault> {
         const WHAT: &str = "a list of reads and writes, as in [[:read :x nil] [:write :y 1]]";
         let values = &mut self.journal.values;
@@ -134,7 +134,7 @@ impl Joiner {
         Ok(values.end_list())
     }
 
-    /// What the objects hold in the beginning, as the command line says it.
+    /// Parses the initial value given on the command line.
     pub(super) fn initial(&mut self, written: &str) -> Result<Initial, Fault> {
         let begins = match self.journal.model {
             ModelName::Set | ModelName::Queue => Some("empty"),
@@ -148,7 +148,7 @@ impl Joiner {
         let dialect = self.journal.values.dialect;
         let form = match only_form(&mut text, dialect) {
             Some(form) => form,
-            // A word without quotation marks is a string in JSON, which has no other words.
+            // JSON has no bare words, so treat an unquoted word as a string.
             None => {
                 text = format!("{written:?}").into_bytes();
                 let found = written.to_string();
@@ -173,7 +173,7 @@ impl Joiner {
     }
 }
 
-/// Where the key stands, by the first invocation.
+/// Infers the key style from the first invocation.
 fn style(text: &[u8], event: &Event, dialect: Dialect) -> KeyStyle {
     match pair(text, event.value, dialect) {
         _ if event.key.kind != FormKind::Missing => KeyStyle::Field,

@@ -1,8 +1,8 @@
-//! A drain takes everything out of a queue: as many dequeues as it returned elements.
+//! Expands a queue drain into one dequeue per returned element.
 //!
 //! ```text
-//!   drain ├──────────────────┤ [4 5]        nothing else happened: 4 was dequeued, then 5
-//!                  dequeue ├──┤ 6           something did: 4 and 5 were dequeued at any time while it went on
+//!   drain ├──────────────────┤ [4 5]        no concurrent events: 4 was dequeued, then 5
+//!                  dequeue ├──┤ 6           concurrent events: 4 and 5 were dequeued at any time during the drain
 //! ```
 
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use super::order::place;
 use super::{Call, Ending, Function, ModelName, Times, Value};
 use crate::events::{Event, Fault};
 
-/// Stands for a call in flight that is no call of its own.
+/// Marks a process whose in-flight operation is a drain, which has no `Call`.
 const DRAINING: u32 = IDLE - 1;
 
 /// A drain that has begun.
@@ -29,7 +29,7 @@ struct Drain {
 pub(super) struct Drains {
     /// By process.
     begun: BTreeMap<u32, Drain>,
-    /// When the dequeues of the others took place: half steps between the places of events.
+    /// Start and end of the dequeues of completed drains, as fractional event positions.
     moments: BTreeMap<usize, (u64, u64)>,
 }
 
@@ -47,7 +47,7 @@ impl Drains {
         self.begun.values().map(|drain| drain.line).min()
     }
 
-    /// Makes room for the dequeues between the other calls.
+    /// Renumbers event positions to fit the dequeues between the other calls.
     pub(super) fn place(&self, calls: &mut [Call]) {
         if self.moments.is_empty() {
             return;

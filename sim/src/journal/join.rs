@@ -1,15 +1,15 @@
-//! Events become calls: each completion is joined to the invocation of its process.
+//! Builds calls from events by pairing each completion with its process's invocation.
 //!
 //! ```text
-//!   process 3   invoke read ──────────▶ ok read 5        one call, from one place in the order of events to another
-//!   client-4    invoke write 7 ──▶ info                  unknown: it may have happened, and may still
-//!   process 5   invoke cas [1 2] ·····                   the history ends: unknown as well
-//!   nemesis     info start, info stop                    no client: it calls nothing
+//!   process 3   invoke read ──────────▶ ok read 5        one call, spanning two positions in the event order
+//!   client-4    invoke write 7 ──▶ info                  unknown: it may have happened, or may happen later
+//!   process 5   invoke cas [1 2] ·····                   the history ends: also unknown
+//!   nemesis     info start, info stop                    not a client: ignored
 //! ```
 //!
-//! What could not have happened is refused: an ok without an invoke, two calls of one process at a time, a completion of
-//! something else. So is what the model has no meaning for. Keys are found in the field `key`, or in the value as Jepsen's
-//! independent keys are (`[k v]`), or there is one object: the first invocation decides, and the rest must agree.
+//! Malformed histories are rejected: a completion without an invocation, two concurrent calls by one process, a completion that
+//! does not match its invocation, or a function that the model lacks. The key is in the `key` field, in the value as with Jepsen's
+//! independent keys (`[k v]`), or absent for a single object. The first invocation determines the style for the whole history.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ const KEYS_DENSE: u32 = 1 << 22;
 /// No call in flight.
 pub(super) const IDLE: u32 = u32::MAX;
 
-/// A table from small numbers to the numbers that were given to them, with a map for large ones.
+/// Assigns ids to integers, using an array for small ones and a map for the rest.
 #[derive(Debug, Default)]
 struct Numbering {
     dense: Vec<u32>,
@@ -91,7 +91,7 @@ impl Joiner {
         }
     }
 
-    /// The number of the process of an event; `None` for what is no client.
+    /// The id of an event's process; `None` if it is not a client.
     fn process(&mut self, text: &[u8], event: &Event) -> Result<Option<u32>, Fault> {
         match event.who {
             Who::Process(process) => Ok(Some(self.numbered(process))),
@@ -100,7 +100,7 @@ impl Joiner {
                 let name = &text[begin as usize..end as usize];
                 let known = self.clients.get(name).copied();
                 let is_at_work = known.is_some_and(|process| self.in_flight[process as usize] != IDLE);
-                // What only tells that something happened, and never that it calls, is a nemesis under another name.
+                // A named process that logs `info` without a call in flight is a nemesis, whatever its name.
                 if event.is_of_nemesis(text) || (event.phase == Phase::Info && !is_at_work) {
                     return Ok(None);
                 }
@@ -109,7 +109,7 @@ impl Joiner {
         }
     }
 
-    /// The number of a client with a name, which stands for it where only numbers can.
+    /// Assigns a process id to a named client.
     fn named(&mut self, name: &[u8]) -> u32 {
         let process = self.numbered(-1 - self.clients.len() as i64);
         self.clients.insert(name.to_vec(), process);
@@ -170,7 +170,7 @@ impl Joiner {
         let function = self.function(text, event)?;
         let (key, payload) = match self.key_and_payload(text, event) {
             Ok((key, payload)) => (Some(key), payload),
-            // What did not succeed may have lost its key; what succeeded says of what.
+            // Only a successful completion must include its key.
             Err(Fault::NotATuple { .. }) if ending != Ending::Ok => (None, event.value),
             Err(fault) => return Err(fault),
         };
@@ -194,7 +194,7 @@ impl Joiner {
                 call.second = self.returned(text, function, payload)?;
             }
         } else if !payload.is_nothing() && ending == Ending::Ok {
-            // Clients may return more than they were given (the new sum of a counter), but no other value than they wrote.
+            // A completion may carry another value (a counter's new sum), but a write must report the value that it was given.
             let same = match self.arguments(text, function, event, payload) {
                 Ok((argument, second)) => (argument, second) == (invoked.argument, invoked.second),
                 Err(_) => false,
@@ -251,11 +251,11 @@ impl Joiner {
         Ok(number)
     }
 
-    /// The journal, its calls in the order of their invocations.
+    /// Returns the journal, with its calls in invocation order.
     ///
     /// # Errors
     ///
-    /// What only the whole history shows, with its line.
+    /// Problems that are detectable only from the whole history, with their line.
     pub(super) fn finish(mut self) -> Result<Journal, (u32, Fault)> {
         if let Some(line) = self.drains.unfinished() {
             return Err((line, Fault::UnknownDrain));

@@ -1,24 +1,24 @@
-//! Histories of any database, by any client library: what was called, when it began and ended, and what came back.
+//! Imported operation histories from any database or client library: each call, its start and end, and its result.
 //!
 //! ```text
-//!   events     the one reader of histories (a room of its own)
-//!        │ join      invocation and completion ─▶ call; refuses what could not have happened, with its line
-//!        │ order     by the file, or by the times of its events where these say that it was put together
+//!   events     the history parser (a separate module)
+//!        │ join      invocation and completion ─▶ call; rejects malformed histories, with the line number
+//!        │ order     file order, or timestamp order if the file was concatenated from several logs
 //!        ▼
-//!   Journal    calls of 40 bytes; keys and values are numbers, their texts are kept once
+//!   Journal    40 bytes per call; keys and values are interned
 //! ```
 //!
-//! | file | does |
+//! | file | purpose |
 //! |---|---|
-//! | `read.rs` | what can be said of a history, and where it is read |
-//! | `join.rs`, `arguments.rs` | events to calls; what a call is given and returns |
-//! | `drain.rs`, `operations.rs` | a drained queue, and the operations of Porcupine and of etcd's tests, as calls |
-//! | `order.rs` | whether the events stand in the order in which they happened |
-//! | `values.rs`, `words.rs` | values as numbers, and their texts |
-//! | `generate/` | journals of a real linearizable object |
+//! | `read.rs` | read options and entry points |
+//! | `join.rs`, `arguments.rs` | events to calls; arguments and results |
+//! | `drain.rs`, `operations.rs` | converts queue drains, and Porcupine and etcd operations, to calls |
+//! | `order.rs` | detects whether the events are in real-time order |
+//! | `values.rs`, `words.rs` | value and string interning |
+//! | `generate/` | generates histories from a linearizable reference object |
 //!
-//! `history` is the laboratory's own, narrower record of a run: strings, microseconds, unique values. A journal judges nothing
-//! either; that is `check::order`, and what the calls mean is `check::models`.
+//! `history` is the test harness's own, narrower record of a run: strings, microseconds, unique values. Neither module checks
+//! anything. The checker is `check::order`, and `check::models` defines the semantics of the calls.
 
 mod arguments;
 mod drain;
@@ -55,15 +55,15 @@ pub enum Ending {
     Unknown,
 }
 
-/// A value, as a number that is equal for equal values: small integers are themselves, other texts have the top bit set
-/// and are kept by the journal.
+/// An interned value: equal values have equal ids. Small integers represent themselves. Other values have the top bit set and
+/// refer to text stored in the journal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Value(pub u32);
 
 impl Value {
     /// No value: nil, null, absent.
     pub const NIL: Self = Self(u32::MAX);
-    /// What is not smaller is a text.
+    /// Ids from this one up refer to interned text.
     const FIRST_WORD: u32 = 1 << 31;
 
     /// An integer that needs no text.
@@ -91,13 +91,13 @@ pub struct Call {
     pub function: Function,
     /// How it ended.
     pub ending: Ending,
-    /// What it was given: the value to write, add, append, enqueue; the value that cas compares with.
+    /// The value to write, add, append or enqueue, or the expected value of a CAS.
     pub argument: Value,
-    /// What cas writes; what a read or dequeue returned. For a read of a set, the number of its list of elements.
+    /// The new value of a CAS, or the result of a read or dequeue. For a set read, the id of its element list.
     pub second: Value,
-    /// The place of its invocation among all events.
+    /// The position of its invocation in the event order.
     pub invoked: u32,
-    /// The place of its completion, or [`NEVER`].
+    /// The position of its completion, or [`NEVER`].
     pub completed: u32,
     /// The line of its invocation.
     pub line: u32,
@@ -105,56 +105,56 @@ pub struct Call {
     pub completed_line: u32,
 }
 
-/// When a call began and ended, in nanoseconds, where the file says so.
+/// A call's start and end times in nanoseconds, if the file has timestamps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Times {
-    /// Of its invocation.
+    /// The invocation time.
     pub invoked: u64,
-    /// Of its completion; 0 when there is none.
+    /// The completion time; 0 if there is none.
     pub completed: u64,
 }
 
-/// A history, read.
+/// A parsed history.
 #[derive(Debug)]
 pub struct Journal {
-    /// The object that was called.
+    /// The object model.
     pub model: ModelName,
-    /// By invocation, in the order of the file.
+    /// The calls, in the file order of their invocations.
     pub calls: Vec<Call>,
     /// One for each call, or none at all when the file has no times.
     pub times: Vec<Times>,
     /// The name of each key; NIL where the history has only one object and does not name it.
     pub keys: Vec<Value>,
-    /// The name of each process, as the file numbers them.
+    /// The id of each process in the file.
     pub processes: Vec<i64>,
-    /// Whether a `:fail` of cas means that the register held something else (and not only that nothing happened).
+    /// Whether a CAS `:fail` means that the comparison failed, rather than only that the call had no effect.
     pub failed_cas_differed: bool,
-    /// Whether a read that returned nil says nothing, and not that there was nothing.
+    /// Whether a nil read means "unknown" instead of "absent".
     pub(crate) nil_is_unknown: bool,
     /// Whether a register may lose its value: something is deleted, or nil written.
     pub(crate) becomes_nil: bool,
-    /// What each object holds in the beginning.
+    /// The initial value of each object.
     pub(crate) initial: Initial,
     /// Whether the calls are transactions over several keys of one register.
     pub(crate) spans_keys: bool,
-    /// Whether a lock may be released by others than its holder.
+    /// Whether any process may release a lock.
     pub(crate) has_no_owner: bool,
-    /// The names of processes that are no numbers, by their place in `processes`.
+    /// The names of non-numeric processes, by index in `processes`.
     names: BTreeMap<u32, String>,
     values: Values,
 }
 
-/// What an object holds in the beginning.
+/// An object's initial value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Initial {
-    /// This value; NIL is nothing.
+    /// A single value; NIL means absent.
     Value(Value),
     /// A value for each of these keys of one register.
     Keys(Vec<(Value, Value)>),
 }
 
 impl Initial {
-    /// The value that an object of its own begins with.
+    /// The initial value of a single-key object.
     pub(crate) fn value(&self) -> Value {
         match self {
             Self::Value(value) => *value,
@@ -172,7 +172,7 @@ impl Initial {
 }
 
 impl Journal {
-    /// A journal without calls, whose objects begin with nothing.
+    /// An empty journal whose objects are initially absent.
     fn new(model: ModelName, values: Values) -> Self {
         Self {
             model,
@@ -210,12 +210,12 @@ impl Journal {
         self.values.list(read)
     }
 
-    /// Whether a read returned nil, and that says nothing.
+    /// Whether a read returned a nil that means "unknown".
     pub(crate) fn says_nothing(&self, read: &Call) -> bool {
         self.nil_is_unknown && read.second == Value::NIL
     }
 
-    /// The bytes of a text; empty for nil. Integers that are no text have none.
+    /// The text of an interned value; empty for nil and small integers.
     pub fn text(&self, value: Value) -> &[u8] {
         value.as_word().map_or(&[], |word| self.values.words.text(word))
     }
@@ -229,7 +229,7 @@ impl Journal {
         }
     }
 
-    /// The value for a person, cut where it is long.
+    /// Formats a value for display, abbreviating long ones.
     pub fn show(&self, value: Value) -> String {
         const CHARACTERS_MAX: usize = 60;
         match value.as_word() {
@@ -237,7 +237,7 @@ impl Journal {
             None => value.0.to_string(),
             Some(word) => {
                 let text = self.values.words.text(word);
-                // A cut in the middle of a character shows as a replacement character; both halves of a long text matter.
+                // Keep both ends of a long value. A character split by the cut shows as U+FFFD.
                 if text.len() <= CHARACTERS_MAX {
                     return String::from_utf8_lossy(text).into_owned();
                 }
@@ -247,7 +247,7 @@ impl Journal {
         }
     }
 
-    /// The same, with quotation marks where a text could be taken for another value. All values of a kv are texts.
+    /// Like `show`, but quotes a string that could be mistaken for another type, except in the kv model, which has only strings.
     pub(crate) fn show_value(&self, value: Value) -> String {
         let shown = self.show(value);
         let is_text = value.as_word().is_some_and(|word| self.values.words.is_string(word));
@@ -255,7 +255,7 @@ impl Journal {
         if is_text && looks_like_another && self.model != ModelName::Kv { format!("\"{shown}\"") } else { shown }
     }
 
-    /// The name of a key for a person.
+    /// Formats a key for display.
     pub fn show_key(&self, key: u32) -> String {
         match self.keys[key as usize] {
             Value::NIL => "the object".to_string(),
@@ -271,7 +271,7 @@ impl Journal {
         }
     }
 
-    /// The names of clients, by the numbers that stand for them in `processes`.
+    /// The named clients, with their ids in `processes`.
     pub fn client_names(&self) -> impl Iterator<Item = (i64, &str)> {
         self.names.iter().map(|(&place, name)| (self.processes[place as usize], name.as_str()))
     }
@@ -305,7 +305,7 @@ impl Journal {
         if steps.is_empty() { "nothing known".to_string() } else { steps.join(", ") }
     }
 
-    /// The elements of a list, some of them.
+    /// Formats a list for display, abbreviating long ones.
     pub fn show_list(&self, read: Value) -> String {
         const NAMED_MAX: usize = 12;
         let list = self.list(read);
@@ -317,6 +317,6 @@ impl Journal {
     }
 }
 
-/// What a step of a transaction over several keys is.
+/// Step types in a multi-key transaction.
 const READ: Value = Value(0);
 const WRITE: Value = Value(1);

@@ -1,22 +1,21 @@
-//! The operations of Porcupine, and of etcd's robustness tests: whole calls, with the times at which they began and ended.
+//! Imports operations from Porcupine and etcd's robustness tests. Each record is a complete call with start and end times.
 //!
 //! ```text
 //!   {"ClientId":0, "Input":{"Op":"put","Key":"a","Value":"1"}, "Call":0, "Output":{}, "Return":10}          one call
-//!   {"ClientId":1, "Input":{"Type":"txn","Txn":{"OperationsOnSuccess":[{"Type":"put-operation",...}]}}, ...}   one a key
+//!   {"ClientId":1, "Input":{"Type":"txn","Txn":{"OperationsOnSuccess":[{"Type":"put-operation",...}]}}, ...}   one per key
 //! ```
 //!
-//! Porcupine leaves the shape of inputs and outputs to each test. Understood are an operation by name, or by the number that
-//! its own examples give it (0 get, 1 put, 2 append or cas), with `Key` and `Value`.
+//! In Porcupine, each test defines its own input and output format. This parser accepts an operation name or the code used in
+//! Porcupine's examples (0 get, 1 put, 2 append or cas), with `Key` and `Value`.
 //!
-//! Of etcd, each key is judged as a register: what a transaction did to several keys at one moment was done to each of them
-//! at one moment. Reads of old revisions say nothing of the present, leases and compactions change no value, and what a lease
-//! takes away later may be gone at any time.
+//! For etcd, each key is checked as a register, because a transaction that is atomic across keys is also atomic on each key. Reads
+//! of old revisions, lease operations and compactions are ignored. A key with a lease may be deleted at any later time.
 
 use super::join::Joiner;
 use super::{Call, Ending, Function, ModelName, NEVER, Times, Value};
 use crate::events::{Event, Fault, Fields, FormKind, Unit, function_named, show, string};
 
-/// A later end is none: the client did not see one.
+/// An end time at or above this means that the client saw no response.
 const NANOS_MAX: u64 = 1 << 62;
 
 /// A call as the joiner takes it.
@@ -29,7 +28,7 @@ struct Whole {
 }
 
 impl Joiner {
-    /// Takes an operation that is invocation and completion in one.
+    /// Adds an operation that combines invocation and completion.
     pub(super) fn whole(&mut self, text: &[u8], event: &Event, line: u32) -> Result<(), Fault> {
         let fields = Fields::of_event(text, event);
         let missing = |field| Fault::MissingField { field };
@@ -106,7 +105,7 @@ impl Joiner {
                 (old, values.of(text, &input.get(&["New", "To", "Arg2", "Value"]))?)
             }
             Function::Read | Function::Dequeue => {
-                // What was returned may stand by itself.
+                // The output may be a bare value.
                 let returned = fields.get(&["Output"]);
                 let returned =
                     if returned.kind == FormKind::Map { output.get(&["Value", "Val", "Result"]) } else { returned };
@@ -137,7 +136,7 @@ impl Joiner {
         }
         let (txn, results) = (input.map("Txn"), output.map("Txn"));
         let is_refused = results.is("Failure", &["true"]);
-        // Which of both branches ran is not known either.
+        // After an error, either branch may have run.
         let branches: &[&str] = match (has_failed, is_refused) {
             (true, _) => &["OperationsOnSuccess", "OperationsOnFailure"],
             (_, true) => &["OperationsOnFailure"],
@@ -167,7 +166,7 @@ impl Joiner {
         Ok(calls)
     }
 
-    /// What a range of keys returned: each key that was there, or that the only one was not.
+    /// Converts a range response to one read per returned key, or to a nil read for a missing single key.
     fn read(&mut self, range: &Fields<'_>, returned: &Fields<'_>, calls: &mut Vec<Whole>) -> Result<(), Fault> {
         let found = returned.list("KVs");
         let mut add = |key, second| {

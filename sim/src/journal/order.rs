@@ -1,14 +1,14 @@
-//! Whether the events of a file stand in the order in which they happened.
+//! Detects whether a file's events are in real-time order.
 //!
 //! ```text
 //!   client 0   ├─50──60─┤                    the file:  50 60 10 20 70 80        each client's events, one client after the other
 //!   client 1  ├10─20┤       ├70─80┤          by time:   10 20 50 60 70 80
 //! ```
 //!
-//! Who collects what clients wrote down puts their files behind one another: then the times tell the order, and the place in
-//! the file does not. Otherwise the file is right, as it is for Jepsen, whose clock may run a little behind its own notes. A
-//! file was put together when a call had ended by its time before one began that stands before it, or when the events of each
-//! process stand together and their times go back.
+//! Per-client logs are often concatenated, in which case only the timestamps give the order. Otherwise the file order is
+//! authoritative, as in Jepsen, whose timestamps may lag its log slightly. A file counts as concatenated if a call's end time
+//! precedes the start time of a call that completed earlier in the file, or if each process's events are contiguous and the
+//! timestamps go backwards.
 
 use super::{Call, NEVER};
 use crate::events::{Fault, Unit};
@@ -21,11 +21,11 @@ type Begun = (u64, u32);
 pub(crate) struct Order {
     /// By process: the latest call that had completed, in the file, before the one in flight was invoked.
     before: Vec<Begun>,
-    /// The same now.
+    /// The latest-starting call that has completed so far.
     latest: Begun,
     last_time: u64,
     last_process: Option<u32>,
-    /// How often the events of one process follow those of another, plus one.
+    /// Number of runs of consecutive events from one process.
     runs: usize,
     events: u64,
     events_with_time: u64,
@@ -37,17 +37,17 @@ pub(crate) struct Order {
     contradiction: Option<(u32, u32)>,
 }
 
-/// By what the events are ordered.
+/// The source of the event order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum By {
-    /// Their place in the file; their times are known or not.
+    /// File position, with or without timestamps.
     File { has_times: bool },
-    /// Their times.
+    /// Timestamps.
     Time,
 }
 
 impl Order {
-    /// Notes an event of a process, the processes being numbered.
+    /// Records an event of the process with this id.
     pub(crate) fn event(&mut self, process: u32, time: Option<u64>, unit: Unit) {
         self.events += 1;
         if self.last_process != Some(process) {
@@ -63,7 +63,7 @@ impl Order {
         self.last_time = time;
     }
 
-    /// Notes that a process begins a call.
+    /// Records an invocation.
     pub(crate) fn invoked(&mut self, process: u32) {
         let at = process as usize;
         if at >= self.before.len() {
@@ -72,7 +72,7 @@ impl Order {
         self.before[at] = self.latest;
     }
 
-    /// Notes that the call of a process ended that began at this time in this line.
+    /// Records the completion of a call that was invoked at time `begun` on `line`.
     pub(crate) fn completed(&mut self, process: u32, begun: Option<u64>, line: u32, ended: Option<u64>) {
         let (Some(begun), Some(ended)) = (begun, ended) else { return };
         let before = self.before.get(process as usize).copied().unwrap_or_default();
@@ -82,16 +82,16 @@ impl Order {
         self.latest = self.latest.max((begun, line));
     }
 
-    /// Whether times of whole seconds stand among those with a fraction.
+    /// Whether the file mixes integer and fractional seconds.
     pub(crate) fn mixes_seconds(&self) -> bool {
         self.has_fractions && self.has_whole_seconds
     }
 
-    /// By what to order the events of so many processes.
+    /// Chooses the event order for a history with this many processes.
     ///
     /// # Errors
     ///
-    /// The line of an event that contradicts its place, where not all events have times.
+    /// The line of an event whose timestamp contradicts its position, if some events have no timestamp.
     pub(crate) fn decide(&self, processes: usize) -> Result<By, (u32, Fault)> {
         let has_times = self.events_with_time == self.events;
         if has_times && self.is_shared_clock {
@@ -107,13 +107,13 @@ impl Order {
     }
 }
 
-/// Nanoseconds of a whole number of seconds that stands among times with a fraction.
+/// Converts integer seconds to nanoseconds, in a file that also has fractional seconds.
 pub(crate) fn as_seconds(time: u64) -> u64 {
     if time < 1 << 40 { time * 1_000_000_000 } else { time }
 }
 
-/// Gives each event of the calls its place, by the moments at which they began and ended. What meets at one moment overlaps, so
-/// invocations come first.
+/// Assigns event positions from the calls' start and end times. Calls that touch at one instant count as concurrent, so
+/// invocations sort first.
 pub(crate) fn place(calls: &mut [Call], moments: impl Fn(usize, &Call) -> (u64, u64)) {
     let mut events: Vec<(u64, bool, u32)> = Vec::with_capacity(2 * calls.len());
     for (number, call) in calls.iter().enumerate() {

@@ -1,5 +1,5 @@
-//! What can be said of a history on the command line and in a program, and where that is read: the format, the model, and what
-//! the names of its calls mean.
+//! Entry points for reading a history, and the options that the command line or a library caller can set: the key style, the
+//! model, and the semantics of calls.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -8,10 +8,10 @@ use super::join::Joiner;
 use super::{Journal, ModelName};
 use crate::events::{self, Dialect, Failure, Fault};
 
-/// Where the key of a call stands.
+/// Where a call's key is found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyStyle {
-    /// As in the first invocation.
+    /// Inferred from the first invocation.
     Auto,
     /// In the field `key`.
     Field,
@@ -21,41 +21,41 @@ pub enum KeyStyle {
     None,
 }
 
-/// What a read that returned nil says.
+/// The meaning of a read that returned nil.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum NilReads {
-    /// In EDN, which Jepsen's tests write: nothing, as Knossos has it, unless something is deleted or nil is written. In JSON:
-    /// that the key was absent.
+    /// For EDN (Jepsen), the value is unknown, as in Knossos, unless the history has deletes or nil writes. For JSON, the key
+    /// was absent.
     #[default]
     Auto,
-    /// That the key was absent.
+    /// The key was absent.
     Absent,
-    /// Nothing: the client did not learn the value.
+    /// The client did not learn the value.
     Unknown,
 }
 
-/// How to read.
+/// Options for reading a history.
 #[derive(Debug, Clone, Copy)]
 pub struct Options {
-    /// The object that was called.
+    /// The object model.
     pub model: ModelName,
-    /// Where its key stands.
+    /// Where keys are found.
     pub keys: KeyStyle,
-    /// Whether a failed cas means that the register held something else.
+    /// Whether a failed CAS means that the comparison failed.
     pub failed_cas_differed: bool,
-    /// Threads that scan.
+    /// Number of parser threads.
     pub jobs: usize,
 }
 
-/// What else a history may need. Made by `Details::default()`.
+/// Additional options. Construct with `Details::default()`.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Details {
-    /// What each object holds in the beginning, written as in the history; without it, nothing.
+    /// The initial value of each object, in the history's syntax; absent by default.
     pub initial: Option<String>,
-    /// What a read that returned nil says.
+    /// The meaning of a read that returned nil.
     pub nil_reads: NilReads,
-    /// Whether a lock may be released by others than its holder (Knossos's mutex).
+    /// Whether any process may release a lock (Knossos's mutex).
     pub has_no_owner: bool,
     /// Whether the calls are transactions, `[[:read :x nil] [:write :y 1]]`, over several keys of one register (Knossos's
     /// multi-register).
@@ -77,7 +77,7 @@ pub enum ReadError {
     /// The file could not be read.
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// Something in it must be corrected.
+    /// The history is malformed.
     #[error("{line}:{column}: {fault}")]
     At {
         /// The line, counted from 1.
@@ -103,17 +103,17 @@ pub fn read_file(path: &Path, options: &Options) -> Result<Reading, ReadError> {
     read_file_with(path, options, &Details::default())
 }
 
-/// Reads whatever can be read only once.
+/// Reads from a stream.
 pub fn read(input: impl Read, options: &Options) -> Result<Reading, ReadError> {
     read_with(input, options, &Details::default())
 }
 
-/// Reads a file of which more is known.
+/// Reads a file with additional options.
 pub fn read_file_with(path: &Path, options: &Options, details: &Details) -> Result<Reading, ReadError> {
     finish(events::read_file(path, options.jobs, |dialect| Joiner::new(options, details, dialect))?)
 }
 
-/// Reads what can be read only once, and of which more is known.
+/// Reads from a stream with additional options.
 pub fn read_with(input: impl Read, options: &Options, details: &Details) -> Result<Reading, ReadError> {
     finish(events::read(input, |dialect: Dialect| Joiner::new(options, details, dialect))?)
 }

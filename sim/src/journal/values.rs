@@ -1,18 +1,18 @@
-//! The values of a journal, as numbers that are equal for equal values: checks compare them millions of times, and look at
-//! none.
+//! Interns a journal's values, so that equal values have equal ids. The checkers compare values millions of times and rarely
+//! need their contents.
 
 use super::Value;
 use super::words::Words;
 use crate::events::{Dialect, Fault, Form, FormKind, WordKind, hash, items, number, show, spell, string};
 
-/// Every value that a history names, once; and the lists that its reads returned.
+/// The distinct values in a history, and the lists returned by its reads.
 #[derive(Debug)]
 pub(super) struct Values {
     pub(super) dialect: Dialect,
     pub(super) words: Words,
     /// The elements of all lists.
     pub(super) elements: Vec<Value>,
-    /// Where each list begins in `elements`, and a last one where they all end.
+    /// The start offset of each list in `elements`, followed by the end offset of the last.
     pub(super) lists: Vec<usize>,
 }
 
@@ -21,7 +21,7 @@ impl Values {
         Self { dialect, words: Words::new(), elements: Vec::new(), lists: vec![0] }
     }
 
-    /// The number of the value that a form stands for.
+    /// Interns the value of a parsed form.
     pub(super) fn of(&mut self, text: &[u8], form: &Form) -> Result<Value, Fault> {
         match form.kind {
             FormKind::Missing | FormKind::Nil => Ok(Value::NIL),
@@ -60,7 +60,7 @@ impl Values {
         number.map(Value::word).ok_or(Fault::TooMany { most: 1 << 31, what: "different values" })
     }
 
-    /// Keeps the elements of a set that was read.
+    /// Stores the elements returned by a set read.
     pub(super) fn set(&mut self, text: &[u8], form: Form) -> Result<Value, Fault> {
         let from = self.elements.len();
         for item in self.items(text, form, "a list of elements")? {
@@ -68,7 +68,7 @@ impl Values {
             self.elements.push(element);
         }
         self.elements[from..].sort_unstable();
-        // A list may say that an element is there twice, which no set would.
+        // Deduplicate only set literals. A list may report a duplicate element, which is an anomaly.
         if form.text(text).first() == Some(&b'#') {
             let mut read = self.elements.split_off(from);
             read.dedup();
@@ -77,7 +77,7 @@ impl Values {
         Ok(self.end_list())
     }
 
-    /// The forms of a list; none where nothing stands.
+    /// The items of a list; empty for nil or a missing value.
     pub(super) fn items(&self, text: &[u8], form: Form, what: &'static str) -> Result<Vec<Form>, Fault> {
         match form.kind {
             FormKind::Nil | FormKind::Missing => Ok(Vec::new()),
@@ -86,7 +86,7 @@ impl Values {
         }
     }
 
-    /// Makes a list of the elements since the last.
+    /// Creates a list from the elements added since the previous list.
     pub(super) fn end_list(&mut self) -> Value {
         self.lists.push(self.elements.len());
         Value(self.lists.len() as u32 - 2)

@@ -1,4 +1,4 @@
-//! Texts, kept once each: equal texts of the same kind get the same number.
+//! String interning: equal strings of the same kind get the same id.
 //!
 //! ```text
 //!   slots     [ hash, number ][ empty ][ hash, number ] ...     open addressing; a power of two of them, at most half full
@@ -6,8 +6,8 @@
 //!   arena     k1v17hello...
 //! ```
 //!
-//! A table of its own, since a journal of millions of values must not allocate for each of them, and since the hash is
-//! computed where the text is scanned, on another core.
+//! This is a custom hash table because a journal with millions of values must not allocate for each, and because the parser threads
+//! precompute the hashes.
 
 use crate::events::WordKind;
 
@@ -18,10 +18,10 @@ struct Entry {
     kind: WordKind,
 }
 
-/// The texts.
+/// The interned strings.
 #[derive(Debug)]
 pub(super) struct Words {
-    /// Hash above, number plus one below; 0 is empty.
+    /// The hash in the high 32 bits and id + 1 in the low 32 bits; 0 is empty.
     slots: Vec<u64>,
     entries: Vec<Entry>,
     arena: Vec<u8>,
@@ -32,7 +32,7 @@ impl Words {
         Self { slots: vec![0; 1024], entries: Vec::new(), arena: Vec::new() }
     }
 
-    /// The number of a text with this hash; `None` when there are too many to number.
+    /// Returns the id of a string with this hash; `None` if the ids are exhausted.
     pub(super) fn intern(&mut self, kind: WordKind, hash: u32, text: &[u8]) -> Option<u32> {
         const WORDS_MAX: usize = (1 << 31) - 2;
         let mask = self.slots.len() - 1;
@@ -61,7 +61,7 @@ impl Words {
         Some(number)
     }
 
-    /// Whether a text is one, and not a number or a name.
+    /// Whether the entry is a string, as opposed to a number or a name.
     pub(super) fn is_string(&self, number: u32) -> bool {
         self.entries[number as usize].kind == WordKind::String
     }

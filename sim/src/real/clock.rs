@@ -1,4 +1,4 @@
-//! The one clock of a real run: monotonic, and at zero when the workload begins.
+//! The shared monotonic clock of a real-process run. It reads zero when the workload starts.
 //!
 //! ```text
 //!   nodes start ── 0 ── workload and faults ── duration ── final reads ─▶
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-/// Microseconds of the workload. Copies are the same clock.
+/// Measures microseconds since the workload started. Copies share the same origin.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct WorkloadClock {
     zero: Instant,
@@ -23,7 +23,7 @@ impl WorkloadClock {
         u64::try_from(self.zero.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 
-    /// The moment at which it shows this time.
+    /// Converts a workload time to an `Instant`.
     pub(super) fn at(self, micros: u64) -> Instant {
         self.zero + Duration::from_micros(micros)
     }

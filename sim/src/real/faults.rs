@@ -1,11 +1,11 @@
-//! Faults, done to real processes and links: one task each, from its time to its end.
+//! Injects faults into real processes and links. One task runs each fault from start to end.
 //!
 //! ```text
-//!   at 5 s: isolate n1     wait ─▶ the proxy cuts its links ── until 15 s ──▶ whole again
+//!   at 5 s: isolate n1     wait ─▶ the proxy cuts its links ── until 15 s ──▶ healed
 //!   at 9 s: crash n2       wait ─▶ SIGKILL ── down 2 s ──▶ a new process with the same data
 //! ```
 //!
-//! What still holds when the workload ends is undone then.
+//! Faults that are still active when the workload ends are reverted then.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,13 +22,13 @@ use super::links::{Change, Links, Way, across, around, between_nodes, median, wa
 use super::nodes::{ANSWER, LOOK, Nodes};
 use crate::scenario::{Injection, MetadataFault, Plan, ScheduledFault, Victim, WayVerdict, after_crash};
 
-/// What an operator asks for at the end of a fault may take so much longer.
+/// Extra time allowed for operator commands issued at the end of a fault.
 const LATE_MICROS: u64 = 30_000_000;
 
-/// A fault that was carried out, when it began, and when it ended.
+/// An injected fault with its actual start and end times.
 pub(super) type Done = (ScheduledFault, u64, u64);
 
-/// Sets a task on each scheduled fault; each returns what was done, or why it could not be.
+/// Spawns a task per scheduled fault. Each returns the injected fault or an error.
 pub(super) fn begin(
     nodes: &Arc<Nodes>,
     links: &Arc<Links>,
@@ -61,7 +61,7 @@ struct Injector {
 }
 
 impl Injector {
-    /// Does one fault, waits until its end and undoes it; false when nobody was there that it could happen to.
+    /// Injects a fault, waits for its end and reverts it. Returns false if it had no available target.
     async fn inject(&self, injection: &Injection, end: u64, copy: Option<&Path>) -> io::Result<bool> {
         match injection {
             Injection::Partition { groups } => self.change(across(groups), Change::Cut, end).await,
@@ -121,7 +121,7 @@ impl Injector {
         self.nodes.pause(node, false);
     }
 
-    /// Kills the victims at once; each comes back by itself, and may be killed again soon after.
+    /// Kills the victims together. Each restarts on its own schedule and may be killed again soon after.
     async fn crash(&self, victims: &[Victim]) -> io::Result<bool> {
         let victims: Vec<&Victim> = victims.iter().filter(|victim| self.nodes.leaves(victim.node)).collect();
         victims.iter().for_each(|victim| self.nodes.kill(victim.node));
@@ -133,8 +133,8 @@ impl Injector {
         Ok(!victims.is_empty())
     }
 
-    /// Takes the copy that a fault will put back, when its time has come: of a process that stands still, as after a loss of
-    /// power that lost nothing.
+    /// Takes the snapshot that a fault will later restore. The process is paused during the copy, so the snapshot resembles a crash
+    /// that lost no data.
     async fn take_copy(&self, injection: &Injection) -> io::Result<Option<PathBuf>> {
         let Injection::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection else { return Ok(None) };
         self.clock.sleep_until(*taken).await;
@@ -145,7 +145,7 @@ impl Injector {
         copied.map(|()| Some(copy))
     }
 
-    /// Takes a node's disk; it comes back with an empty one, or with the copy.
+    /// Replaces a node's data directory with an empty one or with the snapshot.
     async fn replace(&self, node: NodeId, copy: Option<&Path>, down_micros: u64) -> io::Result<bool> {
         if !self.nodes.leaves(node) {
             return Ok(false);
@@ -162,7 +162,7 @@ impl Injector {
         Ok(true)
     }
 
-    /// Has a node run on an empty disk until the end, and on its own again then.
+    /// Runs a node on an empty data directory until `end`, then restores the original.
     async fn unmount(&self, node: NodeId, end: u64) -> io::Result<bool> {
         if !self.nodes.leaves(node) {
             return Ok(false);
@@ -180,7 +180,7 @@ impl Injector {
         Ok(true)
     }
 
-    /// What befalls the metadata group: its leader, whoever that is, and what operators ask of it.
+    /// Injects a fault on the current metadata leader, or issues an operator command to the group.
     async fn metadata(&self, fault: MetadataFault, end: u64) -> io::Result<bool> {
         let all: Vec<NodeId> = self.nodes.all().collect();
         let is_done = match fault {
@@ -188,7 +188,7 @@ impl Injector {
                 let Some(node) = self.rng.fork("leaving").pick(&all).copied() else { return Ok(false) };
                 let is_leaving = self.operate(Command::DrainNode { node }, end).await;
                 self.clock.sleep_until(end).await;
-                // The run must end with the members that it began with.
+                // The run must end with its original membership.
                 let late = end + LATE_MICROS;
                 let is_back = !is_leaving || self.operate(Command::ResumeNode { node }, late).await;
                 let balance = Balance { evenly: true, is_paused: false };
@@ -230,7 +230,7 @@ impl Injector {
         self.nodes.operate(&Request::Change(command), self.clock.at(end)).await
     }
 
-    /// Whoever leads, as soon as somebody does.
+    /// Waits for a leader until `end`.
     async fn leader(&self, end: u64) -> Option<NodeId> {
         while self.clock.now_micros() < end {
             if let Some(leader) = self.nodes.leader().await {
@@ -241,7 +241,7 @@ impl Injector {
         None
     }
 
-    /// All nodes keep what they hold, in the next epoch.
+    /// Starts a new epoch with unchanged data placement.
     async fn new_epoch(&self, end: u64) -> bool {
         let read = Request::Read { prefix: "placement".to_string(), after: String::new(), stale: false };
         while self.clock.now_micros() < end {
@@ -261,7 +261,7 @@ impl Injector {
     }
 }
 
-/// Copies a folder with all that is in it.
+/// Copies a directory recursively.
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {

@@ -1,11 +1,11 @@
-//! What of a scenario can be done to real processes, and what cannot: told before anything begins.
+//! Determines, before the run, which parts of a scenario can be applied to real processes.
 //!
 //! ```text
-//!   partition, isolate, slow links, bandwidth       the proxy           clocks, disks that lie, single frames     left out
-//!   crash, pause, wipe, unmount, rolling restart    the processes       a loss of power                           a kill
+//!   partition, isolate, slow links, bandwidth       the proxy           clock, disk and per-frame faults          omitted
+//!   crash, pause, wipe, unmount, rolling restart    the processes       power loss                                a kill
 //! ```
 //!
-//! A scenario of which nothing is left is refused, and so is one that demands anomalies of a fault that is left out.
+//! A scenario is rejected if none of its faults remain, or if it expects anomalies and any part of it is omitted or changed.
 
 use std::collections::BTreeMap;
 
@@ -16,25 +16,25 @@ use crate::scenario::{
 };
 use crate::world::laboratory_rng;
 
-/// What is done of a scenario.
+/// The part of a scenario that can run on real processes.
 #[derive(Debug, Clone)]
 pub struct Feasible {
-    /// The scenario without what cannot be done.
+    /// The scenario without its unsupported parts.
     pub plan: Plan,
-    /// What cannot be done, each with the reason.
+    /// The omitted parts, each with the reason.
     pub left_out: Vec<String>,
-    /// What is done in another way, each with what happens instead.
+    /// The approximated parts, each with its substitute.
     pub instead: Vec<String>,
-    /// By their places in the scenario, where the faults are now that are left.
+    /// Maps a retained fault's original index to its index in `plan`.
     places: BTreeMap<usize, usize>,
     whole: Plan,
 }
 
-/// Divides a scenario into what real processes can go through and what they cannot.
+/// Splits a scenario into the parts that real processes support and those that they do not.
 ///
 /// # Errors
 ///
-/// Why the point of the scenario cannot be shown with real processes.
+/// The reason why the scenario would be meaningless with real processes.
 pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
     let mut plan = Plan { faults: Vec::new(), ..whole.clone() };
     // Real nodes always have a metadata group.
@@ -80,7 +80,7 @@ pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
     Ok(Feasible { plan, left_out, instead, places, whole: whole.clone() })
 }
 
-/// Takes away what no machine can be told to do all the time.
+/// Removes the scenario-wide settings that real processes do not support.
 fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
     let mut left_out = Vec::new();
     if !plan.clocks.is_empty() {
@@ -115,7 +115,7 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
     left_out
 }
 
-/// Why something cannot be done to real processes.
+/// Why an action cannot be applied to real processes.
 fn obstacle(action: &Action) -> Option<&'static str> {
     match action {
         Action::Partition { .. }
@@ -152,7 +152,7 @@ fn obstacle(action: &Action) -> Option<&'static str> {
     }
 }
 
-/// Whether a run without anything wrong fails this expectation.
+/// Whether a run without anomalies fails this expectation.
 fn demands_anomalies(expectation: &Expectation) -> bool {
     let more_than_none = |is: &Comparison| match is.operator {
         Operator::AtLeast | Operator::Equal => is.bound > 0,
@@ -173,7 +173,7 @@ fn demands_anomalies(expectation: &Expectation) -> bool {
 }
 
 impl Feasible {
-    /// The faults that a simulated run with this seed meets, without those that cannot be carried out.
+    /// The fault schedule of a simulated run with this seed, without the unsupported faults.
     pub(super) fn schedule(&self, seed: u64) -> Vec<ScheduledFault> {
         let scheduled = schedule(&self.whole, &laboratory_rng(seed).fork(crate::run::FAULTS));
         let kept = scheduled.into_iter().filter_map(|fault| Some((*self.places.get(&fault.fault)?, fault)));
@@ -182,7 +182,7 @@ impl Feasible {
     }
 }
 
-/// The same where machines keep their power.
+/// Replaces a power loss with a process kill.
 fn killed(mut injection: Injection) -> Injection {
     if let Injection::Crash { power, .. } | Injection::RollingRestart { power, .. } = &mut injection {
         *power = Power::Kept;

@@ -1,12 +1,12 @@
-//! What is wrong with the links between nodes and clients, several things at a time: each holds while it is in force.
+//! Tracks overlapping faults on the links between nodes and clients, and applies their combined effect to the proxy.
 //!
 //! ```text
 //!   the plan's latency   ─────────────────────────
 //!   n1 | n2 n3 cut            ├───────┤
-//!   n1 -> n2 slow                 ├──────────┤        the proxy has, for each way, what all in force make of it
+//!   n1 -> n2 slow                 ├──────────┤        each directed link combines all its active faults
 //! ```
 //!
-//! Latencies are medians: the order of bytes on a connection is fixed, so frames cannot overtake each other.
+//! Only the median of a latency is used: bytes on a connection are ordered, so frames cannot overtake each other.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -18,21 +18,21 @@ use cluster::world::{NodeId, Peer};
 use crate::run::sessions::client_id;
 use crate::scenario::{Latency, Member, Plan};
 
-/// From whom, and to whom.
+/// A directed link: (sender, receiver).
 pub(super) type Way = (Peer, Peer);
 
-/// What is wrong with a link.
+/// A fault on a link.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Change {
     /// Nothing passes.
     Cut,
-    /// Everything takes so long.
+    /// A fixed latency.
     Delay(Duration),
-    /// So many bytes pass in a second.
+    /// A bandwidth limit.
     BytesPerSecond(u64),
 }
 
-/// The proxy, and what is in force.
+/// The proxy and the active link faults.
 #[derive(Debug, Default)]
 pub(super) struct Links {
     proxy: Proxy,
@@ -41,7 +41,7 @@ pub(super) struct Links {
 
 #[derive(Debug, Default)]
 struct State {
-    /// What each way is like without any change.
+    /// The base latency of each link.
     own: BTreeMap<Way, Duration>,
     /// In the order in which they began.
     changes: Vec<(u64, Vec<Way>, Change)>,
@@ -53,7 +53,7 @@ impl Links {
         &self.proxy
     }
 
-    /// Gives the links between nodes the latencies of the plan. Clients are near their nodes.
+    /// Applies the plan's latencies. By default, links between clients and nodes have none.
     pub(super) fn begin_plan(&self, plan: &Plan) {
         let mut state = self.lock();
         for (from, to) in between_nodes(plan) {
@@ -70,7 +70,7 @@ impl Links {
         }
     }
 
-    /// Puts a change in force; returns its number.
+    /// Activates a fault and returns its id.
     pub(super) fn begin(&self, ways: Vec<Way>, change: Change) -> u64 {
         let mut state = self.lock();
         let number = state.next;
@@ -80,7 +80,7 @@ impl Links {
         number
     }
 
-    /// Ends a change; the others go on.
+    /// Ends one fault, leaving the others active.
     pub(super) fn end(&self, number: u64) {
         let mut state = self.lock();
         if let Some(place) = state.changes.iter().position(|(other, ..)| *other == number) {
@@ -89,7 +89,7 @@ impl Links {
         }
     }
 
-    /// Makes every link whole and fast, for good.
+    /// Removes all faults and base latencies.
     pub(super) fn heal(&self) {
         *self.lock() = State::default();
         self.proxy.heal();
@@ -130,7 +130,7 @@ pub(super) fn between_nodes(plan: &Plan) -> Vec<Way> {
     ways(&nodes, &nodes)
 }
 
-/// From each of the ones to each of the others.
+/// All links from a member of `from` to a member of `to`.
 pub(super) fn ways(from: &[Member], to: &[Member]) -> Vec<Way> {
     let all = from.iter().flat_map(|from| to.iter().map(|to| (peer(*from), peer(*to))));
     all.filter(|(from, to)| from != to).collect()

@@ -1,13 +1,13 @@
-//! A scenario with real node processes: the same workload, the same faults where they can be done, the same checks.
+//! Runs a scenario on real node processes, with the simulator's workload and checkers and as many of its faults as possible.
 //!
 //! ```text
 //!   plan ─▶ feasible ─▶ nodes: `stormglass serve` each ◀─ links: the proxy ◀─ sessions: real clients ─▶ history ─╮
-//!               │                     ▲                        ▲                                                 ├─▶ run::outside judges
-//!               ╰▶ what is left out   ╰──── faults: signals, folders, cuts ────╯       settle: final reads ──────╯
+//!               │                     ▲                        ▲                                                 ├─▶ run::outside checks
+//!               ╰▶ omitted parts      ╰──── faults: signals, folders, cuts ────╯       settle: final reads ──────╯
 //! ```
 //!
-//! The seed decides what is sent and when it goes wrong; what comes of it also depends on the machine, so that no two runs have the
-//! same history. Processes and folders are gone when a run ends, however it ends.
+//! The seed determines the requests and the fault schedule. Results also depend on the machine's timing, so histories differ between
+//! runs. Processes and directories are cleaned up however a run ends.
 
 mod clock;
 mod faults;
@@ -35,16 +35,16 @@ use crate::run::{Progress, Run, documents};
 use crate::scenario::{Plan, Target};
 use crate::world::laboratory_rng;
 
-/// The program that runs a node.
+/// The name of the node binary.
 const PROGRAM: &str = "stormglass";
 
 /// Why there is no verdict.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// The machine, or the program of the nodes.
+    /// A problem with the machine or the node binary.
     #[error("{0}")]
     Environment(String),
-    /// The run was told to end by this signal.
+    /// The run was interrupted by this signal.
     #[error("{0}: the run was ended, and its nodes are gone")]
     Interrupted(&'static str),
 }
@@ -55,11 +55,11 @@ impl Failure {
     }
 }
 
-/// Where the program of the nodes is, unless it is said: beside this one.
+/// The path of the node binary: `said` if given, otherwise next to the current executable.
 ///
 /// # Errors
 ///
-/// When it is not there.
+/// Fails if the file does not exist.
 pub fn program(said: Option<&Path>) -> Result<PathBuf, Failure> {
     let beside = std::env::current_exe().map_err(Failure::environment)?.with_file_name(PROGRAM);
     let program = said.map_or(beside, Path::to_path_buf);
@@ -72,7 +72,7 @@ pub fn program(said: Option<&Path>) -> Result<PathBuf, Failure> {
     )))
 }
 
-/// Runs what is feasible of a scenario with real nodes, and judges it.
+/// Runs the feasible part of a scenario on real nodes and checks the result.
 ///
 /// # Errors
 ///
@@ -88,7 +88,7 @@ pub fn run(feasible: &Feasible, seed: u64, program: &Path, progress: &Progress) 
             seen = observe(feasible, seed, program, folder.path(), progress) => seen,
         }
     });
-    // Tasks that hold on to the nodes end with the runtime, and the nodes with them; then nobody writes to the folder any more.
+    // Dropping the runtime ends the tasks that own the nodes, which kills the nodes. Only then is the directory safe to remove.
     drop(runtime);
     drop(folder);
     Ok(outside::judged(&feasible.plan, seed, started, seen?, &feasible.left_out))
@@ -146,7 +146,7 @@ async fn observe(
     })
 }
 
-/// Changes indexes and migrates values while clients are busy, where the workload is on documents.
+/// Changes indexes and runs migrations during a document workload.
 async fn change_documents(nodes: &Nodes, plan: &Plan, seed: u64, clock: WorkloadClock) {
     if plan.workload.target != Target::Documents {
         return;
@@ -156,12 +156,12 @@ async fn change_documents(nodes: &Nodes, plan: &Plan, seed: u64, clock: Workload
     for (at_micros, change) in documents::changes(end, drawn("indexes"), drawn("migrations")) {
         clock.sleep_until(at_micros).await;
         let left = Duration::from_micros(end.saturating_sub(clock.now_micros()));
-        // Without an answer in time the next change is asked for all the same.
+        // Continue with the next change even if this one times out.
         nodes.operate(&Request::Change(change), Instant::now() + left).await;
     }
 }
 
-/// Ends the processes when a run ends, whoever else still holds on to them.
+/// Kills the node processes when the run ends, even if other references to them remain.
 struct Ending(Arc<Nodes>);
 
 impl Drop for Ending {

@@ -1,11 +1,11 @@
-//! The nodes of a real run: a process each, on loopback, reached only through the doors of a proxy.
+//! The nodes of a real-process run: one process each, on loopback, reached only through the proxy.
 //!
 //! ```text
-//!   folder/n1.yaml, n1.log, data-n1      n1 listens on a port of its own
-//!   clients, n2, n3 ─▶ door of n1 ─▶ n1  the cluster is founded with the doors as its members' addresses
+//!   folder/n1.yaml, n1.log, data-n1            n1 listens on its own port
+//!   clients, n2, n3 ─▶ n1's proxy port ─▶ n1   the cluster is bootstrapped with the proxy ports as member addresses
 //! ```
 //!
-//! When this is dropped, every process is gone.
+//! Dropping `Nodes` kills every process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -30,16 +30,16 @@ use super::links::Links;
 use crate::run::documents;
 use crate::scenario::{Compaction, Durability, Plan, Target};
 
-/// How long the nodes of a new cluster may take to serve.
+/// Startup timeout for a new cluster.
 const START: Duration = Duration::from_secs(30);
 
-/// How long one question of the laboratory's own may take.
+/// Timeout for one request from the test harness.
 pub(super) const ANSWER: Duration = Duration::from_secs(2);
 
-/// How often the laboratory looks whether something has happened.
+/// The test harness's polling interval.
 pub(super) const LOOK: Duration = Duration::from_millis(20);
 
-/// The identities of the laboratory's own clients begin here, out of the way of sessions.
+/// The first client id used by the test harness, above those of workload sessions.
 const FIRST_OPERATOR: u64 = 1 << 40;
 
 /// The processes of a cluster.
@@ -47,7 +47,7 @@ pub(super) struct Nodes {
     program: PathBuf,
     folder: PathBuf,
     world: RealWorld,
-    /// Where clients and other nodes reach each node.
+    /// The proxy address of each node.
     doors: BTreeMap<NodeId, String>,
     state: Mutex<State>,
     operators: AtomicU64,
@@ -56,9 +56,9 @@ pub(super) struct Nodes {
 #[derive(Default)]
 struct State {
     running: BTreeMap<NodeId, Child>,
-    /// Nodes that a fault has taken away and will bring back.
+    /// Nodes that a fault has stopped and will restart.
     away: BTreeSet<NodeId>,
-    /// Nothing starts any more.
+    /// Whether the run has ended, so that no process may start.
     is_over: bool,
 }
 
@@ -69,9 +69,9 @@ impl Drop for Nodes {
 }
 
 impl Nodes {
-    /// Starts the nodes of a plan in `folder`, and founds their cluster.
+    /// Starts the plan's nodes in `folder` and bootstraps the cluster.
     pub(super) async fn start(program: &Path, folder: &Path, plan: &Plan, links: &Links) -> Result<Self, Failure> {
-        // All at once, so that no two get the same port.
+        // Hold all listeners at once, so that no two nodes get the same port.
         let listeners: io::Result<Vec<_>> =
             plan.cluster.nodes().map(|node| Ok((node, std::net::TcpListener::bind("127.0.0.1:0")?))).collect();
         let mut doors = BTreeMap::new();
@@ -106,7 +106,7 @@ impl Nodes {
         self.doors.keys().copied()
     }
 
-    /// A client with this identity, which may ask every node.
+    /// A client with this id that can connect to every node.
     pub(super) fn client(&self, identity: ClientId, node: NodeId) -> (Client<RealClusterWorld>, RealClusterWorld) {
         let settings = TcpSettings::new(0, self.world.rng("reconnect").fork(&identity.0.to_string()));
         let network = TcpNetwork::client(identity, self.doors.clone(), settings);
@@ -114,12 +114,12 @@ impl Nodes {
         (Client::new(world.clone(), node), world)
     }
 
-    /// A client of the laboratory's own.
+    /// A client for the test harness.
     pub(super) fn operator(&self, node: NodeId) -> Client<RealClusterWorld> {
         self.client(ClientId(self.operators.fetch_add(1, Ordering::Relaxed)), node).0
     }
 
-    /// What a node says of the metadata group.
+    /// A node's view of the metadata group.
     pub(super) async fn status(&self, node: NodeId) -> Option<GroupStatus> {
         match self.operator(node).metadata(&Request::Status, ANSWER).await {
             Ok(Answer::Status(status)) => Some(*status),
@@ -127,7 +127,7 @@ impl Nodes {
         }
     }
 
-    /// Whoever leads the metadata group in the latest term, of those that say they do.
+    /// The node that claims metadata leadership with the highest term.
     pub(super) async fn leader(&self) -> Option<NodeId> {
         let mut leaders = BTreeMap::new();
         for node in self.all().filter(|node| self.is_running(*node)) {
@@ -138,7 +138,7 @@ impl Nodes {
         leaders.pop_last().map(|(_, node)| node)
     }
 
-    /// Asks the metadata group, through any node that answers, until it agrees; false when it refuses, or not in time.
+    /// Retries a metadata request through each running node until it succeeds. Returns false on rejection or timeout.
     pub(super) async fn operate(&self, request: &Request, deadline: Instant) -> bool {
         loop {
             for node in self.all().filter(|node| self.is_running(*node)) {
@@ -229,12 +229,12 @@ impl Nodes {
         }
     }
 
-    /// Has the process of a node stand still, or go on.
+    /// Pauses or resumes a node's process.
     pub(super) fn pause(&self, node: NodeId, stands_still: bool) {
         let state = self.lock();
         let process = state.running.get(&node).and_then(|process| Pid::from_raw(process.id().cast_signed()));
         if let Some(process) = process {
-            // A process that has ended needs no signal.
+            // Ignore errors: the process may have exited.
             let _ = kill_process(process, if stands_still { Signal::STOP } else { Signal::CONT });
         }
     }
@@ -244,12 +244,12 @@ impl Nodes {
         self.folder.join(format!("data-{node}"))
     }
 
-    /// Gives a node into a fault's hands, which will start it again; false when it is in another's.
+    /// Reserves a node for a fault that will restart it. Returns false if another fault has reserved it.
     pub(super) fn leaves(&self, node: NodeId) -> bool {
         self.lock().away.insert(node)
     }
 
-    /// Takes a node back from a fault.
+    /// Releases a fault's reservation of a node.
     pub(super) fn is_back(&self, node: NodeId) {
         self.lock().away.remove(&node);
     }
@@ -258,7 +258,7 @@ impl Nodes {
         self.lock().running.contains_key(&node)
     }
 
-    /// Processes that have ended though nobody ended them, each with its last words.
+    /// Describes the processes that exited unexpectedly, each with its last log line.
     pub(super) fn ended(&self) -> Vec<String> {
         let mut state = self.lock();
         let ended = state.running.iter_mut().filter_map(|(node, process)| match process.try_wait() {
@@ -280,7 +280,7 @@ impl Nodes {
         text.lines().last().unwrap_or("it has said nothing").to_string()
     }
 
-    /// Ends every process; none starts again.
+    /// Kills every process and prevents restarts.
     pub(super) fn end(&self) {
         let mut state = self.lock();
         state.is_over = true;

@@ -1,10 +1,10 @@
-//! The workload, over real sockets: the same arrivals and the same operations as in the sealed world.
+//! Runs the workload over real sockets, with the same arrivals and operations as in the simulator.
 //!
 //! ```text
 //!   arrivals ─▶ a node ─▶ an idle session there, or a new one ─▶ its own connections ─▶ ok │ fail │ unknown ─▶ closed
 //! ```
 //!
-//! Times are those of one monotonic clock, taken before a request is sent and after its answer was read.
+//! All times come from one monotonic clock, read before a request is sent and after its response is received.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -44,7 +44,7 @@ struct Shared {
     nodes: Arc<Nodes>,
     clock: WorkloadClock,
     seen: Mutex<Seen>,
-    /// Sessions that wait for orders, by the node that they are near.
+    /// Idle sessions, by their nearest node.
     idle: Mutex<Vec<Vec<u32>>>,
 }
 
@@ -76,7 +76,7 @@ pub(super) async fn run_workload(
         for (operation, number) in plan.workload.operations.iter().zip(1..) {
             clock.sleep_until(operation.at_micros).await;
             progress.store(operation.at_micros, Ordering::Relaxed);
-            // A client that was closed sends nothing more; one that is busy finds it in its queue.
+            // A closed client drops the operation; a busy one queues it.
             let _ = sessions.queues[&operation.client].send(Order::listed(plan, operation, number));
         }
     }
@@ -85,7 +85,7 @@ pub(super) async fn run_workload(
     while shared.seen().recorder.is_any_in_flight() && clock.now_micros() < last {
         tokio::time::sleep(LOOK).await;
     }
-    // Without a queue a session ends; one that still waits for an answer has had its time.
+    // Closing its queue ends a session. Any that still await a response are past their timeout and are aborted.
     sessions.queues.clear();
     sessions.tasks.abort_all();
     while let Some(ended) = sessions.tasks.join_next().await {
@@ -96,7 +96,7 @@ pub(super) async fn run_workload(
     std::mem::take(&mut *shared.seen())
 }
 
-/// Sends what the seed draws, each operation to an idle session or a new one.
+/// Sends the seed's generated operations, each on an idle or new session.
 async fn send_drawn(shared: &Arc<Shared>, sessions: &mut Sessions, seed: u64, progress: &Progress) {
     let plan = &shared.plan;
     let members: Vec<NodeId> = plan.cluster.nodes().collect();
@@ -114,7 +114,7 @@ async fn send_drawn(shared: &Arc<Shared>, sessions: &mut Sessions, seed: u64, pr
             None => sessions.open(shared, sessions.next[place]),
         };
         let order = arrivals.order(|key| placement.explain(key.as_bytes()).replicas, session);
-        // A session that has panicked takes no more orders, and is found at the end.
+        // The send fails if the session panicked. The panic is propagated at the end.
         let _ = sessions.queues[&session].send(order);
     }
 }
@@ -175,7 +175,7 @@ impl Shared {
         lock(&self.seen)
     }
 
-    /// A session waits for orders.
+    /// Marks a session as idle.
     fn rest(&self, session: u32) {
         let mut idle = lock(&self.idle);
         let place = session as usize % idle.len();

@@ -1,10 +1,10 @@
-//! After the workload: everything heals, every node must answer, and every key is read at `all` through every node.
+//! Convergence after the workload: heals all faults, waits for every node, and reads every key at `all` through every node.
 //!
 //! ```text
-//!   links whole, processes up ─▶ every node answers, and is filled ─▶ a write through each ─▶ reads, until replicas agree
+//!   links healed, processes up ─▶ every node responds and is rebuilt ─▶ a write through each ─▶ reads, until replicas agree
 //! ```
 //!
-//! A read at `all` repairs, and its report says which version each replica held: a key is at rest when they all hold the same.
+//! A read at `all` triggers read repair and reports each replica's version. A key has converged when all versions are equal.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,24 +30,24 @@ use crate::scenario::{Plan, Target};
 /// Within this time after the workload the cluster must serve every key at `all`.
 const REST: Duration = Duration::from_secs(60);
 
-/// How long repair in the background may take between two rounds of reads.
+/// The pause between rounds of reads, to allow background repair.
 const REPAIR: Duration = Duration::from_millis(500);
 
 /// The session that finds documents by the index of their keys.
 const BY_KEY: u32 = 1;
 
-/// The cluster at rest.
+/// The final state of the cluster.
 #[derive(Default)]
 pub(super) struct Rest {
     /// Every key of the workload.
     pub(super) keys: BTreeMap<String, KeyAtRest>,
-    /// Why it did not come to rest.
+    /// Why it did not converge.
     pub(super) failures: Vec<String>,
-    /// Nodes that answer no write, each with the reason.
+    /// Nodes through which no write succeeded, each with the reason.
     pub(super) refusals: Vec<(NodeId, String)>,
 }
 
-/// Heals everything, waits for rest, and looks at it.
+/// Heals all faults, waits for convergence, and returns the final state.
 pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Plan>) -> Rest {
     let deadline = Instant::now() + REST;
     links.heal();
@@ -66,7 +66,7 @@ pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Plan>) 
         rest.refusals.extend(write_through(nodes, node, plan, deadline).await.map(|reason| (node, reason)));
     }
     if plan.workload.target == Target::Cells {
-        // What is too old while the first node is asked must be so for all of them.
+        // Wait for cells to age out, so that reads through all nodes agree on which have expired.
         sleep(Duration::from_micros(AGE_MICROS)).await;
     }
     let mut restless: BTreeSet<u32> = (0..plan.workload.key_count).collect();
@@ -95,7 +95,7 @@ fn is_quiet(at_rest: &KeyAtRest) -> bool {
     rows_agree && !matches!(first, Some(FinalRead::Failed(_))) && reads.all(|read| Some(read) == first)
 }
 
-/// Waits until a node answers, knows who holds what, and has all its data; says what is missing when the time is up.
+/// Waits until a node responds, knows the placement and is fully rebuilt. On timeout, returns what is missing.
 async fn wait_until_whole(nodes: &Nodes, node: NodeId, deadline: Instant) -> Option<String> {
     loop {
         let missing = match nodes.operator(node).status(ANSWER).await {
@@ -117,12 +117,12 @@ async fn wait_until_whole(nodes: &Nodes, node: NodeId, deadline: Instant) -> Opt
     }
 }
 
-/// Writes through a node until it answers; returns the last reason when it never did.
+/// Retries a write through a node until it succeeds. On timeout, returns the last error.
 async fn write_through(nodes: &Nodes, node: NodeId, plan: &Plan, deadline: Instant) -> Option<String> {
     let mut client = nodes.operator(node).in_keyspace(keyspace_of(plan)).without_session();
     let name = Bytes::from(format!("written at rest through {node}"));
     let key = if plan.workload.target == Target::Cells { cells::address(name).key() } else { name };
-    // Where values are documents, this is one.
+    // A document keyspace needs a valid document.
     let value = if plan.workload.target == Target::Documents { &b"\"rest\""[..] } else { b"rest" };
     loop {
         match client.put(key.clone(), Bytes::from_static(value), Level::Quorum, ANSWER).await.result {
@@ -160,7 +160,7 @@ async fn read_through_all(
             let at_rest = found.entry(key).or_default();
             at_rest.reads.insert(node.to_string(), read);
             for (replica, row) in rows {
-                // Two readers that were told different versions of one replica show that it still changes.
+                // If two readers saw different versions on one replica, it is still changing.
                 let known = at_rest.rows.entry(replica.clone()).or_insert_with(|| row.clone());
                 if *known != row {
                     at_rest.rows.insert(format!("{replica} as {node} was told"), row);
@@ -171,10 +171,10 @@ async fn read_through_all(
     found
 }
 
-/// What each replica said that it holds.
+/// The version reported by each replica.
 type Rows = BTreeMap<String, Option<String>>;
 
-/// Reads a key until there is an answer, or the time is up.
+/// Retries a read until it succeeds or the deadline passes.
 async fn read(
     (client, node): (&mut Client<RealClusterWorld>, NodeId),
     key: u32,
@@ -189,7 +189,7 @@ async fn read(
                 let began = Instant::now();
                 let now = || began.elapsed().as_micros() as u64;
                 let read = cells::read(client, (&key_name(key), key % 3), Level::All, ANSWER, &now).await;
-                // Only the nodes themselves know who holds which cells.
+                // The client cannot see which replicas hold which cells.
                 read.map(|value| (value.clone(), Rows::from([(node.to_string(), value)])))
             }
             _ => read_rows(client, key, target).await,
@@ -204,7 +204,7 @@ async fn read(
 
 type Found = Result<(Option<String>, Rows), Failure>;
 
-/// The agreed value first: a node that answers has applied all changes before it.
+/// Does the linearizable read first, which ensures that the node has applied all earlier changes.
 async fn read_setting((client, node): (&mut Client<RealClusterWorld>, NodeId), key: &str) -> Found {
     let agreed = settings::read(client, key, ANSWER).await?;
     Ok((agreed, Rows::from([(node.to_string(), settings::held_by(client, key, ANSWER).await?)])))
@@ -217,7 +217,7 @@ async fn read_rows(client: &mut Client<RealClusterWorld>, key: u32, target: Targ
     let answers = read.report.into_iter().flat_map(|report| report.answers);
     let rows = answers.filter_map(|(replica, answer)| match answer.said {
         Said::Holds(version) => Some((replica.to_string(), version.map(|version| version.to_string()))),
-        // A read of what is agreed on may have had to finish a write first.
+        // A linearizable read may have had to complete a pending write first.
         Said::Applied => Some((replica.to_string(), Some("what the read stored".to_string()))),
         _ => None,
     });

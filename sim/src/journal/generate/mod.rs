@@ -1,15 +1,15 @@
-//! Histories that are linearizable because a real object made them, or that have one violation planted in them: what the
-//! checks are measured and tried on, and what anybody can make again from the same numbers.
+//! Generates reproducible histories for testing and benchmarking the checkers. A history is linearizable by construction, or has
+//! exactly one injected violation.
 //!
 //! ```text
-//!   client 0   ──[ invoke ··· ● effect ··· ok ]──[ ... ]──▶     effects are applied to the objects in the order of their
-//!   client 1   ────[ invoke · ● effect ······· ok ]───────▶     times; what they return is what is written down
+//!   client 0   ──[ invoke ··· ● effect ··· ok ]──[ ... ]──▶     effects are applied to the objects in time order,
+//!   client 1   ────[ invoke · ● effect ······· ok ]───────▶     and their results are recorded
 //!   client 2   ──[ invoke ······ info ] ····· ● effect          unknown: within ten times its duration, or never
 //! ```
 //!
-//! The history is written while it happens: memory does not grow with its length. A client whose call ends as unknown goes on
-//! as a new process, as in Jepsen. The planted violation is one answer that is changed: a read that returns what was certainly
-//! overwritten, an element or amount that is certainly missing, a value dequeued twice, a lock held twice.
+//! The history is streamed, so it is never held in memory. As in Jepsen, a client continues as a new process after an unknown
+//! outcome. The injected violation changes one response: a read of a value that was certainly overwritten, a missing element or
+//! amount, a value dequeued twice, or a lock held twice.
 
 mod object;
 mod plant;
@@ -31,33 +31,33 @@ use super::{Function, ModelName};
 /// What to generate.
 #[derive(Debug, Clone, Copy)]
 pub struct Specification {
-    /// The object.
+    /// The object model.
     pub model: ModelName,
-    /// Calls in all.
+    /// Total number of calls.
     pub operations: u64,
     /// Clients, each with one call in flight.
     pub clients: u32,
-    /// Keys, each as likely as the next.
+    /// Number of keys, chosen uniformly.
     pub keys: u32,
     /// The seed: the same specification gives the same bytes.
     pub seed: u64,
-    /// Whether to plant a violation.
+    /// Whether to inject a violation.
     pub illegal: bool,
-    /// How to write it.
+    /// The output format.
     pub format: Format,
-    /// Reads in a hundred calls, of objects that can be read.
+    /// Percentage of calls that are reads, for models that have reads.
     pub reads_percent: u64,
-    /// Calls in a thousand whose outcome is unknown.
+    /// Calls per thousand whose outcome is unknown.
     pub unknowns_permille: u64,
-    /// Calls in a thousand that fail.
+    /// Calls per thousand that fail.
     pub fails_permille: u64,
-    /// So many different values are written to registers; 0: every write has one of its own.
+    /// Number of distinct values written to registers; 0 makes every value unique.
     pub values: u64,
 }
 
 impl Specification {
-    /// What is usual for the model: half reads (few for sets, whose reads are long), one call in a thousand unknown, one in a
-    /// hundred failed, unique values but for cas.
+    /// The defaults for a model: 50% reads (2% for sets, whose reads are large), 0.1% unknown outcomes, 1% failures, and unique
+    /// values except for CAS registers.
     pub fn usual(model: ModelName) -> Self {
         Self {
             model,
@@ -75,13 +75,13 @@ impl Specification {
     }
 }
 
-/// Why there is no history.
+/// Why generation failed.
 #[derive(Debug, thiserror::Error)]
 pub enum GenerateError {
     /// It could not be written.
     #[error("{0}")]
     Io(#[from] io::Error),
-    /// No answer could be changed so that it is certainly wrong.
+    /// No response could be changed into a certain violation.
     #[error("no place for a violation came up: give it more operations, or fewer keys")]
     NoPlaceToPlant,
 }
@@ -95,11 +95,11 @@ pub struct Generated {
     pub failed: u64,
     /// Calls of unknown outcome.
     pub unknown: u64,
-    /// The line of the planted violation.
+    /// The line of the injected violation.
     pub planted_line: Option<u64>,
 }
 
-/// What happens at a time; of what happens at one, the earlier of these comes first.
+/// A scheduled event. Simultaneous events run in variant order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Happening {
     Effect { call: usize },
@@ -107,7 +107,7 @@ enum Happening {
     Begin { client: u32 },
 }
 
-/// How a call will end, whatever the object says.
+/// A call's predetermined outcome, independent of the object's state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fortune {
     Ok,
@@ -142,7 +142,7 @@ struct Generator<'w, W: Write> {
     rng: Rng,
     objects: Vec<Object>,
     clients: Vec<Client>,
-    /// Calls in flight; places are used again.
+    /// Calls in flight. Slots are reused.
     flying: Vec<Option<Flying>>,
     free: Vec<usize>,
     agenda: BinaryHeap<Reverse<(u64, Happening)>>,
@@ -233,7 +233,7 @@ impl<W: Write> Generator<'_, W> {
         let effect = now + self.rng.below(duration + 1);
         match function {
             _ if die < fails_permille => (Fortune::Fail, None),
-            // A lock whose holder has gone would stay locked for ever: only its release may be unknown, and then it happens.
+            // A lock whose holder disappears would never be released. Only a release may be unknown, and it always takes effect.
             Function::Acquire => (Fortune::Ok, Some(effect)),
             Function::Release if die < fails_permille + unknowns_permille => (Fortune::Unknown, Some(late)),
             _ if die < fails_permille + unknowns_permille => (Fortune::Unknown, (!never).then_some(late)),
@@ -243,7 +243,7 @@ impl<W: Write> Generator<'_, W> {
 
     fn choose(&mut self, holds: bool) -> (Function, Written) {
         let Specification { model, reads_percent, values, .. } = self.specification;
-        // Drawn in every case, so that the object does not change what is drawn later.
+        // Always sampled, so that the model does not affect later random values.
         let reads = self.rng.below(100) < reads_percent;
         let die = self.rng.below(100);
         let unique = self.begun as i64;
@@ -321,7 +321,7 @@ impl<W: Write> Generator<'_, W> {
         if flying.fortune == Fortune::Unknown {
             state.process += clients;
             if flying.returned.is_none() {
-                // It may still take effect; if it never does, its place is lost, and there are few of those.
+                // It may still take effect. If it never does, its slot leaks, but such calls are rare.
                 self.flying[call] = Some(flying);
             } else {
                 self.free.push(call);

@@ -1,8 +1,7 @@
-//! Real objects, the simplest that could be: what they return is right because a map, a set or a queue of the standard library
-//! did it. They share nothing with the models that histories are judged by.
+//! Minimal reference objects built on standard library collections. They share no code with the models that the checkers use.
 //!
 //! ```text
-//!   Objects   key ─▶ Object     apply(call) ─▶ what the client gets to see
+//!   Objects   key ─▶ Object     apply(call) ─▶ the client's result
 //! ```
 
 use std::collections::{BTreeSet, VecDeque};
@@ -15,7 +14,7 @@ pub(super) enum Written {
     Nil,
     Number(i64),
     Text(String),
-    /// What cas compares with, and what it writes.
+    /// The expected and new values of a CAS.
     Pair(i64, i64),
     List(Vec<i64>),
 }
@@ -43,7 +42,7 @@ impl Object {
         }
     }
 
-    /// Does what is asked, and returns what the client sees; `None` when the object refuses, and nothing happened.
+    /// Applies a call and returns its result; `None` if the object rejects it without effect.
     pub(super) fn apply(&mut self, function: Function, given: &Written, process: u64) -> Option<Written> {
         match (self, function, given) {
             (Self::Register(value), Function::Read, _) => Some(value.map_or(Written::Nil, Written::Number)),

@@ -1,24 +1,24 @@
-//! One wrong answer, of which it is certain that nothing explains it.
+//! Injects one response that no linearization can explain.
 //!
-//! | object | the answer | certain because |
+//! | object | the response | why it is a violation |
 //! |---|---|---|
-//! | register, unique values | a read of an old value | its overwriting was invoked after it had completed, and completed before the read |
-//! | other registers | a read of a value that nobody writes | |
-//! | kv | a read without a text that was appended | the append had completed before the read |
-//! | set | a read without an element | its add had completed before the read |
+//! | register, unique values | a read of an old value | the overwrite began after that write completed, and completed before the read |
+//! | other registers | a read of a value that is never written | |
+//! | kv | a read that lacks an appended string | the append completed before the read |
+//! | set | a read that lacks an element | the add completed before the read |
 //! | counter | one less than the completed sum | amounts are positive |
-//! | queue | a value that was dequeued before | values are unique |
-//! | lock | acquired while another process holds it | that one's acquire had completed, its release was not invoked |
+//! | queue | a value that was already dequeued | values are unique |
+//! | lock | acquired while another process holds it | the holder's acquire completed, and its release was not invoked |
 //!
 //! ```text
-//!   begins, takes_effect, ends   watch the calls        changes   alters the answer of one that is about to end
+//!   begins, takes_effect, ends   observe the calls      changes   alters the response of a call that is about to complete
 //! ```
 
 use super::object::{Object, Written};
 use super::{Flying, Specification};
 use crate::journal::{Function, ModelName};
 
-/// Written by nobody.
+/// A value that is never written.
 const NOBODYS: i64 = 2_000_000_011;
 
 /// What is known of a key.
@@ -30,19 +30,19 @@ struct Watched {
     stale: Option<(Written, u64)>,
     completed_sum: i64,
     dequeued: Option<i64>,
-    /// Who holds the lock, since when.
+    /// The lock holder and the time of acquisition.
     holder: Option<(u64, u64)>,
 }
 
-/// Watches a history for the place of its violation.
+/// Observes a history to find a place for the violation.
 #[derive(Debug)]
 pub(super) struct Plant {
     model: ModelName,
     is_unique: bool,
     keys: Vec<Watched>,
-    /// Of each call that reads a counter: the completed sum when it was invoked, by process.
+    /// By process: the completed sum when its counter read was invoked.
     floors: std::collections::BTreeMap<u64, i64>,
-    /// Of each call that appends: the text before, by process.
+    /// By process: the value before its append.
     before: std::collections::BTreeMap<u64, String>,
 }
 
@@ -63,7 +63,7 @@ impl Plant {
             (ModelName::Counter, Function::Read) => {
                 self.floors.insert(process, watched.completed_sum);
             }
-            // Whoever asks for a release without the lock releases nothing.
+            // A release by a process that does not hold the lock has no effect.
             (ModelName::Lock, Function::Release) if watched.holder.is_some_and(|(holder, _)| holder == process) => {
                 watched.holder = None;
             }
@@ -105,7 +105,7 @@ impl Plant {
         }
     }
 
-    /// Alters the answer of a call, if it is then certainly wrong.
+    /// Alters a call's response if the result is certain to be a violation.
     pub(super) fn changes(&mut self, flying: &mut Flying) -> bool {
         let watched = &self.keys[flying.key as usize];
         let stale = watched.stale.as_ref().filter(|(_, since)| *since < flying.invoked_micros).map(|(stale, _)| stale);

@@ -1,4 +1,4 @@
-//! How generated histories are written: EDN as Jepsen's, or JSON lines as ours.
+//! Serializes generated histories as Jepsen EDN or JSON Lines.
 //!
 //! ```text
 //!   {:process 3, :type :invoke, :f :cas, :key 7, :value [1 4], :time 120000}
@@ -10,12 +10,12 @@ use std::io::{self, Write};
 use super::object::Written;
 use crate::journal::Function;
 
-/// How to write.
+/// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
-    /// Jepsen's.
+    /// Jepsen's EDN format.
     Edn,
-    /// One JSON object a line.
+    /// One JSON object per line.
     JsonLines,
 }
 
@@ -51,7 +51,7 @@ fn write_value(output: &mut impl Write, value: &Written, format: Format) -> io::
         Written::Nil if format == Format::Edn => write!(output, "nil"),
         Written::Nil => write!(output, "null"),
         Written::Number(number) => write!(output, "{number}"),
-        // Generated texts are letters, digits and blanks: nothing to escape in either.
+        // Generated strings contain only letters, digits and spaces, so they need no escaping.
         Written::Text(text) => write!(output, "\"{text}\""),
         Written::Pair(old, new) => write!(output, "[{old}{between}{new}]"),
         Written::List(elements) => {
