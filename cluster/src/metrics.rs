@@ -26,51 +26,51 @@ macro_rules! counters {
 }
 
 counters! {
-    /// Client requests that were begun.
+    /// Client requests started.
     client_requests,
-    /// Copies of client requests that were dropped.
+    /// Duplicate client requests dropped.
     client_duplicates,
-    /// Client requests that were refused because too many were in progress.
+    /// Client requests rejected because too many were in progress.
     client_overloaded,
-    /// Operations that ended in success.
+    /// Operations that succeeded.
     operations_ok,
-    /// Operations that certainly were not applied.
+    /// Operations that failed and were definitely not applied.
     operations_not_applied,
     /// Operations whose outcome is unknown.
     operations_unknown,
-    /// Operations that began again in a newer epoch.
+    /// Operations retried in a newer epoch.
     operations_begun_again,
-    /// Requests of coordinators that this replica served.
+    /// Coordinator requests served by this replica.
     replica_requests,
-    /// Copies of coordinators' puts that were dropped.
+    /// Duplicate coordinator puts dropped.
     replica_duplicates,
-    /// Requests of coordinators that were refused because of their epoch.
+    /// Coordinator requests rejected because of their epoch.
     replica_epoch_refused,
-    /// Requests of coordinators that were refused because too many were in progress.
+    /// Coordinator requests rejected because too many were in progress.
     replica_overloaded,
-    /// Proposals for keys whose writes are agreed on that another proposer was ahead of.
+    /// CASPaxos proposals preempted by a higher ballot.
     proposals_beaten,
-    /// Reads that had to write the newest version back before they answered.
+    /// Reads that wrote the newest version back before responding.
     read_write_backs,
-    /// Replicas brought up to date after a read had answered.
+    /// Replicas updated by read repair after the read had responded.
     read_repairs_late,
-    /// Pages of rows that this node has compared with those of other replicas.
+    /// Pages of rows that this node compared during anti-entropy repair.
     repair_pages,
-    /// Rows that a replica lacked, found by these comparisons.
+    /// Missing or stale rows fixed by anti-entropy repair.
     repair_rows_healed,
-    /// Writes that another node has missed, kept until it is there again.
+    /// Hints stored for writes that another node missed.
     hints_kept,
-    /// Those that it has been given, or had meanwhile.
+    /// Hints replayed, or found to be no longer needed.
     hints_given,
-    /// Those for which there was no room: the node's partitions are compared instead.
+    /// Hints dropped because the quota was full; repair covers their partitions instead.
     hints_beyond_room,
-    /// Deletions that left this node's disk, because every replica had had them.
+    /// Tombstones purged from this node after every replica had received them.
     deletions_purged,
-    /// Cells that left this node's disk because retention or a deletion had dropped them.
+    /// Expired or deleted cells removed from this node's disk.
     cells_reclaimed,
-    /// Frames that were no message.
+    /// Frames that could not be decoded.
     frames_malformed,
-    /// Replies that nobody waited for any more.
+    /// Replies that arrived after their request had ended.
     replies_late,
 }
 
