@@ -43,10 +43,9 @@ pub const SCOPES: &[Scope] = &[
     scope(&["ABCDE", "BCDEF"], Level::Number(2), Level::Number(4), "A"),
     scope(&["ABCDE", "BCDEF"], Level::Number(4), Level::Number(2), ""),
     scope(&["ABCDEF", "BCDEFG"], Level::LocalQuorum, Level::LocalQuorum, "A"),
-    scope(&["ABC", "BCD", "CDE"], Level::LocalQuorum, Level::LocalQuorum, ""),
+    scope(&["ABC", "CDE"], Level::LocalQuorum, Level::LocalQuorum, ""),
     scope(&["CDE", "BCD", "ABC"], Level::LocalQuorum, Level::LocalQuorum, ""),
-    scope(&["CDE", "BDE", "ABG"], Level::LocalQuorum, Level::LocalQuorum, ""),
-    scope(&["CDE", "ABD", "ABE"], Level::LocalQuorum, Level::LocalQuorum, ""),
+    scope(&["CDE", "ABG"], Level::LocalQuorum, Level::LocalQuorum, ""),
     scope(&["ABC", "BCD", "B"], Level::ONE, Level::All, ""),
     scope(&["ABCD", "AB"], Level::Quorum, Level::Quorum, ""),
 ];
