@@ -66,7 +66,7 @@ const SCHEMA_MICROS: u64 = 30_000_000;
 const CLIENT_AT_REST: u64 = 1 << 45;
 
 /// The first client id, and the number, of the writers that run while the first index is built.
-const CLIENT_MEANWHILE: u64 = 1 << 46;
+const CLIENT_MEANWHILE: u64 = 3 << 45;
 const WRITERS_MEANWHILE: u64 = 12;
 
 /// Attempts at the final pagination check.
