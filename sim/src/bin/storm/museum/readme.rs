@@ -87,6 +87,9 @@ pub(super) fn page(mutants: &[Mutant], results: &Results) -> String {
 /// How many were found, and how fast most of them were.
 fn score(of: &str, bugs: &[&(&Mutant, Option<&Record>)]) -> String {
     let looked_for: Vec<&Record> = bugs.iter().filter_map(|(_, record)| *record).collect();
+    if looked_for.is_empty() {
+        return format!("{of}: none of {} scored yet", bugs.len());
+    }
     let found: Vec<_> = looked_for.iter().filter_map(|record| record.median()).collect();
     let percent = found.len() * 100 / bugs.len().max(1);
     let mut seeds: Vec<u64> = found.iter().filter_map(|search| Some(search.found.as_ref()?.seeds)).collect();
