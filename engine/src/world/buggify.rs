@@ -47,7 +47,7 @@ struct Sites {
 #[derive(Debug)]
 enum Active {
     /// Chosen at random, from this stream forked by site name.
-    Drawn(Rng),
+    Drawn(Box<Rng>),
     Listed(BTreeSet<String>),
 }
 
@@ -66,7 +66,7 @@ impl Buggify {
 
     /// `run` selects the active sites, the same for all processes of a run; `process` selects the visits that fire. For the simulator.
     pub fn drawn(run: Rng, process: Rng) -> Self {
-        Self { sites: Some(Arc::new(Sites { active: Active::Drawn(run), process, seen: Mutex::default() })) }
+        Self { sites: Some(Arc::new(Sites { active: Active::Drawn(Box::new(run)), process, seen: Mutex::default() })) }
     }
 
     /// Activates exactly `sites`; `process` selects the visits that fire. For the simulator.

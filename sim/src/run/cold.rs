@@ -99,7 +99,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
 /// A new client at `node`. `serial` must not have been used in this keyspace.
 fn client(laboratory: &Laboratory, node: NodeId, (index, serial): (usize, u64)) -> Client<ClientWorld> {
     let world = laboratory.client(ClientId(FIRST_CLIENT + ((index as u64) << 24) + serial), Some(node));
-    Client::new(world, node).in_keyspace(&name(index)).without_session()
+    Client::new(world, node).in_keyspace(name(index)).without_session()
 }
 
 async fn write_keys(

@@ -74,7 +74,7 @@ impl Keeper {
         let chosen = self.choose(&nodes).await?;
         let made = chosen.values().map(|number| self.made.get(number).cloned().unwrap_or_default()).reduce(Made::and);
         // Documented limit: node backups more than half the GC grace period apart can resurrect deleted keys.
-        let limit = self.cluster.forgets_deletions().then(|| self.cluster.gc_grace.as_micros() as u64 / 2);
+        let limit = self.cluster.forgets_deletions().then_some(self.cluster.gc_grace.as_micros() as u64 / 2);
         let is_close = |made: &Made| {
             limit.is_none_or(|limit| made.ended_micros.is_some_and(|end| end - made.began_micros < limit))
         };
