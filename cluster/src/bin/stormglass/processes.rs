@@ -9,16 +9,27 @@
 
 use std::io;
 use std::net::{SocketAddr, TcpListener};
+use std::ops::Range;
 use std::path::Path;
 use std::process::{Child, Command as Process, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// Distinct loopback addresses whose ports are currently free.
+/// Below the ephemeral range, so that no outgoing connection takes a port before its node listens on it.
+const PORTS: Range<u32> = 30_000..32_700;
+
+/// Loopback addresses whose ports are currently free, and that earlier calls have not returned recently.
 pub(crate) fn free_addresses(count: usize) -> io::Result<Vec<SocketAddr>> {
-    // Bind them all at once, so that the ports are distinct.
-    let listeners: Result<Vec<_>, _> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0")).collect();
-    listeners?.iter().map(TcpListener::local_addr).collect()
+    static TRIED: AtomicU32 = AtomicU32::new(0);
+    let first = std::process::id() % 100 * 27;
+    let next = |_| PORTS.start + (first + TRIED.fetch_add(1, Ordering::Relaxed)) % (PORTS.end - PORTS.start);
+    let addresses = PORTS.map(next).map(|port| SocketAddr::from(([127, 0, 0, 1], port as u16)));
+    let free: Vec<SocketAddr> = addresses.filter(|address| TcpListener::bind(address).is_ok()).take(count).collect();
+    if free.len() < count {
+        return Err(io::Error::other(format!("fewer than {count} loopback ports in {PORTS:?} are free")));
+    }
+    Ok(free)
 }
 
 /// A command that runs a node from this executable, with output discarded unless the caller redirects it. The node stops when its `Child`
