@@ -119,7 +119,8 @@ pub(crate) async fn bench(data: &Path, bench: &Bench, json: bool) -> Result<Exit
     let (before, said_before) = (ProcessBytes::now(), database.db().statistics().bytes_written());
     let (tally, took) = run(database.db(), Arc::new(load), asked.threads, &random).await?;
     let flushing = Instant::now();
-    database.db().flush().await?;
+    // Closing would cancel a running compaction, whose output the statistics never count.
+    database.db().settle().await?;
     database.close().await?;
     let settled = flushing.elapsed();
     let statistics = database.db().statistics();

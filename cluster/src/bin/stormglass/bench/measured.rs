@@ -39,7 +39,7 @@ pub(super) struct Measured {
     pub(super) loaded: Option<(u64, Duration)>,
     pub(super) tally: Tally,
     pub(super) took: Duration,
-    /// How long flushing and closing took afterwards.
+    /// How long the remaining flushes, compactions and closing took afterwards.
     pub(super) settled: Duration,
     pub(super) statistics: Statistics,
     /// Bytes written since the load began, according to the engine.
