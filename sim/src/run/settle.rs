@@ -44,6 +44,9 @@ const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// The minimum number of attempts per read, even after the deadline, because a few lost frames prove nothing.
 const READS_LEAST: u32 = 6;
 
+/// The same until one read has failed for good. At `all` on six replicas, one attempt in three may meet a lost frame or an injected refusal.
+const READS_LEAST_AT_FIRST: u32 = 24;
+
 /// The virtual time within which a node must answer a write, including retries.
 const WRITE_MICROS: u64 = 30_000_000;
 
@@ -84,7 +87,8 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     let (laboratory, cluster) = (laboratory.clone(), cluster.clone());
     let target = plan.workload.target;
     let (keyspace, clients) = (keyspace_of(plan), BTreeMap::new());
-    let mut readers = Readers { laboratory, cluster, target, keyspace, clients, deadline };
+    let mut readers =
+        Readers { laboratory, cluster, target, keyspace, clients, deadline, reads_least: READS_LEAST_AT_FIRST };
     for (number, node) in (FIRST_CLIENT..).zip(readers.cluster.nodes()) {
         if refusals.iter().all(|refusal| refusal.node != node) {
             let client = Client::new(readers.laboratory.client(ClientId(number), Some(node)), node);
@@ -179,12 +183,21 @@ struct Readers {
     keyspace: &'static str,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     deadline: u64,
+    reads_least: u32,
 }
 
 impl Readers {
+    async fn read(&mut self, key: u32, place: usize) -> (NodeId, FinalRead) {
+        let (node, read) = self.read_with_retries(key, place).await;
+        if matches!(read, FinalRead::Failed(_)) {
+            self.reads_least = READS_LEAST;
+        }
+        (node, read)
+    }
+
     /// Reads a key at `all` through node `place` (modulo the node count), retrying until the deadline because a lossy network also affects
     /// a healthy cluster. If some replicas return errors, lowers the level to the number of readable replicas.
-    async fn read(&mut self, key: u32, place: usize) -> (NodeId, FinalRead) {
+    async fn read_with_retries(&mut self, key: u32, place: usize) -> (NodeId, FinalRead) {
         let count = self.clients.len();
         let (node, client) = self.clients.iter_mut().nth(place % count).expect("a cluster that serves has nodes");
         // A node that is not serving will never respond.
@@ -207,7 +220,7 @@ impl Readers {
                 let read = cells::read(client, (&key_name(key), key % 3), level, READ_TIMEOUT, &now).await;
                 match read {
                     Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
-                    Err(failure) if reads >= READS_LEAST && self.laboratory.now_micros() >= self.deadline => {
+                    Err(failure) if reads >= self.reads_least && self.laboratory.now_micros() >= self.deadline => {
                         return (*node, FinalRead::Failed(failure.reason));
                     }
                     Err(_) => {}
@@ -222,7 +235,7 @@ impl Readers {
                     carts::contents(&read).map_or(FinalRead::Absent, FinalRead::Value)
                 }
                 Ok(read) => read.values.first().map_or(FinalRead::Absent, |value| FinalRead::Value(value_text(value))),
-                Err(failure) if reads < READS_LEAST || self.laboratory.now_micros() < self.deadline => {
+                Err(failure) if reads < self.reads_least || self.laboratory.now_micros() < self.deadline => {
                     if failure.kind == FailureKind::Refused {
                         level = answering(&self.cluster, self.keyspace, key).await;
                     }
