@@ -36,7 +36,9 @@ pub use budget::Budget;
 pub(crate) use budget::{damage, note};
 pub use errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 pub use expectation::{Comparison, Expectation, Operator, Selection, Unit};
-pub(crate) use extras::{ColdKeyspace, Extras, GC_GRACE_MICROS, KeyspaceKind, OperatorPlan, SHORT_GC_GRACE_MICROS};
+pub(crate) use extras::{ColdKeyspace, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS};
+#[cfg(feature = "tools")]
+pub(crate) use extras::{Extras, OperatorPlan};
 pub use library::{LibraryEntry, find, library, library_at_hand};
 pub use plan::{
     ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Plan, Recoveries, Survival,
