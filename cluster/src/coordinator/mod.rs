@@ -340,9 +340,13 @@ pub(crate) fn outdated(asked: u64, own: u64) -> wire::ReplicaReply {
 }
 
 /// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
+///
+/// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
 pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) -> wire::ReplicaReply {
     let (own, mut answer) = (replica.placement().epoch(), Ok(wire::ReplicaReply::default()));
+    let mut has_made_dot = false;
     if replica.newer_epoch().is_none() {
+        let is_update = matches!(body, Body::ReplicaUpdate(_));
         let held = match &body {
             Body::ReplicaPut(put) => put.key.len() + put.row.len(),
             Body::ReplicaVote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
@@ -352,8 +356,9 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) ->
             (Ok(_held), Ok(())) => answer_replica(replica, body).await,
             (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
         };
+        has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
     }
-    if let Some(newer) = replica.newer_epoch() {
+    if let Some(newer) = replica.newer_epoch().filter(|_| !has_made_dot) {
         answer = Ok(outdated(own, newer));
     }
     let reply = answer.unwrap_or_else(|refusal| {

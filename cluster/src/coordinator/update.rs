@@ -5,7 +5,9 @@
 //!                                                                        ─▶ ReplicaPut to all, like any other write
 //! ```
 //!
-//! After a timeout no other replica is tried: the first may have applied the write, and the value would appear twice.
+//! After a timeout no other replica is tried: the first may have applied the write, and the value would appear twice. A client that
+//! later read and replaced one copy would see the other come back. For the same reason, an update is retried in a newer epoch only if it
+//! was certainly not applied, or on the same replica, which recognizes the retry.
 
 use bytes::Bytes;
 use engine::world::Clock;
@@ -20,11 +22,13 @@ pub(crate) struct NotBegun {
     pub(crate) failure: Failure,
     /// A newer epoch reported by a replica, in which the write is retried.
     pub(crate) newer_epoch: Option<u64>,
+    /// A replica that may have applied the update. No other may be asked.
+    pub(crate) pinned: Option<NodeId>,
 }
 
 impl From<Failure> for NotBegun {
     fn from(failure: Failure) -> Self {
-        Self { failure, newer_epoch: None }
+        Self { failure, newer_epoch: None, pinned: None }
     }
 }
 
@@ -39,13 +43,14 @@ impl<W: ClusterWorld> Coordinator<W> {
         &self,
         key: Bytes,
         value: Option<Bytes>,
-        (knowing, time): (Bytes, u64),
+        (knowing, time, pinned): (Bytes, u64, Option<NodeId>),
         level: Level,
         timeout: std::time::Duration,
     ) -> Result<NewWrite, NotBegun> {
         let started = self.world.clock().now();
         let (replicas, _) = self.replicas(&key, level)?;
-        let mut candidates: Vec<NodeId> = replicas.iter().copied().filter(|node| !self.gone.has(*node)).collect();
+        let is_candidate = |node: &NodeId| pinned.map_or(!self.gone.has(*node), |pinned| *node == pinned);
+        let mut candidates: Vec<NodeId> = replicas.iter().copied().filter(is_candidate).collect();
         candidates.sort_by_key(|node| *node != self.node);
         let mut refused = Vec::new();
         for node in candidates {
@@ -56,11 +61,11 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Err(Failure::unknown(FailureKind::Timeout, reason).into());
             };
             if reply.newer_epoch > self.placement.epoch() {
-                // The replica may have applied the write before that epoch began.
-                let reason =
-                    format!("epoch {} began, and this node does not know it yet: read the key", reply.newer_epoch);
-                let failure = Failure::unknown(FailureKind::Refused, reason);
-                return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch) });
+                // Before cluster version 3, a replica may report the newer epoch although it has applied the update.
+                let pinned = pinned.or(self.placement.handover().is_none().then_some(node));
+                let reason = format!("the coordinator has not received epoch {} yet", reply.newer_epoch);
+                let failure = Failure { unknown: pinned.is_some(), kind: FailureKind::Refused, reason };
+                return Err(NotBegun { failure, newer_epoch: Some(reply.newer_epoch), pinned });
             }
             if let Some(refusal) = reply.refused {
                 let failure = Failure::from_wire(refusal);

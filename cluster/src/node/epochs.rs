@@ -155,18 +155,18 @@ impl<W: ClusterWorld> Shared<W> {
         level: Level,
         deadline: Instant,
     ) -> Result<NewWrite, Failure> {
-        let (time, mut tries_before) = (coordinator.time_of_update()?, 0);
+        let (time, mut only) = (coordinator.time_of_update()?, None);
         loop {
             let left = deadline.saturating_since(self.world.clock().now());
-            let known = (context.clone(), time);
+            let known = (context.clone(), time, only);
             let begun = coordinator.begin_update(key.clone(), value.clone(), known, level, left).await;
-            let NotBegun { failure, newer_epoch } = match begun {
+            let NotBegun { failure, newer_epoch, pinned } = match begun {
                 Ok(write) => return Ok(write),
                 Err(not_begun) => not_begun,
             };
             match self.follow(coordinator, newer_epoch, deadline).await {
-                Some(next) => (*coordinator, tries_before) = (next, tries_before + 1),
-                None => return Err(after_tries(failure, tries_before)),
+                Some(next) => (*coordinator, only) = (next, pinned),
+                None => return Err(after_tries(failure, u32::from(only.is_some()))),
             }
         }
     }
