@@ -314,7 +314,8 @@ pub(crate) async fn ask<W: ClusterWorld>(
             } else {
                 Scan { from: "k", rows_a_page: 1_000 }
             };
-            (scan.find(client, &key, named, timeout, now_micros).await, None).into()
+            let total = Duration::from_micros(plan.workload.client_timeout_micros);
+            (scan.find(client, &key, named, (timeout, total), now_micros).await, None).into()
         }
         _ => perform(client, order, named, timeout, compressible).await.into(),
     }
@@ -373,20 +374,20 @@ struct Scan<'s> {
 }
 
 impl Scan<'_> {
-    /// All pages use the read consistency level and share one timeout. The scan has no end key, so a page must be correct however far
-    /// it extends.
+    /// Each page is a request with its own `timeout`, and the whole scan ends after `total`. The scan has no end key, so a page must be
+    /// correct however far it extends.
     async fn find<W: ClusterWorld>(
         self,
         client: &mut Client<W>,
         key: &str,
         level: Option<Level>,
-        timeout: Duration,
+        (timeout, total): (Duration, Duration),
         now_micros: impl Fn() -> u64,
     ) -> Outcome {
         let mut from = Bytes::copy_from_slice(self.from.as_bytes());
-        let deadline = now_micros() + timeout.as_micros() as u64;
+        let deadline = now_micros() + total.as_micros() as u64;
         loop {
-            let left = Duration::from_micros(deadline.saturating_sub(now_micros()));
+            let left = Duration::from_micros(deadline.saturating_sub(now_micros())).min(timeout);
             if left.is_zero() {
                 return Outcome::Fail { reason: "the scan had no time for another page".to_string() };
             }
