@@ -10,38 +10,38 @@
 - reason: "production only: the way to the operating system; runs have clocks, disks, tasks and networks of their own"
   code:
     - engine/src/world/real/*
-    - cluster/src/world/real/*
+    - cluster/node/src/world/real/*
     - engine/src/world/disk.rs DiskError::from_io
 
 - reason: "production only: node.yaml, and sizes as people write them, which `stormglass` reads before a node is there"
   code:
-    - cluster/src/config.rs
-    - cluster/src/text.rs yaml_fault
+    - cluster/node/src/config.rs
+    - cluster/node/src/text.rs yaml_fault
     - engine/src/quantity.rs
 
 - reason: "production only: `stormglass inspect` prints files for people"
   code:
     - engine/src/inspect/*
     - engine/src/format/segment.rs is_segment
-    - cluster/src/replica/keys.rs readable_key
+    - cluster/node/src/replica/keys.rs readable_key
 
 - reason: "production only: `stormglass` on a folder without a cluster; `storm syscalls` runs it with power lost"
   code:
-    - cluster/src/embedded.rs
-    - cluster/src/backup.rs backup
-    - cluster/src/backup.rs backup_with_metadata
-    - cluster/src/backup.rs open
-    - cluster/src/backup.rs remove
+    - cluster/node/src/embedded.rs
+    - cluster/node/src/backup.rs backup
+    - cluster/node/src/backup.rs backup_with_metadata
+    - cluster/node/src/backup.rs open
+    - cluster/node/src/backup.rs remove
 
 - reason: "production only: `stormglass cluster` says what would move, from what a node has told"
   code:
-    - cluster/src/metadata/moving.rs Metadata::planned
-    - cluster/src/metadata/moving.rs Metadata::told
+    - cluster/node/src/metadata/moving.rs Metadata::planned
+    - cluster/node/src/metadata/moving.rs Metadata::told
 
 - reason: "production only: the data of nodes whose file fixed the members, which only earlier versions wrote"
   code:
-    - cluster/src/node/ownership.rs misplaced
-    - cluster/src/node/founding.rs of_fixed_members
+    - cluster/node/src/node/ownership.rs misplaced
+    - cluster/node/src/node/founding.rs of_fixed_members
 
 - reason: "production only: the same calls for programs without an asynchronous runtime, which runs make directly"
   code:
@@ -51,12 +51,12 @@
 - reason: "production only: words for people, in logs, errors and commands"
   code:
     - engine/src/* *::fmt
-    - cluster/src/* *::fmt
-    - cluster/src/* *::expecting
+    - cluster/node/src/* *::fmt
+    - cluster/node/src/* *::expecting
 
 - reason: "production only: the command line reads stamps that people type"
   code:
-    - cluster/src/versioning/stamp.rs Stamp::from_str
+    - cluster/node/src/model/versioning/stamp.rs Stamp::from_str
 
 - reason: "production only: reads logs whose records have no keyspaces, which only earlier versions wrote"
   code:
@@ -65,7 +65,7 @@
 - reason: "tests only: what every world must do, asked of the real and of the simulated one"
   code:
     - engine/src/world/contract/*
-    - cluster/src/world/contract.rs
+    - cluster/node/src/world/contract.rs
 
 - reason: "tests only: tables and runs of tables made by hand"
   code:
@@ -75,8 +75,8 @@
     - engine/src/shape/run.rs Run::bytes_overlapping
     - engine/src/shape/mod.rs Shape::max_sequence
     - engine/src/table/mod.rs TableOptions::default
-    - cluster/src/ring/placement.rs Placement::shares
-    - cluster/src/ring/placement.rs Placement::with_new_disks
+    - cluster/node/src/protocol/ring/placement.rs Placement::shares
+    - cluster/node/src/protocol/ring/placement.rs Placement::with_new_disks
 
 - reason: "elsewhere: `storm amplify` chooses with it among tables that hold no data"
   code:

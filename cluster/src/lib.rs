@@ -1,67 +1,13 @@
-//! A Dynamo-style replicated cluster on top of the storage engine, generic over the I/O abstraction (the world).
+//! A Dynamo-style replicated database: the node, its client library and the `stormglass` program.
 //!
-//! Modules, from the outside in:
+//! This crate re-exports the library under its released paths. The code is in nested packages, each depending only on those below it:
 //!
 //! ```text
-//!   bin/stormglass   the production binary, with real I/O
-//!   client           client library                           node        wires the modules below into one node
-//!   coordinator      quorum reads and writes                  replica     local row storage; the newest stamp wins
-//!   outcome          consistency levels, failures, consistency reports
-//!   ring             key -> token -> partition -> nodes       versioning  HLC timestamps (stamps) and rows
-//!   replica_set      replica set reconfiguration rules        transfer    streaming to rebuild a replica
-//!   repair           anti-entropy repair with Merkle trees    hints       hinted handoff
-//!   documents        JSON documents: patches, secondary indexes, schema validation
-//!   cells            wide columns: rows, column families, timestamped versions
-//!   register         linearizable registers with compare-and-set (CASPaxos)
-//!   metadata         members, placement and keyspaces         presence    failure detector (SWIM)
-//!   raft             Raft as a pure state machine
-//!   rpc              reply matching, deduplication            wire        message formats
-//!   embedded         the engine without a cluster             world       adds the network to the I/O abstraction
-//!   healing          rebuilds the range of a corrupt block    maintenance online compaction and scrubbing
-//!   backup           backs up a node's rows and metadata      restore     loads a backup into a running cluster
-//!   config, text, limits, metrics, status, hot (hot keys and partitions)
+//!   cli      stormglass-cli      the commands of `stormglass`
+//!   server   stormglass-server   the HTTP API, the dashboard and Prometheus metrics
+//!   node     stormglass-node     the node and its client; the simulator runs this package
 //! ```
 //!
-//! The path of one write: `client` → `wire` → `node` (drops duplicates) → `coordinator` stamps it and sends it to all N replicas of the
-//! key's partition → `replica` on each: read, compare stamps, one conditional batch → engine: WAL, sync, memtable → W
-//! acknowledgements → `ClientReply` with a consistency report.
-//!
-//! The path of one read: the same route to all N replicas → the newest of R responses → written back until max(majority,
-//! N - R + 1) replicas hold it → `ClientReply` → read repair of replicas that responded late with a stale version.
-//!
-//! Only `world/real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
+//! Start with [`client::Client`] and [`node::Node`]. The documentation of [`stormglass_node`] follows the path of one write.
 
-#![warn(missing_docs, unreachable_pub)]
-
-pub mod backup;
-pub mod cells;
-pub mod client;
-pub mod config;
-pub mod coordinator;
-pub mod documents;
-pub mod embedded;
-mod healing;
-mod hints;
-mod hot;
-pub mod limits;
-pub mod maintenance;
-pub mod metadata;
-pub mod metrics;
-pub mod node;
-pub mod outcome;
-mod presence;
-pub mod raft;
-mod register;
-mod repair;
-pub mod replica;
-pub mod replica_set;
-pub mod restore;
-pub mod ring;
-mod rpc;
-mod status;
-pub mod system;
-pub mod text;
-pub mod transfer;
-pub mod versioning;
-pub mod wire;
-pub mod world;
+pub use stormglass_node::*;

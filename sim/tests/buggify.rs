@@ -58,7 +58,7 @@ fn scenarios_can_list_every_site_and_no_other() {
 /// The names of all sites.
 fn sites() -> BTreeSet<String> {
     let mut places: BTreeMap<String, usize> = BTreeMap::new();
-    for name in ["engine", "cluster"] {
+    for name in ["engine", "cluster/node"] {
         visit(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src"), &mut places);
     }
     let twice: Vec<&String> = places.iter().filter(|(_, places)| **places > 1).map(|(site, _)| site).collect();

@@ -41,9 +41,9 @@ fn a_mutant_survives_a_move_and_is_refused_by_name_once_its_code_has_changed() {
     write("engine/src/a.rs", "fn close() { sync(); }");
     assert!(museum(folder.path(), &["--check"]).status.success());
     write("engine/src/a.rs", "");
-    write("cluster/src/b.rs", "fn close() {\n    // Durable.\n    sync();\n}");
+    write("cluster/node/src/b.rs", "fn close() {\n    // Durable.\n    sync();\n}");
     assert!(museum(folder.path(), &["--check"]).status.success());
-    write("cluster/src/b.rs", "fn close() { flush(); }");
+    write("cluster/node/src/b.rs", "fn close() { flush(); }");
     let output = museum(folder.path(), &[]);
     let errors = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{errors}");

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use tidy_rules::source::Source;
 use tidy_rules::{Violation, files, layers, words};
 
-const CRATES: [&str; 4] = ["engine", "cluster", "sim", "reports"];
+const CRATES: [&str; 6] = ["engine", "cluster", "cluster/node", "cluster/cli", "sim", "reports"];
 
 #[test]
 fn crates_know_only_what_is_below_them() {
@@ -136,7 +136,7 @@ fn a_crate_that_names_one_above_it_is_found_in_code_and_manifest() {
 fn the_real_world_named_in_a_room_is_found() {
     let text = "use engine::world::{self, Disk, real::RealWorld};\nlet x = crate::world::real::RealDisk::new();\nuse engine::world::World;\n#[cfg(test)]\nmod tests {\n    use engine::world::real::RealWorld;\n}\n";
     assert_eq!(lines(layers::real_world(&Source::new("cluster/src/replica/mod.rs", text))), [1, 2]);
-    assert_eq!(lines(layers::real_world(&Source::new("cluster/src/bin/stormglass/main.rs", text))), []);
+    assert_eq!(lines(layers::real_world(&Source::new("cluster/cli/src/lib.rs", text))), []);
     assert_eq!(lines(layers::real_world(&Source::new("cluster/tests/real.rs", text))), []);
 }
 

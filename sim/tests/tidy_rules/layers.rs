@@ -75,8 +75,9 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
     let roots = [
         "engine/src/world/",
         "engine/src/open.rs",
-        "cluster/src/world/",
-        "cluster/src/bin/",
+        "cluster/node/src/world/",
+        "cluster/server/",
+        "cluster/cli/",
         "sim/src/bin/storm/syscalls.rs",
         "sim/src/bin/storm/amplify.rs",
         "sim/src/real/",

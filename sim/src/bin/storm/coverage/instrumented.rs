@@ -33,7 +33,7 @@ const BUILD: &str = "build";
 pub(super) fn root() -> Result<PathBuf, Failed> {
     let here = std::env::current_dir().map_err(Failed::environment)?;
     let is_root = |folder: &&Path| {
-        ["Cargo.toml", "engine/src", "cluster/src", "sim/src"].iter().all(|part| folder.join(part).exists())
+        ["Cargo.toml", "engine/src", "cluster/node/src", "sim/src"].iter().all(|part| folder.join(part).exists())
     };
     let root = here.ancestors().find(is_root).map(Path::to_path_buf);
     root.ok_or_else(|| {

@@ -28,7 +28,7 @@ use crate::arguments::parse_seeds;
 use crate::{Failed, fuzz, named, print, progress, results};
 
 /// The code whose coverage is measured.
-const FOLDERS: [&str; 2] = ["engine/src/", "cluster/src/"];
+const FOLDERS: [&str; 2] = ["engine/src/", "cluster/node/src/"];
 
 /// The file that explains uncovered code.
 const REASONS: &str = "sim/coverage.yaml";

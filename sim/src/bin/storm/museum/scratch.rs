@@ -53,7 +53,7 @@ pub(super) fn root() -> Result<PathBuf, Failed> {
 /// The library sources of the engine and the cluster.
 pub(super) fn mutable_files(root: &Path) -> Result<Files, Failed> {
     let is_mutable = |file: &String| {
-        let in_library = ["engine/src/", "cluster/src/"].iter().any(|folder| file.starts_with(folder));
+        let in_library = ["engine/src/", "cluster/node/src/"].iter().any(|folder| file.starts_with(folder));
         in_library && file.ends_with(".rs") && !file.contains("/src/bin/")
     };
     let read = |file: String| {

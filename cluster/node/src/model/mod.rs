@@ -1,0 +1,7 @@
+//! What is stored: row versions, JSON documents, wide-column cells and their size limits.
+//! Everything here is a pure function of its arguments; nothing performs I/O.
+
+pub mod cells;
+pub mod documents;
+pub mod limits;
+pub mod versioning;
