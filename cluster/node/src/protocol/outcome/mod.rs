@@ -7,12 +7,14 @@
 //!   report    n1 stored it after 0.6 ms, ...      which replicas were contacted, and their responses
 //! ```
 
+mod code;
 mod failure;
 mod level;
 mod report;
 
 use std::time::Duration;
 
+pub use code::ErrorCode;
 pub use failure::{Failure, FailureKind};
 pub use level::{Level, LevelError, majority};
 pub use report::{Answer, ConsistencyReport, Said};

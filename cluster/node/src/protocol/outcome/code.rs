@@ -1,0 +1,143 @@
+//! Stable error codes. Programs branch on the code, so that messages can be reworded.
+//!
+//! ```text
+//!   keyspace `users` does not exist [keyspace_not_found]
+//! ```
+//!
+//! The released failure types cannot gain a field, so a code travels as a suffix of the reason, as SQLSTATE does in the errors of
+//! PostgreSQL drivers. Older nodes forward it unchanged. A reason without a suffix has the default code of its [`FailureKind`](super::FailureKind).
+
+use std::fmt;
+
+/// The cause of a failure. The name of a code never changes; later versions may add codes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ErrorCode {
+    /// The request is malformed, or an argument is out of range.
+    InvalidRequest,
+    /// The consistency level is unknown or exceeds the replication factor.
+    InvalidConsistencyLevel,
+    /// The value is not a valid JSON document.
+    InvalidDocument,
+    /// The document does not match the keyspace's schema.
+    SchemaViolation,
+    /// The value exceeds the size limit.
+    ValueTooLarge,
+    /// The keyspace's data model or conflict mode does not support the operation.
+    UnsupportedOperation,
+    /// The keyspace does not exist or was dropped.
+    KeyspaceNotFound,
+    /// The keyspace has no such index.
+    IndexNotFound,
+    /// The key has no value, or the named node, table or other object does not exist.
+    NotFound,
+    /// A keyspace, index or member with that name or address exists.
+    AlreadyExists,
+    /// The condition of a conditional change does not hold.
+    ConditionFailed,
+    /// The command is not allowed until the operator changes something else, such as draining a node before removing it.
+    InvalidState,
+    /// Concurrent changes prevented the operation. A retry may succeed.
+    Conflict,
+    /// The operation needs a newer version on this or another node.
+    UpgradeRequired,
+    /// The node belongs to no cluster yet.
+    NoCluster,
+    /// Too few replicas, or no metadata leader, could serve the request.
+    Unavailable,
+    /// The node rejected the request before starting it, to shed load.
+    Overloaded,
+    /// The timeout expired.
+    Timeout,
+    /// Stored data failed its checksum or cannot be decoded.
+    CorruptData,
+    /// A bug, or a reply that this build cannot interpret.
+    Internal,
+}
+
+impl ErrorCode {
+    /// Every code of this build.
+    pub const ALL: &[Self] = &[
+        Self::InvalidRequest,
+        Self::InvalidConsistencyLevel,
+        Self::InvalidDocument,
+        Self::SchemaViolation,
+        Self::ValueTooLarge,
+        Self::UnsupportedOperation,
+        Self::KeyspaceNotFound,
+        Self::IndexNotFound,
+        Self::NotFound,
+        Self::AlreadyExists,
+        Self::ConditionFailed,
+        Self::InvalidState,
+        Self::Conflict,
+        Self::UpgradeRequired,
+        Self::NoCluster,
+        Self::Unavailable,
+        Self::Overloaded,
+        Self::Timeout,
+        Self::CorruptData,
+        Self::Internal,
+    ];
+
+    /// The name used on the wire, in JSON output and in HTTP problem documents.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::InvalidRequest => "invalid_request",
+            Self::InvalidConsistencyLevel => "invalid_consistency_level",
+            Self::InvalidDocument => "invalid_document",
+            Self::SchemaViolation => "schema_violation",
+            Self::ValueTooLarge => "value_too_large",
+            Self::UnsupportedOperation => "unsupported_operation",
+            Self::KeyspaceNotFound => "keyspace_not_found",
+            Self::IndexNotFound => "index_not_found",
+            Self::NotFound => "not_found",
+            Self::AlreadyExists => "already_exists",
+            Self::ConditionFailed => "condition_failed",
+            Self::InvalidState => "invalid_state",
+            Self::Conflict => "conflict",
+            Self::UpgradeRequired => "upgrade_required",
+            Self::NoCluster => "no_cluster",
+            Self::Unavailable => "unavailable",
+            Self::Overloaded => "overloaded",
+            Self::Timeout => "timeout",
+            Self::CorruptData => "corrupt_data",
+            Self::Internal => "internal",
+        }
+    }
+
+    /// Whether the request itself is at fault, so that repeating it unchanged will fail again.
+    pub fn is_caller_error(self) -> bool {
+        !matches!(
+            self,
+            Self::Conflict
+                | Self::UpgradeRequired
+                | Self::NoCluster
+                | Self::Unavailable
+                | Self::Overloaded
+                | Self::Timeout
+                | Self::CorruptData
+                | Self::Internal
+        )
+    }
+
+    /// Appends this code to a message.
+    pub(crate) fn attach(self, message: &str) -> String {
+        format!("{message} [{self}]")
+    }
+
+    /// Splits a reason into its message and the attached code, if this build knows it.
+    pub(crate) fn detach(reason: &str) -> (&str, Option<Self>) {
+        let attached = reason
+            .strip_suffix(']')
+            .and_then(|rest| rest.rsplit_once(" ["))
+            .and_then(|(message, name)| Some((message, Self::ALL.iter().copied().find(|code| code.as_str() == name)?)));
+        attached.map_or((reason, None), |(message, code)| (message, Some(code)))
+    }
+}
+
+impl fmt::Display for ErrorCode {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.as_str())
+    }
+}
