@@ -2,14 +2,9 @@
 //!
 //! Run with `cargo bench -p engine --bench cache`. One thread; the blocks are 4 KiB.
 
-#![allow(clippy::disallowed_methods, reason = "a bench measures with the real clock")]
+#![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
 
-#[allow(
-    dead_code,
-    unused_imports,
-    unreachable_pub,
-    reason = "the room's tests come along, without a harness to run them"
-)]
+#[allow(dead_code, unused_imports, unreachable_pub, reason = "the module's tests are included without a test harness")]
 #[path = "../src/cache/mod.rs"]
 mod cache;
 
@@ -41,7 +36,7 @@ fn main() {
                 "{policy:?}, {resident} blocks: hit {hit:.1} ns, miss {miss:.1} ns, insertion with eviction {insertion:.1} ns"
             );
         }
-        println!("{policy:?}: {}% of a hot set is left after a scan", hot_percent_after_a_scan(policy));
+        println!("{policy:?}: {}% of the hot set remains after a scan", hot_percent_after_a_scan(policy));
     }
 }
 

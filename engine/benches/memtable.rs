@@ -10,21 +10,21 @@
 //!
 //! It compiles the rooms that the memtable stands on as its own modules, so that none of them has to be public for it.
 
-#![allow(clippy::disallowed_methods, reason = "a measurement reads the machine's clock")]
-#![allow(unreachable_pub, reason = "rooms of a library, seen from a program")]
+#![allow(clippy::disallowed_methods, reason = "benchmarks use the real clock")]
+#![allow(unreachable_pub, reason = "library modules included in a binary")]
 
-#[allow(dead_code, unused_imports, reason = "the measurement uses a part of the room")]
+#[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
 #[path = "../src/cursor/mod.rs"]
 mod cursor;
-#[allow(dead_code, unused_imports, reason = "the measurement uses a part of the room")]
+#[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
 #[path = "../src/format/mod.rs"]
 mod format;
 #[path = "../src/limits.rs"]
 mod limits;
-#[allow(dead_code, unused_imports, reason = "the measurement uses a part of the room")]
+#[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
 #[path = "../src/memtable/mod.rs"]
 mod memtable;
-#[allow(dead_code, unused_imports, reason = "the measurement uses a part of the room")]
+#[allow(dead_code, unused_imports, reason = "the benchmark uses only part of the module")]
 #[path = "../src/merge/mod.rs"]
 mod merge;
 mod error {
@@ -56,7 +56,7 @@ fn main() {
     let count = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_000_000);
     println!("random keys");
     measure(count, |number| number.wrapping_mul(0x9E37_79B9_7F4A_7C15).to_be_bytes().repeat(2));
-    println!("decimal keys, whose first bytes are the same");
+    println!("decimal keys with a common prefix");
     measure(count, |number| format!("user{number:012}").into_bytes());
     range_tombstones(10_000);
 }
@@ -82,7 +82,7 @@ fn measure(count: usize, user_key: impl Fn(u64) -> Vec<u8>) {
     }
     report("insert", start, count);
     println!("  longest 64 inserts   {:>10.1} ms", longest_nanos as f64 / 1e6);
-    println!("  memory               {:>10.1} bytes a key", memtable.allocated_bytes() as f64 / count as f64);
+    println!("  memory               {:>10.1} bytes per key", memtable.allocated_bytes() as f64 / count as f64);
 
     shuffle(&mut keys, &mut random);
     best("get", &keys, |key| memtable.get(key, key_hash(key), Sequence(u64::MAX)).is_some());
@@ -103,7 +103,7 @@ fn scans(memtable: &Arc<Memtable>, keys: &[Key], key: impl Fn(usize) -> Key, ran
         entries += black_box(cursor.entry()).key.len() / KEY_BYTES;
         cursor.next();
     }
-    report("full scan, an entry", start, entries);
+    report("full scan, per entry", start, entries);
     drop(cursor);
     let mut nanos = Vec::new();
     for round in 0..ROUNDS {
@@ -164,9 +164,9 @@ fn best(what: &str, keys: &[Key], look_up: impl Fn(&Key) -> bool) {
         }
         start.nanos()
     };
-    let (wall, busy) = (0..PASSES).map(pass).min_by_key(|nanos| nanos.1).expect("there is a pass");
+    let (wall, busy) = (0..PASSES).map(pass).min_by_key(|nanos| nanos.1).expect("at least one pass ran");
     let each = |nanos: u128| nanos as f64 / keys.len() as f64;
-    println!("  {what:<20} {:>10.0} ns, of which {:.0} on the processor", each(wall), each(busy));
+    println!("  {what:<20} {:>10.0} ns, of which {:.0} CPU time", each(wall), each(busy));
 }
 
 /// When something began, by the wall and by what the process had computed.
@@ -195,7 +195,7 @@ fn busy_nanos() -> u128 {
 fn report(what: &str, start: Start, count: usize) {
     let (wall, busy) = start.nanos();
     let each = |nanos: u128| nanos as f64 / count as f64;
-    println!("  {what:<20} {:>10.0} ns, of which {:.0} on the processor", each(wall), each(busy));
+    println!("  {what:<20} {:>10.0} ns, of which {:.0} CPU time", each(wall), each(busy));
 }
 
 fn shuffle<T>(items: &mut [T], random: &mut ChaCha8Rng) {

@@ -135,14 +135,14 @@ const STEPS: [Theirs; 4] = [
 /// Prints a line a setting. `storm` is the program that foretells, `folder` must not exist.
 pub(crate) fn run(storm: &Path, folder: &Path, seed: u64) -> Result<(), Failure> {
     println!(
-        "{KEYS} keys of 16 bytes with values of {VALUE_BYTES} in random order, then {OVERWRITES}\n\
-         more writes, each key as often as the next; memtables and tables of 1 MiB.\n\
-         Bytes of flushes and compactions for each byte that was put, and megabytes of\n\
-         tables at the end: of RocksDB, as its rules of what to merge alone give them,\n\
-         and as storm amplify foretells them for this engine.\n"
+        "{KEYS} keys (16 bytes, values of {VALUE_BYTES}) in random order, then {OVERWRITES}\n\
+         uniform overwrites; memtables and tables of 1 MiB.\n\
+         Write amplification (flushes and compactions) and final table size in MB:\n\
+         measured on RocksDB, modelled from RocksDB's compaction rules alone,\n\
+         and predicted by storm amplify for this engine.\n"
     );
     println!("{:26} {:>8} {:>10} {:>7} {:>8} {:>7}", "setting", "RocksDB", "its rules", "off", "amplify", "off");
-    std::fs::create_dir(folder).map_err(|error| format!("cannot make {}: {error}", folder.display()))?;
+    std::fs::create_dir(folder).map_err(|error| format!("cannot create {}: {error}", folder.display()))?;
     let told = SETTINGS.iter().try_for_each(|setting| {
         let model = foretold(storm, setting, folder)?;
         let rocksdb = measured(setting, &folder.join("rocksdb"), seed)?;
@@ -164,10 +164,10 @@ pub(crate) fn run(storm: &Path, folder: &Path, seed: u64) -> Result<(), Failure>
 /// Says what each of RocksDB's rules is worth.
 fn explain(seed: u64) {
     println!(
-        "\nWhat each rule of leveled compaction is worth, in bytes written: all of them\n\
-         RocksDB's, then tables that end anywhere and not where one of the next level\n\
-         ends, then the next in turn goes down and not the one with least below it, then\n\
-         levels above the last as small as ours.\n"
+        "\nEffect of each leveled compaction rule on write amplification, cumulatively:\n\
+         all of RocksDB's rules; tables not cut at the next level's boundaries;\n\
+         round-robin picking instead of least overlap; levels above the last as small\n\
+         as in Stormglass.\n"
     );
     println!("{:26} {:>8} {:>10} {:>8} {:>8}", "setting", "RocksDB", "cut", "turn", "sizes");
     for setting in SETTINGS.iter().filter(|setting| matches!(setting.style, Style::Leveled { .. })) {
@@ -175,10 +175,10 @@ fn explain(seed: u64) {
         println!("{:26} {all:8.2} {cut:10.2} {turn:8.2} {sizes:8.2}", setting.name);
     }
     println!(
-        "\nUniversal compaction merges the newest runs as soon as the next is hardly larger\n\
-         than those before it together, and all of them when the newer ones hold twice as\n\
-         much as the oldest. Ours (tiered) waits until a level is full, and merges each\n\
-         entry once a level."
+        "\nUniversal compaction merges the newest runs once the next run is barely larger\n\
+         than their total, and all runs once the newer ones are twice the size of the\n\
+         oldest. Stormglass (tiered) waits until a level is full, and merges each entry\n\
+         once per level."
     );
 }
 
@@ -195,7 +195,7 @@ fn foretold(storm: &Path, setting: &Setting, folder: &Path) -> Result<Bytes, Fai
         .args(["amplify", "--json"])
         .arg(&path)
         .output()
-        .map_err(|error| format!("{}: {error}; build it, or name it with --storm", storm.display()))?;
+        .map_err(|error| format!("{}: {error}; build it, or pass its path with --storm", storm.display()))?;
     if !output.status.success() {
         return Err(format!("storm amplify: {}", String::from_utf8_lossy(&output.stderr).trim()).into());
     }
@@ -232,7 +232,7 @@ fn measured(setting: &Setting, folder: &Path, seed: u64) -> Result<Bytes, Failur
         }
     }
     rest(&database)?;
-    let statistics = options.get_statistics().ok_or("RocksDB keeps no statistics")?;
+    let statistics = options.get_statistics().ok_or("RocksDB statistics are not enabled")?;
     let written =
         ticker(&statistics, "rocksdb.flush.write.bytes")? + ticker(&statistics, "rocksdb.compact.write.bytes")?;
     let kept = database.property_int_value("rocksdb.live-sst-files-size")?.unwrap_or(0);
@@ -266,5 +266,5 @@ fn rest(database: &DB) -> Result<(), Failure> {
 fn ticker(statistics: &str, name: &str) -> Result<u64, Failure> {
     let line = statistics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(" COUNT : "));
     let count = line.and_then(|count| count.trim().parse().ok());
-    count.ok_or_else(|| format!("RocksDB's statistics have no {name}").into())
+    count.ok_or_else(|| format!("RocksDB statistics do not include {name}").into())
 }

@@ -68,17 +68,17 @@ pub(crate) struct Arguments {
 }
 
 const EXAMPLES: &str = "\
-A first look, in about a minute:
+Quick run (about a minute):
   cargo peers --keys 20000 --seconds 0.2 --rounds 1
 
-Ours and RocksDB on what a change is meant to make faster:
+Compare Stormglass and RocksDB on selected rows:
   cargo peers --engines stormglass,rocksdb --rows 'read-*,large/read'
 
-What rows there are:
+List the rows:
   cargo peers --list
 
-What the compaction simulator says, beside what RocksDB writes:
+Compare the compaction simulator with what RocksDB writes:
   cargo peers --amplification
 
-The machine should do nothing else meanwhile. Ratios above 1.00 mean that
-Stormglass is the faster one.";
+Run on an otherwise idle machine. Ratios above 1.00 mean that Stormglass is
+faster.";

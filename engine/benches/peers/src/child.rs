@@ -119,7 +119,7 @@ fn run_rows(job: &Job, engine: &dyn Engine, data: &Data) -> Result<(), Failure> 
 fn read_all(engine: &dyn Engine, data: &Data) -> Result<(), Failure> {
     for index in 0..data.keys() {
         if engine.get(&data::key(data.loaded(index)))?.is_none() {
-            return Err(format!("loaded key {index} is not there").into());
+            return Err(format!("loaded key {index} is missing").into());
         }
     }
     Ok(())

@@ -78,7 +78,7 @@ pub(crate) struct Data {
 impl Data {
     /// `keys` keys with values of `value_bytes` that compress well or not at all.
     pub(crate) fn new(keys: u64, value_bytes: usize, compression: Compression, seed: u64) -> Self {
-        assert!(keys > 0 && value_bytes >= TAG_BYTES, "a run has keys, and values that hold their tag");
+        assert!(keys > 0 && value_bytes >= TAG_BYTES, "a run needs keys, and values that fit their tag");
         let bits = u64::BITS - (keys - 1).leading_zeros();
         let mut random = Random::new(mix(seed));
         let mut pool = Vec::with_capacity(POOL_BYTES + PIECE_BYTES);

@@ -38,7 +38,7 @@
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
-    reason = "a harness: clocks, files and threads are its trade"
+    reason = "a benchmark harness needs real clocks, files and threads"
 )]
 
 mod amplification;

@@ -32,7 +32,7 @@ pub(crate) fn chosen(arguments: &Arguments) -> Result<Vec<Group>, Failure> {
     let mut groups = catalogue();
     for pattern in &arguments.rows {
         if !groups.iter().flat_map(|group| &group.rows).any(|row| glob::matches(pattern, &row.name)) {
-            return Err(format!("no row is called {pattern:?}; --list shows them").into());
+            return Err(format!("no row matches {pattern:?}; use --list to show the rows").into());
         }
     }
     for group in &mut groups {
@@ -71,11 +71,11 @@ struct Record<'a> {
 /// Runs the groups and prints the tables.
 pub(crate) fn run(arguments: &Arguments, groups: &[Group]) -> Result<ExitCode, Failure> {
     if !(arguments.seconds > 0.0 && arguments.seconds <= 3600.0) {
-        return Err("--seconds must be above 0, and an hour at most".into());
+        return Err("invalid --seconds: expected more than 0 and at most 3600".into());
     }
     let folder = arguments.dir.join("peers-data");
     fs::create_dir(&folder)
-        .map_err(|error| format!("cannot make {}: {error}; if no run is under way, remove it", folder.display()))?;
+        .map_err(|error| format!("cannot create {}: {error}; if no run is in progress, remove it", folder.display()))?;
     let machine = Machine::look(&folder);
     table::header(arguments, &machine, groups, workloads::harness_nanos()?);
     let mut rounds = Rounds {
@@ -195,7 +195,7 @@ impl Rounds<'_> {
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()?;
-        let output = child.stdout.take().ok_or("a child's output was asked for")?;
+        let output = child.stdout.take().ok_or("the child's output is piped")?;
         let mut rows = job.rows.iter();
         self.progress.row(job, rows.next());
         for line in BufReader::new(output).lines() {

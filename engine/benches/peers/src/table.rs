@@ -37,20 +37,20 @@ pub(crate) fn header(arguments: &Arguments, machine: &Machine, groups: &[Group],
     wrapped(
         "rows",
         &format!(
-            "{seconds} s of measured work at most, rounds: {rounds}, the engines in turn; a fill or a delete ends early \
-             once it has no keys left; the harness's own {harness_nanos:.0} ns are part of each operation"
+            "at most {seconds} s measured, rounds: {rounds}, engines alternate; a fill or delete ends early when it \
+             runs out of keys; each operation includes {harness_nanos:.0} ns of harness overhead"
         ),
     );
     let compression = match arguments.compression {
         Compression::None => "no compression, values of random bytes",
-        Compression::Lz4 => "LZ4 where there is compression, values that pack to a half",
+        Compression::Lz4 => "LZ4 where supported, values that compress to 50%",
     };
     let (memtable, block) = (bytes(MEMTABLE_BYTES as f64), bytes(BLOCK_BYTES as f64));
     wrapped(
         "all engines",
         &format!(
-            "memtables of {memtable}, filters of {FILTER_BITS} bits a key, blocks of {block}, {compression}; the page \
-             cache is never dropped, a copied folder is synced before its rows begin"
+            "memtables of {memtable}, filters of {FILTER_BITS} bits per key, blocks of {block}, {compression}; the \
+             page cache is never dropped; a copied directory is synced before its rows run"
         ),
     );
     data(arguments, groups);
@@ -74,8 +74,7 @@ fn data(arguments: &Arguments, groups: &[Group]) {
             continue;
         }
         told.push(kind);
-        let loaded =
-            if group.is_loaded { "loaded at random, 1,000 a batch, and settled" } else { "an empty folder filled" };
+        let loaded = if group.is_loaded { "random load, 1,000 per batch, quiesced" } else { "starting empty" };
         wrapped(
             shape.text(),
             &format!(
@@ -94,13 +93,13 @@ pub(crate) fn figures(engines: &[Name], groups: &[Group], outcomes: &[Outcome]) 
     let rows: Vec<&Row> = groups.iter().flat_map(|group| &group.rows).collect();
     let table = Table { engines, rows: &rows, outcomes };
     table.speeds();
-    table.one("p99 of an operation", median, &duration, &|outcome| Some(outcome.p99_nanos as f64));
-    table.one("p99.9 of an operation", median, &duration, &|outcome| Some(outcome.p999_nanos as f64));
-    table.one("longest operation", longest, &duration, &|outcome| Some(outcome.longest_nanos as f64));
+    table.one("latency, p99", median, &duration, &|outcome| Some(outcome.p99_nanos as f64));
+    table.one("latency, p99.9", median, &duration, &|outcome| Some(outcome.p999_nanos as f64));
+    table.one("latency, max", longest, &duration, &|outcome| Some(outcome.longest_nanos as f64));
     table.one("bytes written per byte of user data", median, &|ratio| format!("{ratio:.2}"), &|outcome| {
         (outcome.user_bytes > 0).then(|| outcome.written_bytes as f64 / outcome.user_bytes as f64)
     });
-    table.one("space on the disk", median, &bytes, &|outcome| Some(outcome.disk_bytes as f64));
+    table.one("disk usage", median, &bytes, &|outcome| Some(outcome.disk_bytes as f64));
     table.one("peak memory", median, &bytes, &|outcome| Some(outcome.memory_bytes as f64));
 }
 
@@ -110,7 +109,7 @@ pub(crate) fn loads(engines: &[Name], loads: &[Load]) {
         return;
     }
     let table = Table { engines, rows: &[], outcomes: &[] };
-    table.title("loaded before the rows (not measured as a row), in seconds", &[]);
+    table.title("load time before the rows (not measured as a row), in seconds", &[]);
     for shape in [Shape::Small, Shape::Large, Shape::Wide] {
         let of_shape = || loads.iter().filter(|load| load.shape == shape);
         if of_shape().next().is_some() {
@@ -132,7 +131,7 @@ struct Table<'a> {
 impl Table<'_> {
     fn speeds(&self) {
         let ratios = self.engines.contains(&Name::Stormglass);
-        self.title("operations a second", if ratios { &["lsm", "all"] } else { &[] });
+        self.title("operations per second", if ratios { &["lsm", "all"] } else { &[] });
         for row in self.rows {
             let speed =
                 |engine| self.figure(row, engine, median, &|outcome| Some(outcome.operations as f64 / outcome.seconds));
@@ -148,7 +147,7 @@ impl Table<'_> {
             println!("{line}");
         }
         if ratios {
-            println!("lsm: ours to the faster of rocksdb and fjall; all: to the fastest peer");
+            println!("lsm: ratio to the faster of rocksdb and fjall; all: to the fastest peer");
         }
     }
 

@@ -24,14 +24,13 @@ pub(super) struct Fjall {
 }
 
 /// How it is set up.
-pub(super) const SETUP: &str =
-    "block cache, filters and indexes of its upper levels pinned; Bloom filters; else its defaults";
+pub(super) const SETUP: &str = "block cache, upper-level filters and indexes pinned; Bloom filters; otherwise defaults";
 
 /// What an acknowledged write has gone through.
 pub(super) fn durability(durability: Durability) -> &'static str {
     match durability {
         Durability::Always => "the journal is synced (fdatasync) before each acknowledgement, one writer at a time",
-        Durability::None => "the journal is handed to the system before each acknowledgement",
+        Durability::None => "the journal is written to the OS before each acknowledgement",
     }
 }
 
@@ -42,7 +41,7 @@ impl Fjall {
             Compression::Lz4 => CompressionType::Lz4,
         };
         let filter = FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(FILTER_BITS as f32));
-        let block_bytes = u32::try_from(BLOCK_BYTES).expect("a block is small");
+        let block_bytes = u32::try_from(BLOCK_BYTES).expect("the block size is small");
         let options = || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(MEMTABLE_BYTES as u64)

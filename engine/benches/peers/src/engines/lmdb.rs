@@ -20,18 +20,19 @@ pub(super) struct Lmdb {
 }
 
 /// How it is set up.
-pub(super) const SETUP: &str = "B-tree in a memory map: the page cache is its cache, of whatever size, and counts as its peak memory; no memtable, filters, checksums or compression; else its defaults";
+pub(super) const SETUP: &str = "memory-mapped B-tree: uses the unbounded page cache, which counts as its peak \
+    memory; no memtable, filters, checksums or compression; otherwise defaults";
 
 /// What an acknowledged write has gone through.
 pub(super) fn durability(durability: Durability) -> &'static str {
     match durability {
         Durability::Always => "each commit is synced (fdatasync), one at a time",
-        Durability::None => "commits are handed to the system (NO_SYNC); a power loss may take the whole file",
+        Durability::None => "commits are written to the OS (NO_SYNC); a power loss may corrupt the whole file",
     }
 }
 
 impl Lmdb {
-    #[expect(unsafe_code, reason = "a memory map is only sound while nobody else changes the file")]
+    #[expect(unsafe_code, reason = "a memory map is sound only while no other process modifies the file")]
     pub(super) fn open(folder: &Path, settings: &Settings) -> Result<Self, Failure> {
         let mut options = EnvOpenOptions::new();
         options.map_size(MAP_BYTES);

@@ -18,13 +18,13 @@ pub(super) struct Redb {
 
 /// How it is set up.
 pub(super) const SETUP: &str =
-    "B-tree, pages of 4 KiB in a cache of its own; no memtable, filters or compression; else its defaults";
+    "B-tree with 4 KiB pages and its own cache; no memtable, filters or compression; otherwise defaults";
 
 /// What an acknowledged write has gone through.
 pub(super) fn durability(durability: Durability) -> &'static str {
     match durability {
         Durability::Always => "each commit is synced (fdatasync), one at a time",
-        Durability::None => "commits stay in its memory until a durable one: the death of the process takes them",
+        Durability::None => "commits stay in memory until a durable commit; a process crash loses them",
     }
 }
 

@@ -18,13 +18,13 @@ pub(super) struct Rocksdb {
 
 /// How it is set up.
 pub(super) const SETUP: &str =
-    "HyperClock block cache, filters and indexes outside of it; Bloom filters; else its defaults";
+    "HyperClock block cache, filters and indexes outside the cache; Bloom filters; otherwise defaults";
 
 /// What an acknowledged write has gone through.
 pub(super) fn durability(durability: Durability) -> &'static str {
     match durability {
         Durability::Always => "the WAL is synced (fdatasync) before each acknowledgement; writers share a sync",
-        Durability::None => "the WAL is handed to the system before each acknowledgement",
+        Durability::None => "the WAL is written to the OS before each acknowledgement",
     }
 }
 

@@ -18,13 +18,13 @@ pub(super) struct Stormglass {
 }
 
 /// How it is set up.
-pub(super) const SETUP: &str = "leveled; one budget: the cache that was asked for, and a memtable beside it";
+pub(super) const SETUP: &str = "leveled; one memory budget: the requested cache size plus one memtable";
 
 /// What an acknowledged write has gone through.
 pub(super) fn durability(durability: Durability) -> &'static str {
     match durability {
-        Durability::Always => "the log is synced (fdatasync) before each acknowledgement; writers share a sync",
-        Durability::None => "the log is handed to the system before each acknowledgement",
+        Durability::Always => "the WAL is synced (fdatasync) before each acknowledgement; writers share a sync",
+        Durability::None => "the WAL is written to the OS before each acknowledgement",
     }
 }
 

@@ -1,4 +1,4 @@
-//! What a workload relies on, asked of every engine.
+//! Tests the behaviour that workloads rely on, for every engine.
 
 use std::path::PathBuf;
 

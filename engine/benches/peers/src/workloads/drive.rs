@@ -93,8 +93,8 @@ pub(crate) fn measure(row: &Row, course: &Course<'_>, time: Duration) -> Result<
         joined.map(|ended| ended.unwrap_or_else(|_| Err("a workload's thread panicked".into()))).collect()
     });
     let ended = ended.into_iter().collect::<Result<Vec<Thread>, Failure>>()?;
-    let start = ended.iter().map(|thread| thread.start).min().ok_or("a row has a thread")?;
-    let end = ended.iter().map(|thread| thread.end).max().ok_or("a row has a thread")?;
+    let start = ended.iter().map(|thread| thread.start).min().ok_or("a row has at least one thread")?;
+    let end = ended.iter().map(|thread| thread.end).max().ok_or("a row has at least one thread")?;
     let mut latencies = histogram()?;
     for thread in &ended {
         latencies.add(&thread.latencies)?;

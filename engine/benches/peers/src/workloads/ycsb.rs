@@ -35,7 +35,7 @@ impl<'a> Ycsb<'a> {
     }
 
     fn rank(&mut self) -> u64 {
-        self.course.zipf.as_ref().expect("a group with a mix has its popularity").rank(&mut self.random)
+        self.course.zipf.as_ref().expect("a mixed workload has a key distribution").rank(&mut self.random)
     }
 
     fn popular(&mut self) -> u64 {
