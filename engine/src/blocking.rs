@@ -34,7 +34,7 @@ fn block<T>(wait: Wait, future: impl Future<Output = T>) -> T {
         let waiting = pin!(async { result = Some(future.await) });
         wait(waiting);
     }
-    result.expect("waiting ends when the future has")
+    result.expect("the wait ends only when the future completes")
 }
 
 /// A blocking wrapper around [`Db`].

@@ -34,43 +34,41 @@ pub enum Outcome {
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum Error {
     /// A key must have at least one byte.
-    #[error("the key is empty; a key has 1 to {MAX_KEY_BYTES} bytes")]
+    #[error("the key is empty: expected 1 to {MAX_KEY_BYTES} bytes")]
     EmptyKey,
     /// The key is longer than [`MAX_KEY_BYTES`], or the bound of a range longer than
     /// [`MAX_BOUND_BYTES`](crate::limits::MAX_BOUND_BYTES).
-    #[error("the key, or bound of a range, has {length_bytes} bytes; the longest key has {MAX_KEY_BYTES}")]
+    #[error("key or range bound too long: {length_bytes} bytes, the maximum is {MAX_KEY_BYTES}")]
     KeyTooLong {
         /// Its length.
         length_bytes: usize,
     },
     /// The value is longer than [`MAX_VALUE_BYTES`].
-    #[error("the value has {length_bytes} bytes; the longest has {MAX_VALUE_BYTES}")]
+    #[error("value too large: {length_bytes} bytes, the maximum is {MAX_VALUE_BYTES}")]
     ValueTooLong {
         /// Its length.
         length_bytes: usize,
     },
     /// The batch is larger than [`MAX_BATCH_BYTES`] when encoded: split it.
-    #[error("the batch takes {length_bytes} bytes; the largest takes {MAX_BATCH_BYTES}: split it")]
+    #[error("batch too large: {length_bytes} bytes, the maximum is {MAX_BATCH_BYTES}; split it")]
     BatchTooLarge {
         /// Its encoded length.
         length_bytes: usize,
     },
     /// A precondition of the batch failed and nothing was applied. Re-read the key before retrying.
-    #[error("the precondition on key {} does not hold; nothing was applied", key.escape_ascii())]
+    #[error("precondition failed on key {}; nothing was applied", key.escape_ascii())]
     PreconditionFailed {
         /// The first key whose precondition failed.
         key: Bytes,
     },
     /// A concurrent write changed a key that the transaction read or wrote. Nothing was applied; retry the transaction.
-    #[error("the transaction conflicts with a newer write to {}; nothing was applied: begin it again", key.escape_ascii())]
+    #[error("the transaction conflicts with a newer write to {}; nothing was applied; retry it", key.escape_ascii())]
     Conflict {
         /// The first key in conflict.
         key: Bytes,
     },
     /// The snapshot exceeded the maximum snapshot age. Take a new one.
-    #[error(
-        "the snapshot at sequence {sequence} is {age:?} old, older than this engine keeps old versions: take another"
-    )]
+    #[error("the snapshot at sequence {sequence} has expired (age {age:?}); take a new snapshot")]
     SnapshotTooOld {
         /// The snapshot's sequence number.
         sequence: Sequence,
@@ -78,7 +76,7 @@ pub enum Error {
         age: Duration,
     },
     /// The requested changes are no longer in the WAL. Scan a snapshot, then resume the stream from its sequence.
-    #[error("the changes from sequence {from} on are gone; the oldest that is kept is {oldest}: read everything once")]
+    #[error("changes from sequence {from} are no longer retained (the oldest is {oldest}); resync with a full scan")]
     ChangesGone {
         /// The requested sequence.
         from: Sequence,
@@ -86,31 +84,29 @@ pub enum Error {
         oldest: Sequence,
     },
     /// The engine was opened read-only.
-    #[error("the engine was opened for reading only")]
+    #[error("the engine is read-only")]
     ReadOnly,
     /// The disk has no space for the WAL or for flushes. Writes resume automatically once space is freed.
     /// Reads continue, and so do delete-only batches while the reserved space lasts.
-    #[error("no space left on the disk; writes are refused until there is, reads go on: {cause}")]
+    #[error("no space left on the disk; writes are rejected until space is freed, reads still work: {cause}")]
     OutOfSpace {
         /// The operation that ran out of space.
         cause: Arc<DiskError>,
     },
     /// Unflushed memtables exceed twice the memory budget (or eight memtables, if more). Further writes could exhaust memory.
-    #[error(
-        "{frozen_bytes} bytes of memtables wait to be written to tables, too many to take more: wait, then try again"
-    )]
+    #[error("write stall: {frozen_bytes} bytes of memtables are waiting to be flushed; retry later")]
     Overloaded {
         /// Bytes of memtables waiting to be flushed.
         frozen_bytes: u64,
     },
     /// A background job that the caller was waiting for failed. The engine retries it.
-    #[error("a flush or compaction failed and is tried again: {why}")]
+    #[error("a flush or compaction failed and will be retried: {why}")]
     JobFailed {
         /// The job's error.
         why: String,
     },
     /// The keyspace cannot be created: all numbers are in use, or the name is empty or longer than 255 bytes.
-    #[error("there can be no keyspace {name}: {why}")]
+    #[error("cannot create keyspace {name}: {why}")]
     NoKeyspace {
         /// The name.
         name: String,
@@ -118,26 +114,27 @@ pub enum Error {
         why: &'static str,
     },
     /// The options are inconsistent or out of range.
-    #[error("these options cannot be: {what}")]
+    #[error("invalid options: {what}")]
     BadOptions {
         /// The invalid option and the reason.
         what: String,
     },
     /// A compaction's output did not account for its input and was discarded. This indicates an engine bug or faulty RAM.
-    #[error("a compaction lost or made up entries, and was undone: {what}")]
+    #[error("a compaction lost or added entries and was rolled back: {what}")]
     NotConserved {
         /// The totals that differ.
         what: String,
     },
     /// There is no data directory, and `create_if_missing` is off.
-    #[error("{}: there is no data directory here", directory.display())]
+    #[error("{}: data directory not found", directory.display())]
     Missing {
         /// The requested directory.
         directory: PathBuf,
     },
     /// The directory contains files but no Stormglass marker, and was left untouched. Choose an empty or new directory.
     #[error(
-        "{}: not a Stormglass data directory: it holds `{file}` and no STORMGLASS marker; choose an empty or a new folder",
+        "{}: not a Stormglass data directory: it contains `{file}` and no STORMGLASS marker; use an empty or new \
+            directory",
         directory.display()
     )]
     NotOurs {
@@ -154,7 +151,7 @@ pub enum Error {
     },
     /// The data was written in a newer format and requires a newer version of the program.
     #[error(
-        "{}: written in format {found}, this program knows formats up to {supported}: use a newer one",
+        "{}: unsupported format {found} (this version supports up to {supported}); upgrade Stormglass",
         path.display()
     )]
     NewerFormat {
@@ -166,13 +163,13 @@ pub enum Error {
         supported: u32,
     },
     /// Neither the name nor the first bytes of the file identify it as a WAL segment.
-    #[error("{}: not a write-ahead log of Stormglass", path.display())]
+    #[error("{}: not a Stormglass write-ahead log", path.display())]
     NotALog {
         /// The file.
         path: PathBuf,
     },
     /// The path is not the expected kind of file or directory.
-    #[error("{}: not {what} of Stormglass", path.display())]
+    #[error("{}: not {what} written by Stormglass", path.display())]
     NotThis {
         /// The file or directory.
         path: PathBuf,
@@ -180,7 +177,7 @@ pub enum Error {
         what: &'static str,
     },
     /// The marker file is unreadable. The data may be intact: compare the marker with that of another directory.
-    #[error("{}: the marker of the data directory is damaged; restore this file from a backup", path.display())]
+    #[error("{}: the data directory marker is corrupt; restore this file from a backup", path.display())]
     MarkerDamaged {
         /// The marker.
         path: PathBuf,
@@ -203,19 +200,19 @@ pub enum Error {
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// An earlier write or sync failed. The engine serves reads but rejects writes until it is reopened.
-    #[error("the engine stopped writing after a failure, reopen it: {cause}")]
+    #[error("the engine stopped accepting writes after a failure; reopen it: {cause}")]
     Poisoned {
         /// The original failure.
         cause: Arc<DiskError>,
     },
     /// The write or sync of this operation failed, so its outcome is unknown.
-    #[error("the write may or may not be found after reopening: {cause}")]
+    #[error("the write may or may not be present after reopening: {cause}")]
     CommitFailed {
         /// The failure.
         cause: Arc<DiskError>,
     },
     /// The commit task ended without replying because the process is shutting down.
-    #[error("the engine ended before it answered; the write may or may not be found after reopening")]
+    #[error("the engine stopped before it replied; the write may or may not be present after reopening")]
     CommitLost,
     /// The engine was closed.
     #[error("the engine is closed")]

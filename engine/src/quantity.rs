@@ -14,7 +14,7 @@ use serde::de::{Deserializer, Error, Visitor};
 /// Bases for a single-letter suffix.
 const KIBI: u64 = 1 << 10;
 const KILO: u64 = 1_000;
-const TOO_MUCH: &str = "is more than there can be";
+const TOO_MUCH: &str = "is too large";
 
 /// Parses a size in bytes: `4096`, `64KiB`, `256MiB`, `1GB`, `64m`.
 ///
@@ -22,7 +22,7 @@ const TOO_MUCH: &str = "is more than there can be";
 ///
 /// A message that describes the problem and the expected format.
 pub fn bytes(text: &str) -> Result<u64, String> {
-    parse(text, KIBI).map_err(|wrong| format!("`{text}` {wrong}: write a size such as 4096, 64MiB or 1GB"))
+    parse(text, KIBI).map_err(|wrong| format!("`{text}` {wrong}: expected a size such as 4096, 64MiB or 1GB"))
 }
 
 /// Parses a count or a rate: `300M`, `1_000`, `1.5k`, `64MiB`, `500MB/s`.
@@ -33,7 +33,7 @@ pub fn bytes(text: &str) -> Result<u64, String> {
 pub fn count(text: &str) -> Result<u64, String> {
     // Callers add and multiply counts; this limit leaves headroom against overflow.
     let count = parse(text, KILO).and_then(|count| if count < 9_000 * KILO.pow(4) { Ok(count) } else { Err(TOO_MUCH) });
-    count.map_err(|wrong| format!("`{text}` {wrong}: write 300M, 64MiB or 1000"))
+    count.map_err(|wrong| format!("`{text}` {wrong}: expected a quantity such as 300M, 64MiB or 1000"))
 }
 
 fn parse(text: &str, letter: u64) -> Result<u64, &'static str> {
@@ -60,7 +60,7 @@ fn parse(text: &str, letter: u64) -> Result<u64, &'static str> {
     if let Ok(whole) = number.parse::<u64>() {
         return whole.checked_mul(factor).ok_or(TOO_MUCH);
     }
-    let number = number.parse::<f64>().map_err(|_| "is no quantity")?;
+    let number = number.parse::<f64>().map_err(|_| "is not a number")?;
     // Above about 2^53, an `f64` cannot represent every integer.
     let value = (number * factor as f64 + 0.5).floor();
     if value < 9e15 { Ok(value as u64) } else { Err(TOO_MUCH) }
@@ -85,7 +85,7 @@ pub fn deserialize_bytes<'d, D: Deserializer<'d>>(deserializer: D) -> Result<u64
         }
 
         fn visit_i64<E: Error>(self, number: i64) -> Result<u64, E> {
-            u64::try_from(number).map_err(|_| E::custom(format!("{number} is less than nothing")))
+            u64::try_from(number).map_err(|_| E::custom(format!("invalid size {number}: must not be negative")))
         }
 
         fn visit_str<E: Error>(self, text: &str) -> Result<u64, E> {

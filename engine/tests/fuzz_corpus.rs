@@ -1,4 +1,4 @@
-//! Replays what fuzzing found, and what the engine writes, through every decoder: `engine/fuzz/corpus`, a folder a target.
+//! Replays fuzzer findings and engine-written samples through every decoder: `engine/fuzz/corpus`, one directory per target.
 //!
 //! ```text
 //!   corpus/table/sample-lz4    written by the engine today: accepted          corpus/table/3f2a…    found by a fuzzer: no
@@ -7,7 +7,7 @@
 //!
 //! `UPDATE_TESTDATA=1 cargo test -p engine` rewrites the samples, and nothing else.
 
-#![expect(clippy::disallowed_methods, reason = "the corpus lies in the repository, and no world is under test")]
+#![expect(clippy::disallowed_methods, reason = "the corpus is read from the repository, outside the I/O abstraction")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -60,7 +60,7 @@ fn the_corpus_begins_with_what_the_engine_writes_and_every_decoder_accepts_it() 
 fn every_decoder_stands_its_samples_cut_anywhere_and_with_any_byte_changed() {
     for sample in samples() {
         let target = target(sample.target);
-        // Long samples are mostly repetition: some places of them are enough for a test.
+        // Long samples are mostly repetitive, so a few offsets are enough.
         let step = 1 + sample.bytes.len() / 128;
         for index in (0..sample.bytes.len()).step_by(step) {
             target(&sample.bytes[..index]);

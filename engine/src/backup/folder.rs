@@ -118,7 +118,7 @@ pub(super) async fn claim<D: Disk>(disk: &D, backups: &Path) -> Result<D::Lock, 
 pub(super) async fn check<D: Disk>(disk: &D, backups: &Path) -> Result<Directory, Error> {
     let entries = disk.list(backups).await?;
     if !has_marker(&entries) {
-        return Err(Error::NotThis { path: backups.to_path_buf(), what: "a folder with backups" });
+        return Err(Error::NotThis { path: backups.to_path_buf(), what: "a backup directory" });
     }
     check_marker(disk, backups).await?;
     Ok(entries)

@@ -44,8 +44,8 @@ pub use restore::{restore, restore_with, verify};
 const COPY_BYTES: usize = 1024 * 1024;
 
 /// Operator advice for a damaged backup.
-const ADVICE: &str = "this backup cannot be restored; another one may (`stormglass backups` lists them), and the next backup \
-                      copies what is missing";
+const ADVICE: &str = "this backup cannot be restored; try another (`stormglass backups` lists them); the next \
+                      backup copies the missing files";
 
 /// A backup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -351,6 +351,6 @@ fn described(number: u32, state: &VersionState, created_micros: u64) -> Backup {
 
 fn numbers_used_up(backups: &Path) -> DiskError {
     let mut error = DiskError::new(DiskErrorKind::InputOutput, "create", backups);
-    error.detail = "all numbers of backups are used up".to_string();
+    error.detail = "backup numbers are exhausted".to_string();
     error
 }

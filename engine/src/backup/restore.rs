@@ -104,7 +104,7 @@ async fn find<D: Disk>(disk: &D, backups: &Path, number: Option<u32>) -> Result<
     };
     let Some(found) = found else {
         let path = number.map_or(backups.to_path_buf(), |number| backups.join(folder::backup_name(number)));
-        return Err(Error::NotThis { path, what: if number.is_some() { "a backup" } else { "a folder with backups" } });
+        return Err(Error::NotThis { path, what: if number.is_some() { "a backup" } else { "a backup directory" } });
     };
     let (state, created_micros) = read(disk, backups, found).await?;
     for record in records(&state) {
@@ -120,7 +120,7 @@ fn is_there(backups: &Path, entries: &Directory, record: &TableRecord) -> Result
     match entries.iter().find(|entry| entry.name == name) {
         None => corrupt(record.facts.bytes, Fault::FileMissing),
         Some(entry) if entry.length_bytes != record.facts.bytes => {
-            corrupt(entry.length_bytes, Fault::NotTheTable { what: "its length" })
+            corrupt(entry.length_bytes, Fault::NotTheTable { what: "length mismatch" })
         }
         Some(_) => Ok(()),
     }

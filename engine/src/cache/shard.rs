@@ -126,7 +126,7 @@ impl Shard {
                 (Some(number), None) => ((Queue::Small, number), FREQUENCY_KEPT),
                 (Some(number), Some(_)) if small => ((Queue::Small, number), FREQUENCY_KEPT),
                 (_, Some(number)) => ((Queue::Main, number), 1),
-                (None, None) => panic!("a shard without blocks was asked for room"),
+                (None, None) => panic!("cannot evict from an empty shard"),
             };
             let frequency = self.slots.frequency(number);
             if *frequency >= kept && spared < SPARED_MAX && self.policy == CachePolicy::S3Fifo {

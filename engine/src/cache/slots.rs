@@ -131,7 +131,7 @@ impl Slots {
         let key = self.slots[number as usize].key;
         match self.index.find_entry(key.hash(), |found| *found == number) {
             Ok(entry) => _ = entry.remove(),
-            Err(_) => panic!("slot {number} is in a queue and not in the index"),
+            Err(_) => panic!("slot {number} is queued but not in the index"),
         }
         let slot = &mut self.slots[number as usize];
         slot.block = Bytes::new();

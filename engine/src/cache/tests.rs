@@ -1,4 +1,4 @@
-//! The cache against a map that remembers everything, under scans, and while it shrinks.
+//! Tests the cache against an unbounded map, under scans, and while it shrinks.
 
 #![allow(clippy::disallowed_methods, reason = "one test brings its own threads")]
 
@@ -21,7 +21,7 @@ fn block(number: u64, length_bytes: usize) -> Bytes {
     Bytes::from(content)
 }
 
-/// Reads a block as a table would: from the cache, else from the disk and into the cache. Whether it was a hit.
+/// Reads a block through the cache, as a table does. Returns whether it was a hit.
 fn read(cache: &BlockCache, number: u64) -> bool {
     match cache.get(key(number)) {
         Some(found) => {
@@ -69,7 +69,7 @@ fn what_is_found_is_what_was_inserted_last_and_the_charges_stay_within_the_capac
         let statistics = cache.statistics();
         assert_eq!((statistics.hits, statistics.misses), (hits, misses));
         assert!(hits > 1_000 && statistics.capacity_bytes <= capacity as u64);
-        // What came in is here or went, but for what replaced something.
+        // Every inserted block is resident or was evicted, except for replacements.
         assert!(statistics.insertions >= statistics.evictions + statistics.resident_blocks, "{statistics:?}");
     }
 }
@@ -90,7 +90,7 @@ fn the_sum_of_the_charges_is_that_of_the_blocks_that_are_found() {
     }
 }
 
-/// The share of a hot set, half as large as the cache, that is still here after a scan through ten times the cache.
+/// The share of a hot set (half the cache) that survives a scan of ten times the cache size.
 fn hot_percent_after_a_scan(policy: CachePolicy, capacity_bytes: usize) -> u64 {
     let cache = BlockCache::new(policy, capacity_bytes);
     let hot = capacity_bytes as u64 / 4096 / 2;
@@ -157,7 +157,7 @@ fn a_block_larger_than_a_shard_is_not_kept_and_nothing_goes_for_it() {
         cache.insert(key(100), block(100, 64 * 1024));
         assert_eq!(cache.get(key(100)), None);
         assert_eq!(cache.statistics().evictions, 0);
-        // In place of an older one: the older one must not be found.
+        // Replaces an older block, which must no longer be found.
         cache.insert(key(3), block(3, 64 * 1024));
         assert_eq!(cache.get(key(3)), None);
         within_capacity(&cache);

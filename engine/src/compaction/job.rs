@@ -117,32 +117,39 @@ impl fmt::Display for Reason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Level0Runs { runs, trigger } => {
-                write!(formatter, "level 0 holds {runs} runs, {trigger} start a merge")
+                write!(formatter, "level 0 has {runs} runs, trigger is {trigger}")
             }
             Self::Level0Crowded { runs } => {
-                write!(formatter, "level 0 merges {runs} runs of its own, the level below is busy")
+                write!(formatter, "intra-level-0 compaction of {runs} runs, next level is busy")
             }
             Self::LevelBytes { level, bytes, target_bytes } => {
-                write!(formatter, "level {level} holds {}, its target is {}", Size(*bytes), Size(*target_bytes))
+                write!(formatter, "level {level} has {}, target is {}", Size(*bytes), Size(*target_bytes))
             }
             Self::AboveBase { level, bytes, base } => {
-                write!(formatter, "level {level} holds {}, data should begin at level {base}", Size(*bytes))
+                write!(formatter, "level {level} has {}, but the base level is {base}", Size(*bytes))
             }
             Self::LevelRuns { level, runs, runs_most } => {
-                write!(formatter, "level {level} holds {runs} runs, at most {runs_most} may stay")
+                write!(formatter, "level {level} has {runs} runs, limit is {runs_most}")
             }
             Self::LastLevelBytes { level, bytes, most_bytes } => {
-                write!(formatter, "level {level}, the last, holds {}, room is for {}", Size(*bytes), Size(*most_bytes))
+                write!(formatter, "last level {level} has {}, limit is {}", Size(*bytes), Size(*most_bytes))
             }
             Self::Tombstones { table, tombstones, entries } => {
                 write!(formatter, "{tombstones} of {entries} entries of table {table} are tombstones")
             }
-            Self::Expired { table } => write!(formatter, "everything in table {table} has expired"),
+            Self::Expired { table } => write!(formatter, "all entries in table {table} have expired"),
             Self::FifoBytes { bytes, most_bytes } => {
-                write!(formatter, "there are {}, the oldest beyond {} go", Size(*bytes), Size(*most_bytes))
+                write!(
+                    formatter,
+                    "total size is {}, dropping the oldest tables beyond {}",
+                    Size(*bytes),
+                    Size(*most_bytes)
+                )
             }
-            Self::Asked => formatter.write_str("a merge of everything was asked for"),
-            Self::FifoAge { most_micros } => write!(formatter, "tables older than {} s go", most_micros / 1_000_000),
+            Self::Asked => formatter.write_str("full compaction requested"),
+            Self::FifoAge { most_micros } => {
+                write!(formatter, "dropping tables older than {} s", most_micros / 1_000_000)
+            }
         }
     }
 }

@@ -83,7 +83,7 @@ impl Books {
         if entries_balance && hashes_balance {
             return Ok(());
         }
-        let what = format!("{self:?}, while the inputs say {entries_in} entries with set-hash {hash_in:#018x}");
+        let what = format!("{self:?}, but the inputs have {entries_in} entries with set-hash {hash_in:#018x}");
         Err(Error::NotConserved { what })
     }
 }
@@ -267,7 +267,7 @@ impl<'a, D: Disk> Writer<'a, D> {
 
     /// Adds the range tombstones that start before `key` to the current table, split at `key`. `None` adds all remaining ones.
     fn end_tombstones_at(&mut self, key: Option<&[u8]>) {
-        let (_, builder) = self.builder.as_mut().expect("tombstones are ended for a table that was begun");
+        let (_, builder) = self.builder.as_mut().expect("an output table is open when its tombstones are finished");
         let began = self.tombstones_written;
         let mut rest = Vec::new();
         while let Some(tombstone) = self.tombstones.get(self.tombstones_written) {
@@ -284,7 +284,7 @@ impl<'a, D: Disk> Writer<'a, D> {
         }
         // The remainders overwrite written slots, so later elements need not shift.
         self.tombstones_written -= rest.len();
-        assert!(self.tombstones_written >= began, "a tombstone is cut into two");
+        assert!(self.tombstones_written >= began, "a range tombstone is split in two");
         self.tombstones.splice(self.tombstones_written..self.tombstones_written + rest.len(), rest);
     }
 
@@ -296,7 +296,7 @@ impl<'a, D: Disk> Writer<'a, D> {
     }
 
     async fn write(&mut self) -> Result<(), DiskError> {
-        let (_, builder) = self.builder.as_mut().expect("what is written was begun");
+        let (_, builder) = self.builder.as_mut().expect("an output table is open for writing");
         builder.write_buffered().await
     }
 
@@ -310,7 +310,7 @@ impl<'a, D: Disk> Writer<'a, D> {
     }
 
     async fn finish(&mut self, books: &mut Books) -> Result<(), DiskError> {
-        let (path, builder) = self.builder.take().expect("what is finished was begun");
+        let (path, builder) = self.builder.take().expect("an output table is open to finish");
         let properties = builder.finish().await?;
         books.bytes_out += properties.file_bytes;
         books.hash_out = books.hash_out.wrapping_add(properties.tally.set_hash);

@@ -123,7 +123,7 @@ impl Default for Strategy {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StrategyError {
     /// A field outside its bounds.
-    #[error("`{field}` is {value}; it must be between {least} and {most}")]
+    #[error("invalid `{field}` {value}: expected {least} to {most}")]
     OutOfBounds {
         /// The field.
         field: &'static str,
@@ -200,10 +200,7 @@ mod tests {
             assert_eq!(strategy.validate(), Ok(()));
         }
         let refused = Strategy::Tiered(Tiered { runs: 1, ..Tiered::default() }).validate();
-        assert_eq!(
-            refused.map_err(|error| error.to_string()),
-            Err("`runs` is 1; it must be between 2 and 1000".into())
-        );
+        assert_eq!(refused.map_err(|error| error.to_string()), Err("invalid `runs` 1: expected 2 to 1000".into()));
         assert!(Strategy::Leveled(Leveled { fanout: 1, ..Leveled::default() }).validate().is_err());
         assert!(Strategy::Leveled(Leveled { levels: 1, ..Leveled::default() }).validate().is_err());
     }

@@ -330,7 +330,7 @@ async fn drop_tables<W: World>(core: &Arc<Core<W>>, job: &Job) -> Result<(), Err
 /// The input tables, grouped by sorted run.
 fn inputs<W: World>(view: &View<W>, job: &Job) -> Vec<Vec<Arc<OpenTable<FileOf<W>>>>> {
     let open = |number: &u64| {
-        let (_, table) = view.shape.table(*number).expect("a claimed table stays until its job is done");
+        let (_, table) = view.shape.table(*number).expect("a claimed table exists until its job finishes");
         Arc::clone(table)
     };
     job.inputs.iter().map(|input| input.tables.iter().map(open).collect()).collect()

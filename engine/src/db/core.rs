@@ -72,7 +72,7 @@ impl<W: World> Clone for View<W> {
 impl<W: World> View<W> {
     pub(super) fn change_tables(&mut self, edit: &Edit<Arc<OpenTable<FileOf<W>>>>) {
         let mut shape = TableShape::clone(&self.shape);
-        apply(&mut shape, edit).expect("an edit of our own fits the tables there are");
+        apply(&mut shape, edit).expect("an edit built by the engine applies to the current tables");
         self.shape = Arc::new(shape);
         let is_removed = |number| edit.removed.iter().any(|(_, removed)| *removed == number);
         self.covering.retain(|table| !is_removed(table.facts.number));

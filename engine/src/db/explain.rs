@@ -101,9 +101,9 @@ fn outcome(found: &Option<crate::format::entry::Version>, cost: &ReadCost) -> St
     match found {
         Some(version) if version.value.is_some() => format!("found, sequence {}", version.sequence),
         Some(version) => format!("deleted at sequence {}", version.sequence),
-        None if cost.filters_negative > 0 => "the filter says no".to_string(),
-        None if cost.filters_false_positive > 0 => "the filter said perhaps, in vain".to_string(),
-        None => "not here".to_string(),
+        None if cost.filters_negative > 0 => "filter negative".to_string(),
+        None if cost.filters_false_positive > 0 => "filter false positive".to_string(),
+        None => "not found".to_string(),
     }
 }
 
@@ -113,32 +113,23 @@ fn reasons(cost: &ReadCost, frozen: u64, level0_runs: u64) -> Vec<String> {
     let mut weighed = vec![
         (
             cost.disk_reads * 100,
-            format!(
-                "{} reads from files, {} bytes: these blocks were not in the cache",
-                cost.disk_reads, cost.bytes_read
-            ),
+            format!("{} file reads, {} bytes: block cache misses", cost.disk_reads, cost.bytes_read),
         ),
         (
             cost.filters_false_positive * 60,
-            format!(
-                "{} filters said perhaps of a table without the key: more bits a key help",
-                cost.filters_false_positive
-            ),
+            format!("{} filter false positives: use more bits per key", cost.filters_false_positive),
         ),
         (
             level0_runs.saturating_sub(1) * 4,
-            format!("{level0_runs} runs in level 0 may each hold the key: compaction is behind, or just about to run"),
+            format!("{level0_runs} runs in level 0 may each contain the key: compaction is behind or about to run"),
         ),
         (
             cost.tables.saturating_sub(1) * 3,
-            format!(
-                "{} tables hold this part of the key range, {filters_passed} of them were looked into",
-                cost.tables
-            ),
+            format!("{} tables overlap the key, {filters_passed} of them were searched", cost.tables),
         ),
-        (frozen * 2, format!("{frozen} memtables wait to be written to tables")),
+        (frozen * 2, format!("{frozen} memtables are waiting to be flushed")),
         (cost.blocks_cached, format!("{} blocks from the cache, {} bytes", cost.blocks_cached, cost.bytes_cached)),
-        (1, "the memtable was asked first, as it always is".to_string()),
+        (1, "the memtable is always searched first".to_string()),
     ];
     weighed.retain(|(weight, _)| *weight > 0);
     weighed.sort_by_key(|(weight, _)| std::cmp::Reverse(*weight));
@@ -150,13 +141,13 @@ impl fmt::Display for Explanation {
         let found = match (self.value_bytes, self.sequence) {
             (Some(bytes), Some(sequence)) => format!("a value of {bytes} bytes, written at sequence {sequence}"),
             (None, Some(sequence)) => format!("no value: deleted or expired, last written at sequence {sequence}"),
-            _ => "no value: no source has heard of the key".to_string(),
+            _ => "no value: key not found in any memtable or table".to_string(),
         };
         writeln!(formatter, "{found}; {} us", self.micros)?;
         for ExplainStep { source, cost, outcome } in &self.steps {
             let mut touched = String::new();
             if cost.filters_asked > 0 {
-                touched += "filter asked; ";
+                touched += "filter checked; ";
             }
             if cost.blocks > 0 {
                 let (blocks, cached, bytes) = (cost.blocks, cost.blocks_cached, cost.bytes_read);
@@ -168,8 +159,8 @@ impl fmt::Display for Explanation {
             self.cost;
         writeln!(
             formatter,
-            "touched {memtables} memtables, {tables} tables, {filters_asked} filters ({filters_negative} said no), {blocks} blocks \
-             ({blocks_cached} cached), {bytes_read} bytes read"
+            "touched {memtables} memtables, {tables} tables, {filters_asked} filters ({filters_negative} negative), \
+             {blocks} blocks ({blocks_cached} cached), {bytes_read} bytes read"
         )?;
         for (index, reason) in self.reasons.iter().enumerate() {
             if index > 0 {

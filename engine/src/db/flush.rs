@@ -132,7 +132,7 @@ pub(super) async fn open_outputs<W: World>(
     let mut tables = Vec::with_capacity(outputs.len());
     for Output { path, properties } in outputs {
         let table = Table::open_in(&core.files, &path, properties.number, Arc::clone(&core.cache)).await?;
-        assert_eq!(*table.properties(), properties, "a table says other things than were written");
+        assert_eq!(*table.properties(), properties, "table properties do not match the entries written");
         tables.push(Arc::new(OpenTable::new(table)));
     }
     Ok(tables)
@@ -154,7 +154,7 @@ async fn install<W: World>(
     let mut manifest = core.manifest.lock().await;
     core.commit_edit(&mut manifest, &edit).await?;
     core.install(|view| {
-        let removed = view.frozen.pop().expect("what is flushed is frozen");
+        let removed = view.frozen.pop().expect("only frozen memtables are flushed");
         assert!(Arc::ptr_eq(&removed, frozen), "memtables are flushed in order");
         view.change_tables(&placed);
     });

@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn a_range_that_two_batches_ask_about_from_different_sequences_on_is_changed_for_the_one_and_not_for_the_other() {
         let mut before = StateBefore::default();
-        // The first asks from 3 on and is told of 5; the second asks from 9 on and is told of nothing.
+        // The first query starts at 3 and finds 5; the second starts at 9 and finds nothing.
         before.note_range(&key("o"), &key("p"), Some(Sequence(5)));
         before.note_range(&key("o"), &key("p"), None);
         let range = || (std::ops::Bound::Included(Bytes::from("o")), std::ops::Bound::Excluded(Bytes::from("p")));
@@ -241,7 +241,7 @@ mod tests {
         assert_eq!((decide(unchanged(6)), decide(unchanged(7))), (refused("a"), admitted(10)));
         let still = |since| Batch::new().require_range(range(), Sequence(since));
         assert_eq!((decide(still(6)), decide(still(7))), (refused("o"), admitted(10)));
-        // Where a version is left, no later deletion of the key was forgotten.
+        // If a version remains, no later deletion of the key was dropped.
         let mut before = before;
         let old = KeyState { value: Some(Sequence(3)), changed: Some(Sequence(3)) };
         before.keys.insert(key("old"), old);

@@ -72,7 +72,7 @@ impl<W: World> Core<W> {
         }
         let refuse = |why| Err(Error::NoKeyspace { name: name.to_string(), why });
         if name.is_empty() || name.len() > NAME_BYTES_MAX {
-            return refuse("a name has 1 to 255 bytes");
+            return refuse("the name must be 1 to 255 bytes");
         }
         self.check_writable()?;
         let mut manifest = self.manifest.lock().await;
@@ -82,7 +82,7 @@ impl<W: World> Core<W> {
         }
         let last = self.keyspaces.lock().unwrap_or_else(PoisonError::into_inner).values().max().copied().unwrap_or(0);
         if last >= NUMBER_MAX {
-            return refuse("all 65,534 are taken");
+            return refuse("the limit of 65,534 keyspaces is reached");
         }
         let number = last + 1;
         let mut edit = VersionEdit::default();

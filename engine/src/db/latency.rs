@@ -56,7 +56,7 @@ impl Latency {
 
     pub(super) fn record(&self, took: Duration) {
         let nanos = u64::try_from(took.as_nanos()).unwrap_or(NANOS_MAX).clamp(1, NANOS_MAX);
-        let make = || Histogram::new_with_bounds(1, NANOS_MAX, 2).expect("two digits up to a minute can be had");
+        let make = || Histogram::new_with_bounds(1, NANOS_MAX, 2).expect("the histogram bounds are valid");
         let mut histogram = self.histogram.lock().unwrap_or_else(PoisonError::into_inner);
         histogram.get_or_insert_with(make).saturating_record(nanos);
     }

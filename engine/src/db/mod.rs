@@ -256,8 +256,8 @@ impl<W: World> Db<W> {
             true => Some(Box::pin(recent::look_at_ranges(&self.core, &mut batch)).await?),
             false => None,
         };
-        let weight =
-            u32::try_from(encoded_bytes + REQUEST_BYTES).expect("a batch within its limit weighs far below 2^32");
+        let weight = u32::try_from(encoded_bytes + REQUEST_BYTES)
+            .expect("a batch within the size limit is far below 2^32 bytes");
         let room = Arc::clone(&self.core.queue_room);
         let permit = room.acquire_many_owned(weight).await.map_err(|_| Error::Closed)?;
         let (reply, answer) = oneshot::channel();

@@ -109,7 +109,7 @@ pub(super) async fn open<W: World>(world: W, directory: &Path, options: Options)
     }
     *core.manifest.lock().await = Some(manifest);
     core.next_table.store(next_table, std::sync::atomic::Ordering::Relaxed);
-    *core.lock.lock().expect("nobody else holds a lock that was just made") = Some(lock);
+    *core.lock.lock().expect("a new lock is uncontended") = Some(lock);
     core.counters.wal_segments.store(counters.segments, std::sync::atomic::Ordering::Relaxed);
     core.counters.wal_bytes.store(counters.bytes, std::sync::atomic::Ordering::Relaxed);
     core.counters.wal_syncs.store(counters.syncs, std::sync::atomic::Ordering::Relaxed);
@@ -172,7 +172,9 @@ pub(super) async fn open_read_only<W: World>(
 fn may_be_at_work(error: &Error) -> bool {
     match error {
         Error::Corrupt { fault: Fault::FileMissing | Fault::SegmentMissing { .. }, .. }
-        | Error::Corrupt { fault: Fault::SegmentLength { .. } | Fault::NotTheTable { what: "its length" }, .. } => true,
+        | Error::Corrupt {
+            fault: Fault::SegmentLength { .. } | Fault::NotTheTable { what: "length mismatch" }, ..
+        } => true,
         Error::Corrupt { file, .. } => {
             file.file_name().and_then(|name| name.to_str()).and_then(version::manifest_number).is_some()
         }
@@ -200,7 +202,7 @@ async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Resul
         placing.added.push(shape::Added { level: added.level, place: added.place, tables });
     }
     let mut shape = TableShape::new();
-    shape::apply(&mut shape, &placing).expect("tables that say what the manifest says fit where it fitted them");
+    shape::apply(&mut shape, &placing).expect("tables that match the manifest form a valid tree");
     let memtable = Arc::new(Memtable::new(options.memtable_bytes));
     let mut has_nameless = false;
     let log = wal::read_log(disk, directory, &entries, state.log, |sequence, operation| {
@@ -247,8 +249,8 @@ pub(crate) fn is_nameless(state: &VersionState, key: &[u8]) -> bool {
 pub(crate) fn relied_on(directory: &Path, content: &ManifestContent) -> Option<Error> {
     let (offset, fault) = content.torn.clone()?;
     let (file, length) = (directory.join(version::manifest_name(content.number)), content.length - offset);
-    let advice = "other files rely on an edit that stood here, so this was synced; restore the directory from a backup, or let \
-                  the other replicas fill a new one";
+    let advice = "other files depend on the edit at this offset, so it had been synced; restore the directory from \
+                  a backup, or rebuild a new one from the other replicas";
     Some(Error::Corrupt { file, offset, length, fault, advice })
 }
 
@@ -262,8 +264,8 @@ pub(crate) fn blame(directory: &Path, content: &Option<ManifestContent>, error: 
 /// A directory without `CURRENT` is either new or in format 1, which has a WAL and no tables.
 fn state_without_manifest(directory: &Path, entries: &Directory) -> Result<VersionState, Error> {
     if entries.iter().any(|entry| table_number(&entry.name).is_some()) {
-        let advice = "the pointer to the manifest is gone, and the table beside it shows that there was one; restore CURRENT \
-                      from a backup: it names the manifest that holds";
+        let advice = "the manifest pointer is missing, but a table file shows that it existed; restore CURRENT from \
+                      a backup: it names the active manifest";
         let (file, fault) = (directory.join(CURRENT), Fault::FileMissing);
         return Err(Error::Corrupt { file, offset: 0, length: 0, fault, advice });
     }
@@ -283,7 +285,7 @@ async fn open_table<W: World>(
     let path = directory.join(&name);
     let corrupt = |fault, length| {
         let advice =
-            "nothing was changed; restore this table from a backup, or let the other replicas fill a new directory";
+            "nothing was changed; restore this table from a backup, or rebuild a new directory from the other replicas";
         Error::Corrupt { file: path.clone(), offset: 0, length, fault, advice }
     };
     let Ok(place) = entries.binary_search_by(|entry| entry.name.cmp(&name)) else {
@@ -291,15 +293,15 @@ async fn open_table<W: World>(
     };
     let entry = &entries[place];
     if entry.length_bytes != record.facts.bytes {
-        return Err(corrupt(Fault::NotTheTable { what: "its length" }, entry.length_bytes));
+        return Err(corrupt(Fault::NotTheTable { what: "length mismatch" }, entry.length_bytes));
     }
     let table = Table::open_in(files, &path, number, Arc::clone(cache)).await?;
     if table.properties().tally.set_hash != record.set_hash {
-        return Err(corrupt(Fault::NotTheTable { what: "the set-hash of its entries" }, entry.length_bytes));
+        return Err(corrupt(Fault::NotTheTable { what: "set-hash mismatch" }, entry.length_bytes));
     }
     let table = OpenTable::new(table);
     if table.facts != record.facts {
-        return Err(corrupt(Fault::NotTheTable { what: "its properties" }, entry.length_bytes));
+        return Err(corrupt(Fault::NotTheTable { what: "properties mismatch" }, entry.length_bytes));
     }
     Ok(Arc::new(table))
 }
@@ -370,7 +372,7 @@ fn assemble<W: World>(
     let keyspaces: BTreeMap<String, u16> =
         state.keyspaces.iter().map(|(number, name)| (name.clone(), *number)).collect();
     let numbers: BTreeSet<u16> = keyspaces.values().copied().collect();
-    assert_eq!(numbers.len(), keyspaces.len(), "two keyspaces of one name");
+    assert_eq!(numbers.len(), keyspaces.len(), "duplicate keyspace name");
     let core = Arc::new(Core {
         directory: directory.to_path_buf(),
         registry: Arc::new(Registry::new(options.snapshot_age_max)),

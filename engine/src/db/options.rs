@@ -91,20 +91,20 @@ impl Options {
     pub(super) fn check(&self) -> Result<(), Error> {
         let bad = |what: String| Err(Error::BadOptions { what });
         if let Err(error) = self.strategy.validate() {
-            return bad(format!("the compaction strategy: {error}"));
+            return bad(format!("compaction strategy: {error}"));
         }
         match self {
             Self { block_bytes, .. } if !(64..=1 << 20).contains(block_bytes) => {
-                bad(format!("`block_bytes` is {block_bytes}; it must be between 64 and 1,048,576"))
+                bad(format!("`block_bytes` is {block_bytes}, expected 64 to 1,048,576"))
             }
             Self { memtable_bytes, .. } if *memtable_bytes < 1024 => {
-                bad(format!("`memtable_bytes` is {memtable_bytes}; it must be at least 1,024"))
+                bad(format!("`memtable_bytes` is {memtable_bytes}, expected at least 1,024"))
             }
             Self { memory_bytes, memtable_bytes, .. } if memory_bytes < memtable_bytes => {
-                bad(format!("`memory_bytes` is {memory_bytes}, less than a memtable takes, {memtable_bytes}"))
+                bad(format!("`memory_bytes` is {memory_bytes}, expected at least the memtable size ({memtable_bytes})"))
             }
             Self { filter_millibits_per_key, .. } if *filter_millibits_per_key > 32_000 => {
-                bad(format!("`filter_millibits_per_key` is {filter_millibits_per_key}; the most is 32,000"))
+                bad(format!("`filter_millibits_per_key` is {filter_millibits_per_key}, expected at most 32,000"))
             }
             _ => Ok(()),
         }

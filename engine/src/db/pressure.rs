@@ -284,7 +284,7 @@ mod tests {
     fn small_waits_are_saved_up_and_none_is_longer_than_the_most() {
         let pressure = Pressure::new();
         let clock = Still(5);
-        assert_eq!(pressure.wait(1 << 20, &clock), None, "there is no price");
+        assert_eq!(pressure.wait(1 << 20, &clock), None, "no delay applies");
         pressure.rate_bytes.store(1_000_000, Ordering::Relaxed);
         assert_eq!(pressure.wait(400, &clock), None);
         assert_eq!(pressure.wait(400, &clock), None);
@@ -302,7 +302,7 @@ mod tests {
         let mut race = Race::default();
         // A flush of 64 MiB takes 640 ms. The next memtable was a third full by then.
         race.flushed(at(1_000), 64 * mib, Duration::from_millis(640), 33);
-        assert_eq!(race.foreseen(at(1_500), 0, 60), 33, "between two flushes, the last one tells");
+        assert_eq!(race.foreseen(at(1_500), 0, 60), 33, "between flushes, the last flush gives the estimate");
         race.began = at(2_000);
         assert_eq!(race.foreseen(at(2_010), 64 * mib, 2), 33, "too early for an estimate");
         assert_eq!(race.foreseen(at(2_500), 64 * mib, 50), 64, "full after a second, and the flush takes 640 ms");

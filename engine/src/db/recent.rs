@@ -111,7 +111,7 @@ mod tests {
             (Some(None), Some(None), Some(None))
         );
         assert_eq!((change("g", "h", 5), change("k", "z", 5)), (Some(Some(Sequence(6))), Some(None)));
-        assert_eq!(change("a", "z", 3), None, "what came after 3 was not kept");
+        assert_eq!(change("a", "z", 3), None, "entries after 3 were not retained");
     }
 
     #[test]

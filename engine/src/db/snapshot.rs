@@ -166,7 +166,7 @@ mod tests {
         assert!(old.check(Instant::from_micros(11_000_000)).is_ok());
         assert!(matches!(old.check(later), Err(Error::SnapshotTooOld { sequence: Sequence(5), .. })));
         assert_eq!(registry.horizon(later).sequences, [Sequence(6)]);
-        assert!(old.check(Instant::from_micros(0)).is_err(), "what was given up stays given up");
+        assert!(old.check(Instant::from_micros(0)).is_err(), "an expired snapshot stays expired");
         assert!(young.check(later).is_ok());
         drop((old, young));
         assert_eq!(registry.count().0, 0);

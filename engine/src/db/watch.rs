@@ -35,6 +35,6 @@ pub(super) async fn watched<W: World>(core: &Core<W>, task: &'static str, work: 
 
 fn reason<W: World>(core: &Core<W>, task: &'static str, panic: &(dyn Any + Send)) -> DiskError {
     let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
-    let detail = format!("it panicked, which is a bug of this program: {}", text.unwrap_or("it did not say why"));
+    let detail = format!("task panicked (this is a bug): {}", text.unwrap_or("no panic message"));
     DiskError { kind: DiskErrorKind::InputOutput, operation: task, path: core.directory.clone(), detail }
 }

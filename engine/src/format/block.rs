@@ -183,7 +183,7 @@ impl Layout {
             // A block has either both entries and restart points, or neither.
             ((entries_bytes == 0) == (restarts_bytes == 0)).then_some(Self { entries_bytes, restarts_bytes, buckets })
         };
-        find().ok_or(Fault::MalformedBlock { what: "its restarts" })
+        find().ok_or(Fault::MalformedBlock { what: "invalid restart array" })
     }
 
     /// Splits `bytes`, which must be the block that this layout was parsed from.
@@ -232,7 +232,7 @@ pub(crate) struct Lookup {
     pub(crate) ended: bool,
 }
 
-const MALFORMED: Fault = Fault::MalformedBlock { what: "an entry" };
+const MALFORMED: Fault = Fault::MalformedBlock { what: "invalid entry" };
 
 impl<'a> Block<'a> {
     /// The newest version of `key`, whose hash is `hash`, at or before sequence `at`.
@@ -320,7 +320,7 @@ impl<'a> Block<'a> {
 
     fn restart(&self, number: usize) -> Result<RawEntry, Fault> {
         let raw = self.raw(self.restart_offset(number)?);
-        raw.filter(|raw| raw.shared == 0).ok_or(Fault::MalformedBlock { what: "a restart" })
+        raw.filter(|raw| raw.shared == 0).ok_or(Fault::MalformedBlock { what: "invalid restart point" })
     }
 
     /// Decodes the entry at `offset`; `None` if it is malformed or extends past the entries.
@@ -408,7 +408,11 @@ impl Position {
         while found && self.raw.end < offset {
             found = self.next(block)?;
         }
-        if found && self.raw.end == offset { Ok(true) } else { Err(Fault::MalformedBlock { what: "a restart" }) }
+        if found && self.raw.end == offset {
+            Ok(true)
+        } else {
+            Err(Fault::MalformedBlock { what: "invalid restart point" })
+        }
     }
 
     fn restart_at(&mut self, block: Block<'_>, offset: usize) -> Result<bool, Fault> {

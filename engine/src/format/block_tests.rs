@@ -1,4 +1,4 @@
-//! Blocks against a sorted list of the same entries, and against bytes that nobody wrote.
+//! Tests blocks against a sorted list of the same entries, and against arbitrary bytes.
 
 use proptest::prelude::*;
 
@@ -50,7 +50,7 @@ proptest! {
                 let found = lookup.entry.map(|raw| (raw.sequence.0, raw.has_value.then(|| bytes[raw.value_begin..raw.end].to_vec()), raw.expires_micros));
                 prop_assert_eq!(found, wanted.map(|(_, sequence, value, expires)| (*sequence, value.clone(), *expires)));
                 let all_before = entries.iter().all(|(found, sequence, ..)| *found < key || (*found == key && *sequence > at));
-                // What is not in the block at all need not be told from what lies behind it.
+                // A key absent from the block need not be distinguished from one past its end.
                 let is_here = entries.iter().any(|(found, ..)| *found == key);
                 prop_assert!(lookup.ended == all_before || (!is_here && !lookup.ended));
             }
@@ -87,7 +87,7 @@ proptest! {
         let mut damaged = block(&entries);
         let place = at.index(damaged.len());
         damaged[place] ^= flip;
-        // Half of the invented blocks get a plausible count.
+        // Half of the random blocks get a plausible count.
         if let Some(count) = bytes.last_chunk_mut::<4>() {
             *count = u32::from(flip % 5).to_le_bytes();
         }

@@ -15,7 +15,7 @@ use super::operation::Sequence;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// The file is shorter than its preamble.
-    #[error("the file ends inside its preamble, after {available} of {needed} bytes")]
+    #[error("truncated preamble: {available} of {needed} bytes")]
     ShortPreamble {
         /// Bytes in the file.
         available: u64,
@@ -23,10 +23,10 @@ pub enum Fault {
         needed: u64,
     },
     /// The file does not start with the expected magic number.
-    #[error("the preamble is not that of a log")]
+    #[error("invalid log preamble")]
     WrongMagic,
     /// The file ends inside a record header.
-    #[error("the log ends inside a record header, after {available} of {needed} bytes")]
+    #[error("truncated record header: {available} of {needed} bytes")]
     ShortHeader {
         /// Bytes remaining.
         available: u64,
@@ -34,10 +34,10 @@ pub enum Fault {
         needed: u64,
     },
     /// A header of zeros: space that was allocated and never written.
-    #[error("zeros where a record header should be")]
+    #[error("the record header is all zeros")]
     ZeroHeader,
     /// The payload length extends past the end of the file or exceeds the maximum record size.
-    #[error("impossible length: the header says {length} bytes of payload, {available} are left")]
+    #[error("invalid length: the header declares {length} bytes of payload, but {available} remain")]
     ImpossibleLength {
         /// The payload length in the header.
         length: u32,
@@ -53,22 +53,22 @@ pub enum Fault {
         computed: u32,
     },
     /// The checksum is valid, but the record type is unknown.
-    #[error("a record of unknown type {kind}")]
+    #[error("unknown record type {kind}")]
     UnknownType {
         /// The type byte.
         kind: u8,
     },
     /// The checksum is valid, but header fields contradict each other or the file.
-    #[error("a header that contradicts its place: {what}")]
+    #[error("inconsistent record header: {what}")]
     ImpossibleHeader {
         /// Which field.
         what: &'static str,
     },
     /// The checksum is valid, but the payload cannot be decoded.
-    #[error("a payload that cannot be decoded")]
+    #[error("malformed payload")]
     MalformedPayload,
     /// The record's sequence number does not continue the preceding log.
-    #[error("the record begins with sequence {found}, the log so far calls for {expected}")]
+    #[error("the record starts at sequence {found}, expected {expected}")]
     SequenceBreak {
         /// The expected sequence.
         expected: Sequence,
@@ -76,13 +76,13 @@ pub enum Fault {
         found: Sequence,
     },
     /// A segment is missing, although a later segment or the manifest refers to it.
-    #[error("the segment is missing; what refers to it says it had {length_bytes} bytes")]
+    #[error("the segment is missing (expected {length_bytes} bytes)")]
     SegmentMissing {
         /// Its length, as recorded by its successor.
         length_bytes: u64,
     },
     /// The segment's length differs from the length that its successor records.
-    #[error("the segment ends at {found_bytes}, the next one says it had {expected_bytes} bytes")]
+    #[error("the segment ends at {found_bytes}, but the next segment records its length as {expected_bytes} bytes")]
     SegmentLength {
         /// The recorded length.
         expected_bytes: u64,
@@ -93,13 +93,13 @@ pub enum Fault {
     #[error("the file is missing")]
     FileMissing,
     /// The manifest and a table contradict each other.
-    #[error("the table is not the one that the manifest names: {what}")]
+    #[error("the table does not match the manifest: {what}")]
     NotTheTable {
         /// What differs.
         what: &'static str,
     },
     /// A table block or footer extends past the end of the file.
-    #[error("the file ends inside a block, after {available} of {needed} bytes")]
+    #[error("truncated block: {available} of {needed} bytes")]
     ShortBlock {
         /// Bytes available.
         available: u64,
@@ -107,10 +107,10 @@ pub enum Fault {
         needed: u64,
     },
     /// The file does not end with a table footer.
-    #[error("the end of the file is not the footer of a table")]
+    #[error("invalid table footer")]
     WrongFooter,
     /// The footer is valid but belongs to another table.
-    #[error("the footer is that of table {found}, not of table {expected}")]
+    #[error("the footer belongs to table {found}, expected table {expected}")]
     WrongTable {
         /// The number in the footer.
         found: u64,
@@ -118,31 +118,31 @@ pub enum Fault {
         expected: u64,
     },
     /// The checksum is valid, but the compression type is unknown.
-    #[error("a block with unknown compression {kind}")]
+    #[error("unknown block compression {kind}")]
     UnknownCompression {
         /// The compression byte.
         kind: u8,
     },
     /// The checksum is valid, but the uncompressed length exceeds the maximum block size.
-    #[error("impossible length: a block of {length} bytes when decompressed")]
+    #[error("invalid uncompressed block length: {length} bytes")]
     ImpossibleBlock {
         /// The declared length.
         length: u64,
     },
     /// The checksum is valid, but the block cannot be decoded.
-    #[error("a block that cannot be decoded: {what}")]
+    #[error("malformed block: {what}")]
     MalformedBlock {
         /// Which part of it.
         what: &'static str,
     },
     /// A required table property is missing.
-    #[error("the properties lack {what}")]
+    #[error("missing table property: {what}")]
     MissingProperty {
         /// The missing property.
         what: &'static str,
     },
     /// The table's contents are inconsistent with its metadata.
-    #[error("the table contradicts itself: {what}")]
+    #[error("inconsistent table: {what}")]
     TableContradiction {
         /// The inconsistent part.
         what: &'static str,

@@ -46,7 +46,7 @@ pub(crate) fn check(filter: &[u8]) -> Result<(), Fault> {
         {
             Ok(())
         }
-        Some(_) => Err(Fault::MalformedBlock { what: "its filter" }),
+        Some(_) => Err(Fault::MalformedBlock { what: "invalid filter" }),
     }
 }
 
@@ -103,7 +103,7 @@ mod tests {
         buffer
     }
 
-    /// Absent keys that are let through, of a hundred thousand.
+    /// False positives per 100,000 absent keys.
     fn let_through(filter: &[u8]) -> usize {
         (1_000_000..1_100_000).filter(|number| may_contain(filter, hash(*number))).count()
     }

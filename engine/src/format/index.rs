@@ -127,7 +127,7 @@ pub(crate) struct Index<'a> {
 
 impl<'a> Index<'a> {
     pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, Fault> {
-        const WHAT: Fault = Fault::MalformedBlock { what: "its index" };
+        const WHAT: Fault = Fault::MalformedBlock { what: "invalid index" };
         let (body, mut footer) =
             bytes.split_last_chunk::<FOOTER_BYTES>().map(|(body, footer)| (body, &footer[..])).ok_or(WHAT)?;
         let base = footer.get_u64_le();
@@ -182,7 +182,9 @@ impl<'a> Index<'a> {
         let length_bytes = varint::read_u32(self.entries, &mut position);
         let handle = relative.and_then(|relative| self.base.checked_add(relative)).zip(length_bytes);
         let handle = handle.map(|(offset, length_bytes)| Handle { offset, length_bytes });
-        handle.filter(|handle| handle.end().is_some()).ok_or(Fault::MalformedBlock { what: "a handle of its index" })
+        handle
+            .filter(|handle| handle.end().is_some())
+            .ok_or(Fault::MalformedBlock { what: "invalid block handle in the index" })
     }
 
     /// Whether `key` is the separator of block `number`, in which case its versions may continue in the next block.
@@ -204,7 +206,7 @@ impl<'a> Index<'a> {
             let end = position.checked_add(length)?;
             Some((self.entries.get(position..end)?, end))
         };
-        read().ok_or(Fault::MalformedBlock { what: "an entry of its index" })
+        read().ok_or(Fault::MalformedBlock { what: "invalid index entry" })
     }
 }
 

@@ -44,7 +44,7 @@ impl Sequence {
 
     /// The sequence `count` writes later, for sequences assigned by this engine. Panics on overflow.
     pub(crate) fn plus(self, count: u64) -> Sequence {
-        self.checked_plus(count).expect("2^64 writes take longer than the hardware lasts")
+        self.checked_plus(count).expect("the 64-bit sequence cannot overflow in practice")
     }
 }
 
@@ -158,7 +158,8 @@ impl Operations {
 pub(crate) fn iterate(encoded: &[u8]) -> impl Iterator<Item = OperationRef<'_>> {
     let mut rest = encoded;
     std::iter::from_fn(move || {
-        (!rest.is_empty()).then(|| Layout::V2.take(&mut rest).expect("these operations were encoded or checked before"))
+        (!rest.is_empty())
+            .then(|| Layout::V2.take(&mut rest).expect("the operations were already encoded or validated"))
     })
 }
 
@@ -304,7 +305,7 @@ mod tests {
     fn impossible_counts_kinds_keys_and_ranges_are_refused() {
         for bytes in [
             &[0][..],                                          // no operation
-            &[0xff, 0xff, 0xff, 0xff, 0x0f, 1, 1, b'a'],       // a count that no payload holds
+            &[0xff, 0xff, 0xff, 0xff, 0x0f, 1, 1, b'a'],       // a count too large for the payload
             &[1, 9, 3, 0, 0, b'a'],                            // a kind that does not exist
             &[1, 2, 1, 0],                                     // a key without its keyspace
             &[1, 4, 3, 0, 0, b'b', 3, 0, 0, b'a'],             // a range that ends before it begins
@@ -325,12 +326,12 @@ mod tests {
         let (start, end) = (key(MAX_KEY_BYTES + 5, b'a'), key(100_000, b'z'));
         let read = |start: &[u8], end: &[u8]| {
             let decoded = Operations::decode(&payload(&[OperationRef::DeleteRange { start, end }]), 2);
-            let decoded = decoded.expect("it was acknowledged to nobody, and harms nobody");
+            let decoded = decoded.expect("it was never acknowledged and is harmless");
             let Some(OperationRef::DeleteRange { start, end }) = decoded.iter().next() else { panic!("a range") };
             assert!(start.len() <= MAX_INTERNAL_KEY_BYTES && end.len() <= MAX_INTERNAL_KEY_BYTES);
             [&longest, &before].map(|key| start <= &key[..] && &key[..] < end)
         };
-        assert_eq!(read(&start, &end), [false, false], "both lie behind every key");
+        assert_eq!(read(&start, &end), [false, false], "both bounds sort after every key");
         assert_eq!(read(&before, &end), [true, true]);
         assert_eq!(read(&longest, &end), [true, false]);
         assert_eq!(read(&[0, 0], &start), [true, true]);

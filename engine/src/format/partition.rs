@@ -60,7 +60,7 @@ pub(crate) struct Partition<'a> {
 
 impl<'a> Partition<'a> {
     pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, Fault> {
-        const WHAT: Fault = Fault::MalformedBlock { what: "its filter" };
+        const WHAT: Fault = Fault::MalformedBlock { what: "invalid filter" };
         let (body, footer) = bytes.split_last_chunk::<4>().ok_or(WHAT)?;
         let filter_bytes = (&footer[..]).get_u32_le() as usize;
         let (filter, index) = body.split_at_checked(filter_bytes).ok_or(WHAT)?;

@@ -205,7 +205,7 @@ impl Properties {
 
     /// The properties in a block.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Fault> {
-        const MALFORMED: Fault = Fault::MalformedBlock { what: "a property" };
+        const MALFORMED: Fault = Fault::MalformedBlock { what: "invalid property" };
         let mut properties = Self::default();
         let mut seen = [false; 64];
         let mut position = 0;
@@ -227,7 +227,7 @@ impl Properties {
     fn set(&mut self, tag: u64, mut value: &[u8]) -> Result<(), Fault> {
         let mut take_number = || match value.len() {
             8 => Ok(value.get_u64_le()),
-            _ => Err(Fault::MalformedBlock { what: "a property" }),
+            _ => Err(Fault::MalformedBlock { what: "invalid property" }),
         };
         if let Some(number) = NUMBERS.iter().find(|number| number.tag == tag) {
             *(number.field)(self) = take_number()?;
@@ -295,7 +295,7 @@ mod tests {
         }
         let mut wrong = BytesMut::new();
         put(&mut wrong, 1, b"seven b");
-        assert_eq!(Properties::decode(&wrong), Err(Fault::MalformedBlock { what: "a property" }));
+        assert_eq!(Properties::decode(&wrong), Err(Fault::MalformedBlock { what: "invalid property" }));
     }
 
     #[test]

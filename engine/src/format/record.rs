@@ -118,17 +118,17 @@ impl Header {
             return Err(Fault::ImpossibleHeader { what: "reserved bytes are not zero" });
         }
         if self.log_number != place.log_number {
-            return Err(Fault::ImpossibleHeader { what: "the log number is another file's" });
+            return Err(Fault::ImpossibleHeader { what: "the log number belongs to another file" });
         }
         if self.synced_offset > place.offset {
-            return Err(Fault::ImpossibleHeader { what: "the synced offset is behind the record" });
+            return Err(Fault::ImpossibleHeader { what: "the synced offset is past the record" });
         }
         match self.kind {
             kind if kind == Kind::SegmentStart as u8 => segment::Start::decode(payload).map(Body::SegmentStart),
             kind if kind == Kind::Batch as u8 => operation::Operations::decode(payload, version).map(Body::Batch),
             kind if kind == Kind::Seal as u8 && !payload.is_empty() => Err(Fault::MalformedPayload),
             kind if kind == Kind::Seal as u8 && self.synced_offset != place.offset => {
-                Err(Fault::ImpossibleHeader { what: "a seal over bytes that were not synced" })
+                Err(Fault::ImpossibleHeader { what: "a seal covers unsynced bytes" })
             }
             kind if kind == Kind::Seal as u8 => Ok(Body::Seal),
             kind if kind == Kind::Edit as u8 => Ok(Body::Edit(payload.clone())),
@@ -157,7 +157,7 @@ pub(crate) fn encode(
     synced_offset: u64,
     write_payload: impl FnOnce(&mut BytesMut),
 ) {
-    assert!(synced_offset <= place.offset, "a record cannot know bytes synced that come after it");
+    assert!(synced_offset <= place.offset, "the synced offset must not be past the record");
     let start = buffer.len();
     buffer.put_u32_le(0);
     buffer.put_u32_le(0);
@@ -168,7 +168,7 @@ pub(crate) fn encode(
     buffer.put_u64_le(synced_offset);
     write_payload(buffer);
     let payload_bytes = buffer.len() - start - HEADER_BYTES;
-    assert!(payload_bytes <= MAX_BATCH_BYTES, "a payload beyond the limit got past the door");
+    assert!(payload_bytes <= MAX_BATCH_BYTES, "an oversized payload passed validation");
     let length = u32::try_from(payload_bytes).expect("the limit is far below 2^32");
     buffer[start + 4..start + 8].copy_from_slice(&length.to_le_bytes());
     let mut checksum = Checksum::seeded(place.log_number, place.offset);

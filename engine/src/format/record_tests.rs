@@ -1,4 +1,4 @@
-//! Tests of the framing: what is written comes back, and nothing else passes for it.
+//! Tests of record framing: records round-trip, and anything else is rejected.
 
 use super::*;
 use crate::format::operation::{OperationRef, Operations, put_payload};

@@ -95,7 +95,7 @@ impl Sealer {
         offset: u64,
         buffer: &mut BytesMut,
     ) -> Handle {
-        assert!(payload.len() <= BLOCK_BYTES_MAX, "a block of {} bytes is longer than any may be", payload.len());
+        assert!(payload.len() <= BLOCK_BYTES_MAX, "a block of {} bytes exceeds the maximum length", payload.len());
         let begin = buffer.len();
         if self.compress(payload, compression) {
             buffer.put_u32_le(u32::try_from(payload.len()).expect("the longest block is far below 4 GiB"));
@@ -167,7 +167,7 @@ fn check(table_number: u64, offset: u64, sealed: &[u8]) -> Result<(&[u8], u8), F
 
 fn decompress(mut body: &[u8], compression: Compression) -> Result<Bytes, Fault> {
     if body.len() < LENGTH_BYTES {
-        return Err(Fault::MalformedBlock { what: "its uncompressed length" });
+        return Err(Fault::MalformedBlock { what: "invalid uncompressed length" });
     }
     let length = body.get_u32_le() as usize;
     if length > BLOCK_BYTES_MAX {
@@ -181,7 +181,7 @@ fn decompress(mut body: &[u8], compression: Compression) -> Result<Bytes, Fault>
     };
     match filled {
         Some(filled) if filled == length => Ok(Bytes::from(payload)),
-        _ => Err(Fault::MalformedBlock { what: "its compression" }),
+        _ => Err(Fault::MalformedBlock { what: "invalid compressed data" }),
     }
 }
 
@@ -228,7 +228,7 @@ mod tests {
         }
     }
 
-    /// Bytes with a checksum that holds, whatever they say.
+    /// Arbitrary bytes with a valid checksum.
     fn checked(body: &[u8], kind: u8) -> Bytes {
         let mut buffer = BytesMut::from(body);
         buffer.put_u8(kind);

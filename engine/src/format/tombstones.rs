@@ -33,7 +33,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<RangeTombstone>, Fault> {
     let ordered = decoded.filter(|tombstones| {
         tombstones.is_sorted() && tombstones.iter().all(|tombstone| tombstone.start < tombstone.end)
     });
-    ordered.ok_or(Fault::MalformedBlock { what: "its range tombstones" })
+    ordered.ok_or(Fault::MalformedBlock { what: "invalid range tombstones" })
 }
 
 fn take_all(bytes: &[u8], position: &mut usize) -> Option<Vec<RangeTombstone>> {

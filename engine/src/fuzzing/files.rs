@@ -45,37 +45,37 @@ fn segment(bytes: &Bytes) -> bool {
     let followed = walked(&disk, bytes.len() as u64, Chain::BEGINNING, true);
     assert!(!matches!(followed, Some(Ending::Torn { .. })), "a segment with a successor is never torn");
     if matches!(first, Some(Ending::Whole { .. })) {
-        assert_eq!(first, alone, "what fits the beginning of a log is whole on its own");
+        assert_eq!(first, alone, "a valid log prefix is itself a valid log");
     }
     let dumped = now(inspect::wal(&disk, &path(&segment_name(NUMBER)), inspect::escaped_key, |_| ()));
     if let (Ok(summary), Some(ending)) = (dumped, &alone) {
         let is_whole = matches!(ending, Ending::Whole { .. });
-        assert_eq!(is_whole, summary.corruptions == 0 && !summary.torn_tail, "a dump tells what recovery would find");
+        assert_eq!(is_whole, summary.corruptions == 0 && !summary.torn_tail, "the dump agrees with recovery");
     }
     matches!(first, Some(Ending::Whole { .. }))
 }
 
 /// How a segment ends; `None` when a newer program wrote it.
 fn walked(disk: &Memory, file_bytes: u64, mut chain: Chain, has_successor: bool) -> Option<Ending> {
-    let mut reader = now(Reader::open(disk, Path::new(FOLDER), NUMBER)).expect("the file is there");
+    let mut reader = now(Reader::open(disk, Path::new(FOLDER), NUMBER)).expect("the file exists");
     let mut next = PREAMBLE_BYTES as u64;
     let mut visit = |record: Record| {
-        assert_eq!(record.offset, next, "records stand one behind the other");
+        assert_eq!(record.offset, next, "records are contiguous");
         next += record.header.record_bytes();
         if let Body::Batch(operations) = record.body {
-            assert_eq!(operations.iter().count() as u64, operations.len(), "a batch holds what it counts");
+            assert_eq!(operations.iter().count() as u64, operations.len(), "the batch count matches its operations");
         }
     };
     let ending = match now(walk(&mut reader, has_successor, &mut chain, &mut visit)) {
         Ok(ending) => ending,
         Err(Error::NewerFormat { .. }) => return None,
-        Err(error) => panic!("memory does not fail: {error}"),
+        Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     };
     match &ending {
-        Ending::Whole { .. } => assert_eq!(next, file_bytes, "a whole segment is records to its end"),
+        Ending::Whole { .. } => assert_eq!(next, file_bytes, "an intact segment consists only of records"),
         Ending::Torn { offset, length, .. } => {
             assert_eq!(offset + length, file_bytes, "a torn tail goes to the end of the file");
-            assert!(*offset == 0 || *offset == next, "a torn tail begins behind the last record");
+            assert!(*offset == 0 || *offset == next, "a torn tail starts after the last record");
         }
         Ending::Corrupt(damage) if damage.number == NUMBER => {
             assert!(damage.offset.checked_add(damage.length).is_some_and(|end| end <= file_bytes), "{damage:?}");
@@ -98,18 +98,18 @@ fn edits(bytes: &Bytes) -> bool {
     let damaged = pieces_cover(&disk, &name, MANIFEST_MAGIC, bytes.len() as u64);
     let dumped = now(inspect::manifest(&disk, &name, inspect::escaped_key, |_| ()));
     let content = match now(version::read_current(&disk, Path::new(FOLDER))) {
-        Ok(content) => content.expect("there is a pointer"),
+        Ok(content) => content.expect("CURRENT exists"),
         Err(Error::Corrupt { .. } | Error::NewerFormat { .. }) => return false,
-        Err(error) => panic!("memory does not fail: {error}"),
+        Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     };
-    assert_eq!(damaged, Some(content.torn.is_some()), "what is read and what is looked at is the same");
-    assert!(!content.edits.is_empty(), "a manifest says something");
+    assert_eq!(damaged, Some(content.torn.is_some()), "recovery and inspection agree");
+    assert!(!content.edits.is_empty(), "the manifest is not empty");
     let state = VersionState::of(&content, &name);
     if let Ok(state) = &state {
         state_comes_back(state);
     }
     if let Ok(summary) = dumped {
-        assert_eq!(summary.corruptions == 0, state.is_ok(), "a dump tells what opening would find");
+        assert_eq!(summary.corruptions == 0, state.is_ok(), "the dump agrees with opening");
     }
     state.is_ok()
 }
@@ -119,13 +119,13 @@ fn pieces_cover(disk: &Memory, name: &Path, magic: Magic, file_bytes: u64) -> Op
     let look = match now(version::look(disk, name, NUMBER, magic)) {
         Ok(look) => look,
         Err(Error::NewerFormat { .. }) => return None,
-        Err(error) => panic!("memory does not fail: {error}"),
+        Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     };
     let (mut next, mut damaged) = (PREAMBLE_BYTES as u64, false);
     for piece in &look.pieces {
         match piece {
             Piece::Edit { offset, payload } => {
-                assert_eq!(*offset, next, "pieces lie one behind the other");
+                assert_eq!(*offset, next, "pieces are contiguous");
                 next += (crate::format::record::HEADER_BYTES + payload.len()) as u64;
             }
             Piece::Damage { offset: 0, length, .. } => {
@@ -133,7 +133,7 @@ fn pieces_cover(disk: &Memory, name: &Path, magic: Magic, file_bytes: u64) -> Op
                 damaged = true;
             }
             Piece::Damage { offset, length, .. } => {
-                assert_eq!(*offset, next, "pieces lie one behind the other");
+                assert_eq!(*offset, next, "pieces are contiguous");
                 next += length;
                 damaged = true;
             }
@@ -151,8 +151,8 @@ pub fn current(bytes: &[u8]) -> bool {
     };
     match read(Bytes::copy_from_slice(bytes)) {
         Ok(number) => {
-            let written = super::samples::current(number.expect("there is a pointer"));
-            assert_eq!(written, bytes, "a pointer is accepted only as it is written");
+            let written = super::samples::current(number.expect("CURRENT exists"));
+            assert_eq!(written, bytes, "CURRENT is accepted only in canonical form");
             true
         }
         Err(Error::Corrupt { fault, length, .. }) => {
@@ -160,7 +160,7 @@ pub fn current(bytes: &[u8]) -> bool {
             assert!(length <= bytes.len() as u64);
             false
         }
-        Err(error) => panic!("memory does not fail: {error}"),
+        Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     }
 }
 
@@ -172,7 +172,7 @@ pub fn marker(bytes: &[u8]) -> bool {
             assert_eq!(
                 markers::encode_of(whose, version).as_bytes(),
                 bytes,
-                "a marker is accepted only as it is written"
+                "a marker is accepted only in canonical form"
             );
             accepted = true;
         }
@@ -198,10 +198,10 @@ fn listed(bytes: Bytes) -> bool {
             assert_eq!(damaged, None, "only a newer backup ends the list");
             return false;
         }
-        Err(error) => panic!("memory does not fail: {error}"),
+        Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     };
-    assert_eq!(listed.len(), 1, "a damaged backup is listed, too");
+    assert_eq!(listed.len(), 1, "a corrupt backup is still listed");
     let accepted = listed.iter().all(|listed| listed.backup.is_ok());
-    assert!(!accepted || damaged == Some(false), "a damaged backup is none");
+    assert!(!accepted || damaged == Some(false), "a corrupt backup is not valid");
     accepted
 }

@@ -19,7 +19,7 @@ use crate::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskError
 pub(super) fn now<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(done) => done,
-        Poll::Pending => unreachable!("files in memory never make anyone wait"),
+        Poll::Pending => unreachable!("in-memory files never block"),
     }
 }
 

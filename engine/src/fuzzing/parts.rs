@@ -32,21 +32,21 @@ pub fn varint(bytes: &[u8]) -> bool {
         let (mut rest, mut position) = (&bytes[begin..], begin);
         let read = varint::read_u64(bytes, &mut position);
         if let Some(number) = read {
-            assert!(position > begin && position <= bytes.len(), "a number ends within the bytes");
+            assert!(position > begin && position <= bytes.len(), "a varint ends within the input");
             let mut encoded = Vec::new();
             varint::put_u64(&mut encoded, number);
-            assert!(encoded.len() <= 10, "a number takes seven bits a byte");
-            assert_eq!(varint::read_u64(&encoded, &mut 0), Some(number), "a number comes back");
+            assert!(encoded.len() <= 10, "a varint stores seven bits per byte");
+            assert_eq!(varint::read_u64(&encoded, &mut 0), Some(number), "a varint round-trips");
         } else {
-            assert_eq!(position, begin, "what is no number moves nothing");
+            assert_eq!(position, begin, "an invalid varint consumes no input");
         }
         if let Ok(number) = varint::take(&mut rest) {
-            assert_eq!(read, Some(u64::from(number)), "both readers read the same");
+            assert_eq!(read, Some(u64::from(number)), "both readers return the same value");
             assert_eq!(varint::read_u32(bytes, &mut { begin }), Some(number));
             let mut encoded = Vec::new();
             varint::put(&mut encoded, number);
             assert_eq!(encoded.len(), varint::encoded_bytes(number));
-            assert_eq!(rest.len(), bytes.len() - position, "both readers read as much");
+            assert_eq!(rest.len(), bytes.len() - position, "both readers consume the same length");
         }
     }
     varint::read_u64(bytes, &mut 0).is_some()
@@ -64,10 +64,10 @@ pub fn record(bytes: &[u8]) -> bool {
     for version in [1, 2] {
         if let Ok(body) = header.body(&payload, PLACE, version) {
             let encoded = record_again(&header, &body, &payload);
-            assert_eq!(encoded[4..HEADER_BYTES], head[4..], "a header that is believed is written the same");
-            assert_eq!(checked.is_ok(), encoded[..4] == head[..4], "one checksum holds and no other");
+            assert_eq!(encoded[4..HEADER_BYTES], head[4..], "an accepted header re-encodes identically");
+            assert_eq!(checked.is_ok(), encoded[..4] == head[..4], "exactly one checksum is valid");
             let available = encoded.len() as u64;
-            assert!(header.is_plausible(PLACE, available), "a record that is believed is plausible");
+            assert!(header.is_plausible(PLACE, available), "an accepted record is plausible");
         }
     }
     checked.is_ok() && header.body(&payload, PLACE, 2).is_ok()
@@ -104,7 +104,7 @@ pub fn operations(bytes: &[u8]) -> bool {
         let again = Operations::decode(&again.freeze(), 2).expect("what was decoded can be encoded and decoded");
         let (before, after): (Vec<OperationRef<'_>>, Vec<OperationRef<'_>>) =
             (operations.iter().collect(), again.iter().collect());
-        assert_eq!(before, after, "operations come back");
+        assert_eq!(before, after, "operations round-trip");
     }
     decoded[1].is_ok()
 }
@@ -112,7 +112,7 @@ pub fn operations(bytes: &[u8]) -> bool {
 /// Fuzzes a version edit and the state that it produces.
 pub fn edit(bytes: &[u8]) -> bool {
     let Ok(edit) = VersionEdit::decode(bytes) else { return false };
-    assert_eq!(VersionEdit::decode(&edit.encode()).as_ref(), Ok(&edit), "an edit comes back");
+    assert_eq!(VersionEdit::decode(&edit.encode()).as_ref(), Ok(&edit), "an edit round-trips");
     let mut state = VersionState::default();
     if state.apply(&edit).is_ok() {
         state_comes_back(&state);
@@ -125,8 +125,8 @@ pub(super) fn state_comes_back(state: &VersionState) {
     let everything = state.everything();
     let mut again = VersionState::default();
     let applied = VersionEdit::decode(&everything.encode()).and_then(|edit| again.apply(&edit));
-    assert_eq!(applied, Ok(()), "what holds can be written down");
-    assert_eq!(again.everything(), everything, "a state comes back");
+    assert_eq!(applied, Ok(()), "a valid state can be encoded");
+    assert_eq!(again.everything(), everything, "a state round-trips");
     assert!(state.log.is_none_or(|log| log.next_sequence > Sequence::ZERO), "no write has sequence 0");
 }
 
@@ -143,7 +143,7 @@ pub fn sealed(bytes: &[u8]) -> bool {
         for compression in [Compression::None, Compression::Lz4, Compression::Zstd] {
             let mut again = BytesMut::new();
             Sealer::new(number).seal(&payload, compression, offset, &mut again);
-            assert_eq!(seal::open(number, offset, &again.freeze()).as_ref(), Ok(&payload), "a block comes back");
+            assert_eq!(seal::open(number, offset, &again.freeze()).as_ref(), Ok(&payload), "a block round-trips");
         }
     }
     opened.is_ok()
@@ -219,15 +219,16 @@ fn rebuilt(entries: &[Owned]) {
     let mut builder = BlockBuilder::default();
     entries.iter().for_each(|entry| builder.add(&entry.entry(), key_hash(&entry.key)));
     let bytes = builder.finish();
-    let layout = Layout::of(bytes).expect("a block of our own");
-    assert_eq!(forward(layout, bytes).as_deref(), Ok(entries), "entries come back in order");
-    let mut reversed = backward(layout, bytes).expect("a block of our own");
+    let layout = Layout::of(bytes).expect("a freshly built block is valid");
+    assert_eq!(forward(layout, bytes).as_deref(), Ok(entries), "entries round-trip in order");
+    let mut reversed = backward(layout, bytes).expect("a freshly built block is valid");
     reversed.reverse();
-    assert_eq!(reversed, entries, "and in reverse");
+    assert_eq!(reversed, entries, "entries round-trip in reverse order");
     let mut position = Position::default();
     for entry in entries {
         let view = layout.view(bytes);
-        let found = view.lookup(&entry.key, key_hash(&entry.key), entry.sequence).expect("a block of our own");
+        let found =
+            view.lookup(&entry.key, key_hash(&entry.key), entry.sequence).expect("a freshly built block is valid");
         let found = found.entry.expect("an entry is found by its key and sequence");
         let value = found.has_value.then(|| &bytes[found.value_begin..found.end]);
         assert_eq!(
@@ -235,8 +236,8 @@ fn rebuilt(entries: &[Owned]) {
             (entry.sequence, entry.value.as_deref()),
             "a lookup agrees with the cursor"
         );
-        let sought = position.seek(view, &entry.key).expect("a block of our own");
-        assert!(sought && position.entry(bytes).key == &entry.key[..], "a key is sought and found");
+        let sought = position.seek(view, &entry.key).expect("a freshly built block is valid");
+        assert!(sought && position.entry(bytes).key == &entry.key[..], "a seek finds the key");
         assert!(position.entry(bytes).sequence >= entry.sequence, "the newest version comes first");
     }
 }
@@ -255,7 +256,7 @@ fn searched(index: Index<'_>) -> bool {
         let _ = index.separator_is(number, &separator);
         assert!(index.handle(number).is_ok_and(|handle| handle.end().is_some()) || index.handle(number).is_err());
     }
-    assert!(index.handle(index.count()).is_err(), "there is no block behind the last");
+    assert!(index.handle(index.count()).is_err(), "no block follows the last one");
     let entries: Result<Vec<(Vec<u8>, Handle)>, Fault> = (0..index.count()).map(read).collect();
     let Ok(entries) = entries else { return false };
     let first = entries.first().map_or(0, |(_, handle)| handle.offset);
@@ -265,13 +266,20 @@ fn searched(index: Index<'_>) -> bool {
         entries.iter().for_each(|(separator, handle)| builder.add(separator, *handle));
         let mut buffer = BytesMut::new();
         builder.finish(&mut buffer);
-        let again = Index::parse(&buffer).expect("an index of our own");
-        assert_eq!(again.count(), entries.len(), "blocks come back");
+        let again = Index::parse(&buffer).expect("a freshly built index is valid");
+        assert_eq!(again.count(), entries.len(), "blocks round-trip");
         for (number, entry) in entries.iter().enumerate() {
-            let read = (again.separator(number).expect("its own"), again.handle(number).expect("its own"));
-            assert_eq!(&read, entry, "separators and handles come back");
-            let found = again.find(&entry.0).expect("its own");
-            assert_eq!(found, entries.partition_point(|(separator, _)| *separator < entry.0), "the first is found");
+            let read = (
+                again.separator(number).expect("a freshly built index is valid"),
+                again.handle(number).expect("a freshly built index is valid"),
+            );
+            assert_eq!(&read, entry, "separators and handles round-trip");
+            let found = again.find(&entry.0).expect("a freshly built index is valid");
+            assert_eq!(
+                found,
+                entries.partition_point(|(separator, _)| *separator < entry.0),
+                "a seek finds the first block"
+            );
         }
     }
     true
@@ -294,8 +302,8 @@ pub fn filter(bytes: &[u8]) -> bool {
     for millibits_per_key in [1, 10_000, 32_000] {
         let mut built = BytesMut::new();
         filter::build(&hashes, millibits_per_key, &mut built);
-        assert_eq!(filter::check(&built), Ok(()), "a filter of our own has the form of one");
-        assert!(hashes.iter().all(|hash| filter::may_contain(&built, *hash)), "no key is denied");
+        assert_eq!(filter::check(&built), Ok(()), "a freshly built filter is valid");
+        assert!(hashes.iter().all(|hash| filter::may_contain(&built, *hash)), "the filter has no false negatives");
     }
     filter::check(bytes).is_ok()
 }
@@ -305,7 +313,7 @@ pub fn properties(bytes: &[u8]) -> bool {
     let Ok(properties) = Properties::decode(bytes) else { return false };
     let mut encoded = BytesMut::new();
     properties.encode(&mut encoded);
-    assert_eq!(Properties::decode(&encoded).as_ref(), Ok(&properties), "properties come back");
+    assert_eq!(Properties::decode(&encoded).as_ref(), Ok(&properties), "properties round-trip");
     true
 }
 
@@ -315,7 +323,7 @@ pub fn tombstones(bytes: &[u8]) -> bool {
     let Ok(decoded) = tombstones::decode(bytes) else { return false };
     let mut encoded = BytesMut::new();
     tombstones::encode(&decoded, &mut encoded);
-    assert_eq!(tombstones::decode(&encoded).as_ref(), Ok(&decoded), "tombstones come back");
+    assert_eq!(tombstones::decode(&encoded).as_ref(), Ok(&decoded), "tombstones round-trip");
     assert!(decoded.iter().all(|tombstone| tombstone.start < tombstone.end));
     true
 }
@@ -327,8 +335,12 @@ pub fn footer(bytes: &[u8]) -> bool {
     if let Ok(claimed) = Footer::claimed(bytes) {
         let encoded = claimed.encode(offset);
         assert_eq!(encoded.len(), FOOTER_BYTES);
-        assert_eq!(Footer::decode(claimed.number, offset, &encoded), Ok(claimed), "a footer comes back");
-        assert_eq!(decoded.is_ok(), encoded[..] == *bytes && claimed.number == number, "one footer holds and no other");
+        assert_eq!(Footer::decode(claimed.number, offset, &encoded), Ok(claimed), "a footer round-trips");
+        assert_eq!(
+            decoded.is_ok(),
+            encoded[..] == *bytes && claimed.number == number,
+            "exactly one footer encoding is valid"
+        );
     }
     decoded.is_ok()
 }

@@ -78,7 +78,7 @@ fn built(options: TableOptions, add: impl FnOnce(&mut Builder<Content>)) -> Vec<
     let file = Content::default();
     let mut builder = Builder::new(file.clone(), TABLE, 1_700_000_000_000_000, options);
     add(&mut builder);
-    now(builder.finish()).expect("memory does not fail");
+    now(builder.finish()).expect("in-memory I/O cannot fail");
     file.bytes().to_vec()
 }
 
@@ -125,14 +125,16 @@ fn tables() -> Vec<(&'static str, Vec<u8>)> {
 fn parts_of_table(name: &str, bytes: &[u8]) -> Vec<Sample> {
     let mut parts = BTreeMap::new();
     let file = Content::of(Bytes::copy_from_slice(bytes));
-    let survey = now(survey(file, Path::new("sample"), TABLE, |_| ())).expect("memory does not fail");
+    let survey = now(survey(file, Path::new("sample"), TABLE, |_| ())).expect("in-memory I/O cannot fail");
     for part in survey.layout.iter().filter(|part| part.kind != PartKind::Footer) {
         let begin = part.offset as usize;
         let sealed = Bytes::copy_from_slice(&bytes[begin..begin + part.length_bytes as usize]);
-        parts.entry(part.kind).or_insert_with(|| seal::open(TABLE, part.offset, &sealed).expect("a block of our own"));
+        parts
+            .entry(part.kind)
+            .or_insert_with(|| seal::open(TABLE, part.offset, &sealed).expect("a freshly built block is valid"));
     }
     let mut samples = Vec::new();
-    let footer = Footer::claimed(&bytes[bytes.len() - FOOTER_BYTES..]).expect("a footer of our own");
+    let footer = Footer::claimed(&bytes[bytes.len() - FOOTER_BYTES..]).expect("a freshly built footer is valid");
     samples.push(sample("footer", name, footer.encode(BLOCK.1)));
     for (kind, payload) in parts {
         let target = match kind {
@@ -145,7 +147,7 @@ fn parts_of_table(name: &str, bytes: &[u8]) -> Vec<Sample> {
         };
         samples.push(sample(target, name, payload.to_vec()));
         if kind == PartKind::Partition {
-            let partition = Partition::parse(&payload).expect("a partition of our own");
+            let partition = Partition::parse(&payload).expect("a freshly built partition is valid");
             samples.push(sample("filter", name, partition.filter));
         }
         if kind == PartKind::Data {

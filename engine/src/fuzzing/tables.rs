@@ -45,7 +45,8 @@ fn driven(bytes: Bytes) -> bool {
             surveyed.push(Owned::of(&entry));
         }
     };
-    let found = now(survey(Content::of(bytes.clone()), path, number, visit)).expect("only a disk fails a survey");
+    let found =
+        now(survey(Content::of(bytes.clone()), path, number, visit)).expect("a survey fails only on I/O errors");
     dump(&bytes, path);
     let cache = Arc::new(BlockCache::new(CachePolicy::S3Fifo, 1 << 20));
     let table = match now(Table::open(Content::of(bytes.clone()), path.to_path_buf(), number, cache)) {
@@ -55,7 +56,7 @@ fn driven(bytes: Bytes) -> bool {
             return false;
         }
         Err(Error::NewerFormat { .. }) => return false,
-        Err(error) => panic!("memory does not fail: {error}"),
+        Err(error) => panic!("in-memory I/O cannot fail: {error}"),
     };
     let mut verified = Vec::new();
     let sound = now(table.verify(|entry| verified.push(Owned::of(&entry)))).is_ok() && verified.len() < ENTRIES_MAX;
@@ -67,16 +68,16 @@ fn driven(bytes: Bytes) -> bool {
         seen.iter().flatten().chain(&verified).take(LOOKUPS_MAX).for_each(|entry| touched(&table, entry));
         return false;
     }
-    assert!(found.damages.is_empty(), "what verifies has no damage: {:?}", found.damages);
+    assert!(found.damages.is_empty(), "a verified table has no corruption: {:?}", found.damages);
     assert!(is_ordered(&verified), "the entries of a table are ordered");
-    assert_eq!(surveyed, verified, "a survey sees what is verified");
+    assert_eq!(surveyed, verified, "the survey agrees with verification");
     for entries in forwards.into_iter().chain(backwards) {
-        assert_eq!(entries.as_ref(), Some(&verified), "a cursor moves over what is verified");
+        assert_eq!(entries.as_ref(), Some(&verified), "a cursor can scan a verified table");
     }
     let properties = table.properties();
     for entry in &verified {
         let within = properties.smallest[..] <= entry.key[..] && entry.key[..] < properties.end[..];
-        assert!(within, "every entry is in the range that the table says");
+        assert!(within, "every entry is within the table's key range");
     }
     verified.iter().take(LOOKUPS_MAX).for_each(|entry| found_again(&table, entry, &verified));
     built_anew(&table, &verified);
@@ -86,7 +87,7 @@ fn driven(bytes: Bytes) -> bool {
 fn dump(bytes: &Bytes, path: &Path) {
     let disk = Memory::default().with(path, bytes.clone());
     let dumped = now(inspect::table(&disk, path, true, inspect::escaped_key, |_| ()));
-    assert!(!matches!(dumped, Err(Error::Corrupt { .. })), "damage is what a dump is for");
+    assert!(!matches!(dumped, Err(Error::Corrupt { .. })), "a dump tolerates corruption");
 }
 
 /// Scans in either direction and returns the entries in ascending order; `None` on an error or at `ENTRIES_MAX`.
@@ -136,7 +137,7 @@ fn touched(table: &Arc<Table<Content>>, entry: &Owned) {
 fn found_again(table: &Arc<Table<Content>>, entry: &Owned, all: &[Owned]) {
     let hash = key_hash(&entry.key);
     let found = now(table.get(&entry.key, hash, entry.sequence, &mut ReadCost::default())).expect("it was verified");
-    let found = found.expect("get finds what the cursor passes");
+    let found = found.expect("get finds every key that the cursor returns");
     let value = found.value.as_deref().map(<[u8]>::to_vec);
     let same = (found.sequence, value, found.expires_micros);
     assert_eq!(same, (entry.sequence, entry.value.clone(), entry.expires_micros), "get agrees with the cursor");
@@ -145,12 +146,12 @@ fn found_again(table: &Arc<Table<Content>>, entry: &Owned, all: &[Owned]) {
     let begin = all.partition_point(|other| other.key < entry.key);
     let mut cursor = table.cursor(CursorSettings::default());
     cursor.seek(Seek::AtOrBehind(&entry.key));
-    assert_eq!(standing(&mut cursor), Some(true), "a key is sought and found");
+    assert_eq!(standing(&mut cursor), Some(true), "a seek finds the key");
     assert_eq!(Owned::of(&cursor.entry()), all[begin], "the newest version comes first");
     cursor.seek(Seek::Before(&entry.key));
-    assert_eq!(standing(&mut cursor), Some(begin > 0), "something is before every key but the first");
+    assert_eq!(standing(&mut cursor), Some(begin > 0), "every key but the first has a predecessor");
     if begin > 0 {
-        assert_eq!(Owned::of(&cursor.entry()), all[begin - 1], "what is before a key is sought and found");
+        assert_eq!(Owned::of(&cursor.entry()), all[begin - 1], "a reverse seek finds the predecessor");
     }
 }
 
@@ -164,12 +165,13 @@ fn built_anew(table: &Arc<Table<Content>>, entries: &[Owned]) {
     if entries.is_empty() && table.range_tombstones().is_empty() {
         return;
     }
-    now(builder.finish()).expect("memory does not fail");
+    now(builder.finish()).expect("in-memory I/O cannot fail");
     let cache = Arc::new(BlockCache::new(CachePolicy::Lru, 0));
-    let again = now(Table::open(file, "again".into(), table.properties().number, cache)).expect("a table of our own");
+    let again = now(Table::open(file, "again".into(), table.properties().number, cache))
+        .expect("a freshly built table is valid");
     let mut verified = Vec::new();
-    now(again.verify(|entry| verified.push(Owned::of(&entry)))).expect("a table of our own");
-    assert_eq!(verified, entries, "entries come back");
+    now(again.verify(|entry| verified.push(Owned::of(&entry)))).expect("a freshly built table is valid");
+    assert_eq!(verified, entries, "entries round-trip");
     let (before, after) = (&table.properties().tally, &again.properties().tally);
-    assert_eq!((before.entries, before.set_hash), (after.entries, after.set_hash), "and so does their sum");
+    assert_eq!((before.entries, before.set_hash), (after.entries, after.set_hash), "the set-hash round-trips");
 }

@@ -23,8 +23,8 @@ use crate::shape::{HasFacts, Place};
 use crate::version::{ADVICE, Piece, VersionEdit, VersionState, current_number, look, manifest_name, manifest_number};
 use crate::world::{Access, Disk, DiskErrorKind, File};
 
-const TORN_ADVICE: &str = "nothing to do: the edit never happened, opening begins a new manifest (in a directory in use it may \
-                           be a write in progress)";
+const TORN_ADVICE: &str = "no action needed: the edit was never committed, and opening starts a new manifest (if \
+                           the directory is in use, this may be a write in progress)";
 
 /// A line of the dump.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -170,7 +170,7 @@ async fn find<D: Disk>(disk: &D, path: &Path) -> Result<(PathBuf, u32), Error> {
     match disk.list(path).await {
         Ok(_) => {
             let number = current_number(disk, path).await?;
-            let what = "a folder with a manifest";
+            let what = "a directory with a manifest";
             let number = number.ok_or_else(|| Error::NotThis { path: path.to_path_buf(), what })?;
             return Ok((path.join(manifest_name(number)), number));
         }
@@ -209,7 +209,7 @@ fn show(edit: &VersionEdit, offset: u64, name_key: fn(&[u8]) -> String, sink: &m
                 level: added.level as u64,
                 place: match added.place {
                     Place::Newest => "a new run",
-                    Place::InPlace => "in place of those that go",
+                    Place::InPlace => "replacing the removed tables",
                     Place::Oldest => "the oldest run",
                 },
                 bytes: facts.bytes,
@@ -228,7 +228,7 @@ impl fmt::Display for ManifestLine {
                 let mut said = Vec::new();
                 said.extend(log.map(|(number, next)| format!("log from segment {number}, sequence {next}")));
                 said.extend(next_table.map(|number| format!("next table {number}")));
-                said.extend(last_sequence.map(|sequence| format!("in tables up to {sequence}")));
+                said.extend(last_sequence.map(|sequence| format!("flushed up to sequence {sequence}")));
                 said.extend(
                     keyspaces.iter().map(|(number, name)| format!("keyspace {number}: {}", name.escape_debug())),
                 );
@@ -258,8 +258,8 @@ impl fmt::Display for ManifestSummary {
             "{edits} edits, {bytes} bytes; {tables} tables of {table_bytes} bytes, {keyspaces} named keyspaces; "
         )?;
         formatter.write_str(match self {
-            Self { corruptions: 1.., .. } => "CORRUPT: opening refuses",
-            Self { torn: true, .. } => "torn end: opening goes on without it",
+            Self { corruptions: 1.., .. } => "CORRUPT: opening will fail",
+            Self { torn: true, .. } => "torn tail: ignored on open",
             _ => "whole",
         })
     }

@@ -342,7 +342,7 @@ impl fmt::Display for TableProperties {
             self.data_blocks, self.block_bytes, self.compression
         )?;
         let (bits, thousandths) = (self.filter_millibits_per_key / 1000, self.filter_millibits_per_key % 1000);
-        writeln!(formatter, "  filter      {bits}.{thousandths:03} bits a key, {} bytes", self.filter_bytes)?;
+        writeln!(formatter, "  filter      {bits}.{thousandths:03} bits per key, {} bytes", self.filter_bytes)?;
         writeln!(formatter, "  set-hash    {}", self.set_hash)?;
         write!(formatter, "  {:<20}{:>8}{:>14}", "part", "count", "bytes")
     }

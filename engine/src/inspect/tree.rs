@@ -4,8 +4,8 @@
 //!   level  runs  tables         bytes     entries  tombstones   overlaps below
 //!       0     2       2         61440        1200          14           48120
 //!       1     1       3         96240        3000           0               0
-//!   debt of leveled compaction: 0 bytes, 0 runs too many in level 0
-//!   alive: 2900 keys of 90123 bytes; 1286 old versions, 14 tombstones      (read from the tables, on request)
+//!   leveled compaction debt: 0 B, 0 excess runs in level 0, 3 runs in total
+//!   live: 2900 keys, 90123 bytes; also 1286 old versions, 14 tombstones      (read from the tables, on request)
 //! ```
 //!
 //! Only the manifest is read, unless live data is counted, which reads every table. Writes that are only in the WAL are not included.
@@ -124,7 +124,7 @@ pub async fn tree<D: Disk>(
     name_key: fn(&[u8]) -> String,
 ) -> Result<TreeReport, Error> {
     let entries = disk.list(directory).await?;
-    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a folder with a manifest" };
+    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
     let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
     let manifest = directory.join(manifest_name(content.number));
     let state = VersionState::of(&content, &manifest)?;
@@ -151,14 +151,14 @@ pub async fn tree<D: Disk>(
 ///
 /// Those of [`tree`].
 pub async fn shape<D: Disk>(disk: &D, directory: &Path) -> Result<Shape<TableFacts>, Error> {
-    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a folder with a manifest" };
+    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
     let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
     let state = VersionState::of(&content, &directory.join(manifest_name(content.number)))?;
     let Edit { added, .. } = placing_all(&state.shape);
     let facts = |tables: Vec<TableRecord>| tables.into_iter().map(|table| table.facts).collect();
     let added = added.into_iter().map(|Added { level, place, tables }| Added { level, place, tables: facts(tables) });
     let edit = Edit { removed: Vec::new(), added: added.collect() };
-    Ok(applied(Shape::new(), &edit).expect("tables fit where they fitted before"))
+    Ok(applied(Shape::new(), &edit).expect("tables from the manifest form a valid tree"))
 }
 
 fn describe(shape: &Shape<TableRecord>, level: usize, name_key: fn(&[u8]) -> String) -> TreeLevel {
@@ -285,20 +285,20 @@ impl fmt::Display for TreeReport {
             Strategy::Leveled(_) => "leveled",
             Strategy::Tiered(_) => "tiered",
             Strategy::LazyLeveled(_) => "lazy leveled",
-            Strategy::Fifo(_) => "first in, first out",
+            Strategy::Fifo(_) => "FIFO",
         };
         write!(
             formatter,
-            "debt if {name}: {} bytes to rewrite, {} runs too many in level 0, {} runs in all",
+            "{name} compaction debt: {} bytes, {} excess runs in level 0, {} runs in total",
             debt.bytes, debt.level0_runs_over, debt.runs
         )?;
         if let Some(Living { keys, bytes, old_versions, tombstones }) = self.living {
             write!(
                 formatter,
-                "\nalive: {keys} keys of {bytes} bytes; beside them {old_versions} old versions, {tombstones} tombstones"
+                "\nlive: {keys} keys, {bytes} bytes; also {old_versions} old versions, {tombstones} tombstones"
             )?;
             if let Some(hundredths) = (table_bytes.saturating_mul(100)).checked_div(bytes) {
-                write!(formatter, "\nspace: {}.{:02} bytes in tables a live byte", hundredths / 100, hundredths % 100)?;
+                write!(formatter, "\nspace amplification: {}.{:02}", hundredths / 100, hundredths % 100)?;
             }
         }
         Ok(())

@@ -26,8 +26,8 @@ use crate::version::{VersionState, manifest_name, read_current};
 use crate::wal::{ADVICE, Chain, Damage, Ending, LogStart, Reader, Record, segment_name, segment_number, walk};
 use crate::world::{Disk, DiskErrorKind, File};
 
-const TORN_ADVICE: &str = "nothing to do: opening keeps these bytes aside and cuts them off (in a directory in use it may be a write in \
-                           progress)";
+const TORN_ADVICE: &str = "no action needed: opening saves a copy of these bytes and truncates them (if the \
+                           directory is in use, this may be a write in progress)";
 
 /// What a row of the dump shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -291,7 +291,7 @@ fn show_record(
     };
     match body {
         Body::SegmentStart(start) if start.previous_number == 0 => {
-            sink(row(0, RowKind::Start, "(no segment before it)".to_string(), None));
+            sink(row(0, RowKind::Start, "(no previous segment)".to_string(), None));
         }
         Body::SegmentStart(start) => {
             let previous = segment_name(start.previous_number);
@@ -375,8 +375,8 @@ impl fmt::Display for WalSummary {
             write!(formatter, ", sequences {first} to {last}")?;
         }
         formatter.write_str(match self {
-            Self { corruptions: 1.., .. } => "; CORRUPT: opening refuses",
-            Self { torn_tail: true, .. } => "; torn tail: opening cuts it off",
+            Self { corruptions: 1.., .. } => "; CORRUPT: opening will fail",
+            Self { torn_tail: true, .. } => "; torn tail: truncated on open",
             Self { closed_cleanly: true, .. } => "; closed cleanly",
             _ => "; not closed",
         })

@@ -185,7 +185,7 @@ impl Inner {
             self.free_bytes = chunk_bytes;
             self.chunk_bytes_next = (chunk_bytes * 2).min(CHUNK_BYTES_MAX);
         }
-        let place = NonNull::new(self.free).expect("there is a chunk by now");
+        let place = NonNull::new(self.free).expect("a chunk has been allocated");
         // SAFETY: `bytes <= free_bytes`, so the result is within the chunk or one past its end.
         self.free = unsafe { self.free.add(bytes) };
         self.free_bytes -= bytes;

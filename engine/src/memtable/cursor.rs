@@ -155,7 +155,7 @@ impl MemtableCursor {
             self.rival = self.smallest_behind(Some(run)).map_or(Rival::Nowhere, Rival::In);
         }
         let Rival::In(other) = self.rival else { return run };
-        let rival = self.behind(other).expect("a rival lies behind a gap");
+        let rival = self.behind(other).expect("the runner-up entry is past a gap");
         if self.behind(run).is_some_and(|element| element.order(rival, self.arena()).is_lt()) {
             return run;
         }
@@ -169,13 +169,13 @@ impl MemtableCursor {
         let mut version = place.newest.of(self.memtable.arena());
         while version.pointer() != place.version {
             self.newer.push(version.pointer());
-            version = version.older().expect("the present version is in the chain of the newest");
+            version = version.older().expect("the current version is in the key's version chain");
         }
         self.newer_known = true;
     }
 
     fn present(&self) -> Place {
-        self.place.expect("a cursor moves from an entry")
+        self.place.expect("the cursor must be valid to move")
     }
 
     fn set_gaps(&mut self, gap: impl Fn(&ordered::Run, &Arena) -> usize) {
@@ -193,7 +193,7 @@ impl Cursor for MemtableCursor {
     }
 
     fn entry(&self) -> EntryRef<'_> {
-        let place = self.place.expect("an entry is asked for while the cursor stands at one");
+        let place = self.place.expect("the cursor must be valid to read an entry");
         let version = place.version.of(self.arena());
         EntryRef {
             key: place.node.of(self.arena()).key(),

@@ -36,7 +36,7 @@ struct Shard {
 impl Index {
     /// Empty tables with this many slots each, a power of two.
     pub(super) fn new(slots: usize) -> Self {
-        assert!(slots.is_power_of_two(), "a hash is cut to a slot by a mask");
+        assert!(slots.is_power_of_two(), "the slot count must be a power of two");
         let shard = |_| Shard {
             slots: Published::new(empty(slots)),
             filled: AtomicUsize::new(0),

@@ -138,13 +138,13 @@ impl<C: Cursor> Cursor for MergeCursor<C> {
     }
 
     fn next(&mut self) {
-        assert_eq!(self.direction, Direction::Forward, "a merge does not turn: seek again");
+        assert_eq!(self.direction, Direction::Forward, "a merge cannot change direction without a seek");
         self.sources[self.heap[0] as usize].next();
         self.settle_top();
     }
 
     fn previous(&mut self) {
-        assert_eq!(self.direction, Direction::Backward, "a merge does not turn: seek again");
+        assert_eq!(self.direction, Direction::Backward, "a merge cannot change direction without a seek");
         self.sources[self.heap[0] as usize].previous();
         self.settle_top();
     }

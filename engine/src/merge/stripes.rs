@@ -59,7 +59,7 @@ mod tests {
         Readers { snapshots: snapshots.into_iter().map(Sequence).collect(), ..Readers::default() }
     }
 
-    /// `delete_range(start, k)` with growing `k`, as a queue is cut.
+    /// `delete_range(start, k)` with growing `k`, as when a queue is trimmed.
     fn cuts(count: u64) -> Vec<RangeTombstone> {
         let key = |index: u64| Bytes::copy_from_slice(&index.to_be_bytes());
         (1..=count).map(|index| RangeTombstone { start: key(0), end: key(index), sequence: Sequence(index) }).collect()

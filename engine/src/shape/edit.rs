@@ -60,19 +60,19 @@ impl<T> Edit<T> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Misfit {
     /// A table to remove is not in the given level.
-    #[error("table {number} is not where it should be removed")]
+    #[error("table {number} to remove is not in the given level")]
     Missing {
         /// Its number.
         number: u64,
     },
     /// An added table's number is already in use.
-    #[error("table {number} is there already")]
+    #[error("table {number} already exists")]
     Present {
         /// Its number.
         number: u64,
     },
     /// Two tables of one run overlap.
-    #[error("tables {number} and {other} of one run overlap")]
+    #[error("tables {number} and {other} overlap within a run")]
     Overlap {
         /// The added table.
         number: u64,
@@ -86,13 +86,13 @@ pub enum Misfit {
         number: u64,
     },
     /// `InPlace` where no run was emptied.
-    #[error("no run of level {level} makes place")]
+    #[error("no run to replace in level {level}")]
     NoPlace {
         /// The level.
         level: usize,
     },
     /// A level beyond [`LEVELS_MOST`].
-    #[error("level {level} is beyond the deepest, {}", LEVELS_MOST - 1)]
+    #[error("invalid level {level}: the maximum is {}", LEVELS_MOST - 1)]
     TooDeep {
         /// The level.
         level: usize,

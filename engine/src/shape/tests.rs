@@ -1,4 +1,4 @@
-//! Runs against a plain list, and edits that do not fit.
+//! Tests runs against a plain list, and invalid edits.
 
 use bytes::Bytes;
 

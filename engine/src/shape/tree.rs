@@ -216,7 +216,7 @@ impl<I: Item> Node<I> {
     fn sum_up(&mut self) {
         let below = |link: &Link<I>| link.as_ref().map(|node| node.summary);
         let sum = combined::<I>(combined::<I>(below(&self.left), Some(self.item.summary())), below(&self.right));
-        self.summary = sum.expect("the item itself is part of it");
+        self.summary = sum.expect("the subtree contains the item");
     }
 }
 

@@ -78,7 +78,7 @@ impl<F: File> Builder<F> {
         let key_order = entry.key.cmp(last_key);
         assert!(
             is_first || key_order.is_gt() || (key_order.is_eq() && entry.sequence < last_sequence),
-            "entries come in order, each once: key {} at sequence {} came too late",
+            "entries must be sorted and unique: key {} at sequence {} is out of order",
             entry.key.escape_ascii(),
             entry.sequence
         );
@@ -133,7 +133,7 @@ impl<F: File> Builder<F> {
             let chunk = self.buffer.split().freeze();
             let length = chunk.len() as u64;
             let offset = self.file.append(vec![chunk]).await?;
-            assert_eq!(offset, self.written_bytes, "a table is written by its builder alone, from an empty file on");
+            assert_eq!(offset, self.written_bytes, "the builder must be the only writer of an initially empty file");
             self.written_bytes += length;
         }
         Ok(())
@@ -142,11 +142,11 @@ impl<F: File> Builder<F> {
     /// Writes the rest and syncs the file. The table must contain an entry or a range tombstone, because an empty table has no
     /// key range.
     pub(crate) async fn finish(mut self) -> Result<Properties, DiskError> {
-        assert!(self.entries() > 0 || !self.tombstones.is_empty(), "a table holds something");
+        assert!(self.entries() > 0 || !self.tombstones.is_empty(), "a table must not be empty");
         let footer = self.close();
         self.buffer.extend_from_slice(&footer);
         self.write_buffered().await?;
-        assert_eq!(self.written_bytes, self.properties.file_bytes, "the properties announce the length of the file");
+        assert_eq!(self.written_bytes, self.properties.file_bytes, "the file length matches the properties");
         self.file.sync().await?;
         Ok(self.properties)
     }

@@ -140,7 +140,7 @@ impl<F: File> Cursor for TableCursor<F> {
 
     #[inline]
     fn entry(&self) -> EntryRef<'_> {
-        assert!(matches!(self.state, State::Entry), "there is an entry only where the cursor stands at one");
+        assert!(matches!(self.state, State::Entry), "the cursor must be valid to read an entry");
         self.position.entry(&self.held.bytes)
     }
 
@@ -151,7 +151,7 @@ impl<F: File> Cursor for TableCursor<F> {
 
     #[inline]
     fn next(&mut self) {
-        assert!(matches!(self.state, State::Entry), "only from an entry there is a next one");
+        assert!(matches!(self.state, State::Entry), "the cursor must be valid to move forward");
         match self.position.next(self.held.layout.view(&self.held.bytes)) {
             Ok(true) => {}
             moved => self.leave(moved, true),
@@ -159,7 +159,7 @@ impl<F: File> Cursor for TableCursor<F> {
     }
 
     fn previous(&mut self) {
-        assert!(matches!(self.state, State::Entry), "only from an entry there is a previous one");
+        assert!(matches!(self.state, State::Entry), "the cursor must be valid to move backward");
         match self.position.previous(self.held.layout.view(&self.held.bytes)) {
             Ok(true) => {}
             moved => self.leave(moved, false),
@@ -295,9 +295,9 @@ impl<F: File> TableCursor<F> {
 
     /// The data block that a route leads to; `None` past the partition's last block.
     fn choose(&self, route: Route) -> Result<Option<(usize, Handle)>, Fault> {
-        let (_, bytes) = self.partition.as_ref().expect("the route's partition was taken in hand");
+        let (_, bytes) = self.partition.as_ref().expect("the partition is loaded");
         let index = Partition::parse(bytes)?.index;
-        let last = index.count().checked_sub(1).ok_or(Fault::MalformedBlock { what: "its index" })?;
+        let last = index.count().checked_sub(1).ok_or(Fault::MalformedBlock { what: "invalid index" })?;
         let block = match route.choice {
             Choice::Number(number) => number,
             Choice::Last => last,
@@ -366,7 +366,7 @@ impl<F: File> TableCursor<F> {
         self.window = table.source.read(ahead, &mut self.cost).await?;
         self.window_offset = ahead.offset;
         self.cost.blocks += 1;
-        let sealed = self.in_window(handle).expect("the window was read around the block");
+        let sealed = self.in_window(handle).expect("the read-ahead window contains the block");
         let block = table.source.open(handle, &sealed)?;
         self.keep(handle, &block);
         Ok(block)
@@ -382,7 +382,7 @@ impl<F: File> TableCursor<F> {
             }
             Place::Last | Place::Before => (end.saturating_sub(readahead), end),
         };
-        let length_bytes = u32::try_from(end - begin).expect("what is read ahead has a limit far below 4 GiB");
+        let length_bytes = u32::try_from(end - begin).expect("read-ahead is limited to far below 4 GiB");
         Handle { offset: begin, length_bytes }
     }
 }

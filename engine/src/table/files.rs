@@ -143,7 +143,7 @@ impl<F: File> TableFile<F> {
             }
             return Ok(file);
         }
-        let files = self.files.as_ref().expect("a file that nobody can open again is never closed");
+        let files = self.files.as_ref().expect("a file that cannot be reopened is never closed");
         files.open_again(&self.slot).await
     }
 

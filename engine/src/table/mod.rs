@@ -31,9 +31,10 @@ pub(crate) use survey::{PartKind, Survey, survey};
 use crate::format::Compression;
 
 /// The remedy shown for a corrupt table.
-pub(crate) const ADVICE: &str = "nothing was changed; a running node rebuilds the block from other replicas (`stormglass \
-                                 scrub`); otherwise restore this file from a backup, or move the data directory away and \
-                                 let the other replicas fill a new one (`stormglass inspect table` shows what is readable)";
+pub(crate) const ADVICE: &str = "nothing was changed; a running node rebuilds the block from other replicas \
+                                 (`stormglass scrub`); otherwise restore this file from a backup, or move the data \
+                                 directory away and rebuild it from the other replicas (`stormglass inspect table` \
+                                 shows what is readable)";
 
 /// How a table is laid out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

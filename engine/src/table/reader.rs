@@ -96,10 +96,10 @@ impl<F: File> Table<F> {
             let top = TopIndex::decode(&top_bytes).map_err(corrupt(footer.top))?;
             let tombstones = tombstones::decode(&tombstone_bytes).map_err(corrupt(footer.tombstones))?;
             if top.count() as u64 != properties.partitions {
-                return Err((footer.top, Fault::TableContradiction { what: "the count of partitions" }));
+                return Err((footer.top, Fault::TableContradiction { what: "wrong partition count" }));
             }
             if tombstones.len() as u64 != properties.tally.range_tombstones {
-                return Err((footer.tombstones, Fault::TableContradiction { what: "the count of range tombstones" }));
+                return Err((footer.tombstones, Fault::TableContradiction { what: "wrong range tombstone count" }));
             }
             Ok((properties, top, tombstones))
         };
@@ -293,10 +293,10 @@ fn check_properties(properties: &Properties, number: u64, file_bytes: u64) -> Re
         return Err(Fault::WrongTable { found: properties.number, expected: number });
     }
     if properties.file_bytes != file_bytes {
-        return Err(Fault::TableContradiction { what: "the length of the file" });
+        return Err(Fault::TableContradiction { what: "wrong file length" });
     }
     if properties.smallest >= properties.end {
-        return Err(Fault::TableContradiction { what: "the range of its keys" });
+        return Err(Fault::TableContradiction { what: "wrong key range" });
     }
     Ok(())
 }

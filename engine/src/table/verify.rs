@@ -57,7 +57,7 @@ impl<F: File> Table<F> {
             let separator = self.top().separator(number);
             let separator = separator.map_err(|fault| self.source.corrupt(self.footer.top, fault))?;
             if separator != progress.last_separator {
-                let fault = Fault::TableContradiction { what: "the separator of a partition" };
+                let fault = Fault::TableContradiction { what: "wrong partition separator" };
                 return Err(self.source.corrupt(self.footer.top, fault));
             }
             number += 1;
@@ -95,18 +95,18 @@ impl<F: File> Table<F> {
         let properties = self.properties();
         self.range_tombstones().iter().for_each(|tombstone| progress.tally.add_range(tombstone));
         if progress.tally.finished() != properties.tally {
-            return Err("what its entries add up to");
+            return Err("entry totals do not match the properties");
         }
         let counted = (progress.data_blocks, progress.data_bytes, progress.filter_bytes);
         if counted != (properties.data_blocks, properties.data_bytes, properties.filter_bytes) {
-            return Err("the counts and bytes of its blocks");
+            return Err("block counts or sizes do not match the properties");
         }
         let covered = self.range_tombstones().iter().map(|tombstone| (&tombstone.start[..], &tombstone.end[..]));
         let outside = |(start, end): (&[u8], &[u8])| *start < properties.smallest[..] || *end > properties.end[..];
         let ends_behind = properties.tally.entries > 0 && progress.last_key[..] >= properties.end[..];
         let begins_before = progress.first_key.is_some_and(|first| first[..] < properties.smallest[..]);
         if covered.into_iter().any(outside) || ends_behind || begins_before {
-            return Err("the range of its keys");
+            return Err("wrong key range");
         }
         Ok(())
     }
@@ -124,14 +124,14 @@ impl Progress {
         let mut position = Position::default();
         let mut found = position.first(layout.view(bytes))?;
         if !found {
-            return Err(Fault::TableContradiction { what: "a data block without entries" });
+            return Err(Fault::TableContradiction { what: "empty data block" });
         }
         while found {
             let entry = position.entry(bytes);
             self.entry(&entry, filter, separator)?;
             let looked_up = layout.view(bytes).lookup(entry.key, self.last_hash, entry.sequence)?.entry;
             if looked_up.is_none_or(|found| found.sequence != entry.sequence) {
-                return Err(Fault::TableContradiction { what: "a bucket that denies a key" });
+                return Err(Fault::TableContradiction { what: "a hash bucket misses a stored key" });
             }
             visit(entry);
             found = position.next(layout.view(bytes))?;
@@ -144,14 +144,14 @@ impl Progress {
         let last = EntryRef { key: &self.last_key, sequence: self.last_sequence, value: None, expires_micros: 0 };
         let is_first = self.tally.entries == 0;
         if !is_first && !entry.order(&last).is_gt() {
-            return contradiction("the order of its entries");
+            return contradiction("entries out of order");
         }
         // A separator equals the next key if and only if that key's versions continue across the block boundary. Lookups rely on
         // this to decide whether to read the next block.
         let goes_on = entry.key == self.last_key && entry.key == self.last_separator;
         let behind_last = *entry.key > self.last_separator[..] || goes_on;
         if *entry.key > *separator || !(is_first || behind_last) {
-            return contradiction("a separator of its index");
+            return contradiction("wrong index separator");
         }
         let is_new = entry.key != self.last_key || is_first;
         if is_new {
@@ -159,7 +159,7 @@ impl Progress {
         }
         // A key whose versions continue in the next partition must be in that partition's filter too.
         if (is_new || goes_on) && !filter::may_contain(filter, self.last_hash) {
-            return contradiction("a filter that denies a key");
+            return contradiction("filter false negative");
         }
         if is_first {
             self.first_key = Some(entry.key.to_vec());

@@ -96,7 +96,7 @@ async fn manifest<D: Disk>(
     for piece in &found.pieces {
         let (range, fault) = match piece {
             Piece::Damage { offset, torn: true, .. } => {
-                let what = format!("a torn end from offset {offset} on: opening goes on without it");
+                let what = format!("torn tail at offset {offset}: ignored on open");
                 report.harmless.push(Harmless { file: file.clone(), what });
                 continue;
             }
@@ -200,12 +200,13 @@ async fn log<D: Disk>(
     for damage in damages {
         let WalLine::Damage { file, offset, length_bytes, what, verdict, advice } = damage else { continue };
         if verdict == inspect::Verdict::TornTail {
-            let what = format!("a torn tail of {length_bytes} bytes at offset {offset}: opening sets it aside");
+            let what = format!("torn tail of {length_bytes} bytes at offset {offset}: saved and truncated on open");
             report.harmless.push(Harmless { file, what });
         } else if is_live(&file) {
             report.add(Problem { file, offset, length_bytes, what, advice });
         } else {
-            let what = format!("damaged at offset {offset}, {length_bytes} bytes; all of its writes are in tables");
+            let what =
+                format!("corrupt at offset {offset}, {length_bytes} bytes; all of its writes are already flushed");
             report.harmless.push(Harmless { file, what });
         }
     }
@@ -217,10 +218,10 @@ fn orphans(directory: &Path, entries: &Directory, state: &VersionState, current:
     let named = |shape: &Shape<TableRecord>, number| shape.table(number).is_some();
     for entry in entries {
         let what = match (table_number(&entry.name), manifest_number(&entry.name)) {
-            (Some(number), _) if !named(&state.shape, number) => "no part of the database: opening removes it",
-            (_, Some(number)) if Some(number) != current => "an earlier or half-made manifest: opening removes it",
-            _ if entry.name == CURRENT_TEMPORARY => "a half-made pointer to a manifest: opening removes it",
-            _ if entry.name.contains(".tail-") => "cut off the log by an earlier recovery, and kept",
+            (Some(number), _) if !named(&state.shape, number) => "orphan file: removed on open",
+            (_, Some(number)) if Some(number) != current => "obsolete or incomplete manifest: removed on open",
+            _ if entry.name == CURRENT_TEMPORARY => "incomplete manifest pointer: removed on open",
+            _ if entry.name.contains(".tail-") => "log tail saved by an earlier recovery",
             _ => continue,
         };
         report.harmless.push(Harmless { file: directory.join(&entry.name), what: what.to_string() });

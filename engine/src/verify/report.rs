@@ -103,8 +103,8 @@ impl Report {
                 file: path,
                 offset: 0,
                 length_bytes: 0,
-                what: "the marker of the data directory is damaged".to_string(),
-                advice: "the data may be sound; restore this file from a backup, or copy it from another directory",
+                what: "the data directory marker is corrupt".to_string(),
+                advice: "the data may be intact; restore this file from a backup, or copy it from another directory",
             }),
             other => return Err(other),
         }

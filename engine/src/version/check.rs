@@ -32,17 +32,17 @@ pub(crate) async fn check_table<D: Disk>(disk: &D, path: &Path, record: &TableRe
     };
     let length = file.len().await?;
     if length != record.facts.bytes {
-        return Err(corrupt(Fault::NotTheTable { what: "its length" }, length));
+        return Err(corrupt(Fault::NotTheTable { what: "length mismatch" }, length));
     }
     let cache = Arc::new(BlockCache::new(CachePolicy::Lru, 0));
     let table = Table::open(file, path.to_path_buf(), number, cache).await?;
     table.verify(|_| ()).await?;
     let properties = table.properties();
     if properties.tally.set_hash != record.set_hash {
-        return Err(corrupt(Fault::NotTheTable { what: "the set-hash of its entries" }, length));
+        return Err(corrupt(Fault::NotTheTable { what: "set-hash mismatch" }, length));
     }
     if facts_of(properties) != record.facts {
-        return Err(corrupt(Fault::NotTheTable { what: "its properties" }, length));
+        return Err(corrupt(Fault::NotTheTable { what: "properties mismatch" }, length));
     }
     Ok(properties.clone())
 }

@@ -177,7 +177,7 @@ fn put_field(buffer: &mut Vec<u8>, tag: u8, put: impl FnOnce(&mut Vec<u8>)) {
     let at = buffer.len();
     buffer.put_u32_le(0);
     put(buffer);
-    let length = u32::try_from(buffer.len() - at - 4).expect("a edit names far fewer tables than fill 4 GiB");
+    let length = u32::try_from(buffer.len() - at - 4).expect("an edit is far smaller than 4 GiB");
     buffer[at..at + 4].copy_from_slice(&length.to_le_bytes());
 }
 

@@ -28,8 +28,8 @@ use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
 pub(crate) const FORMAT_VERSION: u32 = 1;
 
 /// Operator advice for a corrupt manifest.
-pub(crate) const ADVICE: &str = "nothing was changed; restore the directory from a backup, or let the other replicas fill a \
-                                 new one (`stormglass inspect manifest` shows what is readable)";
+pub(crate) const ADVICE: &str = "nothing was changed; restore the directory from a backup, or rebuild a new one \
+                                 from the other replicas (`stormglass inspect manifest` shows what is readable)";
 
 /// A manifest that is being written.
 pub(crate) struct ManifestWriter<D: Disk> {
@@ -86,7 +86,7 @@ impl<D: Disk> ManifestWriter<D> {
         };
         if offset != self.length {
             let mut error = DiskError::new(DiskErrorKind::InputOutput, "append", &self.path);
-            error.detail = "somebody else wrote to the manifest".to_string();
+            error.detail = "the manifest was modified by another writer".to_string();
             return Err(error);
         }
         self.length += appended;
@@ -280,7 +280,7 @@ fn edit_at(bytes: &Bytes, number: u32, offset: u64) -> Result<Bytes, Fault> {
     header.check_sum(&head, &payload, place)?;
     match header.body(&payload, place, FORMAT_VERSION)? {
         Body::Edit(payload) => Ok(payload),
-        _ => Err(Fault::ImpossibleHeader { what: "a record of the log in a manifest" }),
+        _ => Err(Fault::ImpossibleHeader { what: "WAL record in a manifest" }),
     }
 }
 

@@ -139,7 +139,7 @@ impl<F: File> Cursor for RunCursor<F> {
     }
 
     fn entry(&self) -> EntryRef<'_> {
-        let (_, cursor) = self.current.as_ref().expect("a cursor that stands at an entry is in a table");
+        let (_, cursor) = self.current.as_ref().expect("a valid cursor has a current table");
         cursor.entry()
     }
 
@@ -197,7 +197,7 @@ impl<F: File> Cursor for RunCursor<F> {
 }
 
 /// What a merge reads from.
-#[expect(clippy::large_enum_variant, reason = "there are few, and one behind a pointer would cost every step")]
+#[expect(clippy::large_enum_variant, reason = "few instances exist, and boxing would slow every step")]
 pub(crate) enum Source<F: File> {
     Memtable(MemtableCursor),
     Run(RunCursor<F>),

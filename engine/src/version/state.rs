@@ -45,7 +45,9 @@ impl VersionState {
     /// Applies an edit. Fails if it contradicts the state, which must then be discarded.
     pub(crate) fn apply(&mut self, edit: &VersionEdit) -> Result<(), Fault> {
         if apply(&mut self.shape, &edit.tables).is_err() {
-            return Err(Fault::ImpossibleHeader { what: "it does not fit the tables that the edits before it leave" });
+            return Err(Fault::ImpossibleHeader {
+                what: "the edit does not apply to the tables left by earlier edits",
+            });
         }
         self.log = edit.log.or(self.log);
         self.next_table = self.next_table.max(edit.next_table.unwrap_or(0));
@@ -119,7 +121,7 @@ impl<D: Disk> ManifestState<D> {
     /// [is intact](Self::is_intact): then the disk was full and the edit was not committed.
     pub(crate) async fn commit(&mut self, edit: &VersionEdit) -> Result<(), DiskError> {
         let before = self.state.clone();
-        self.state.apply(edit).expect("an edit of our own fits what the manifest says");
+        self.state.apply(edit).expect("an edit built by the engine applies to the manifest state");
         if let Err(error) = self.writer.append(&self.disk, &edit.encode()).await {
             self.state = before;
             return Err(error);
@@ -137,7 +139,7 @@ impl<D: Disk> ManifestState<D> {
     async fn replace(&mut self) -> Result<(), DiskError> {
         let everything = self.state.everything().encode();
         let number = self.writer.number();
-        let next = number.checked_add(1).expect("a manifest a second takes a century to use up the numbers");
+        let next = number.checked_add(1).expect("manifest numbers last a century at one per second");
         let prepared = match ManifestWriter::prepare(&self.disk, &self.directory, next, &everything).await {
             Err(error) if error.kind == DiskErrorKind::NoSpace => {
                 self.rotate_at_bytes = self.writer.length() * 2;

@@ -72,13 +72,14 @@ pub(crate) struct Damage {
 }
 
 /// The remedy shown for a corrupt WAL.
-pub(crate) const ADVICE: &str = "nothing was changed; restore this file from a backup, or move the data directory away and \
-                                 let the other replicas fill a new one (`stormglass inspect wal` shows what is readable)";
+pub(crate) const ADVICE: &str = "nothing was changed; restore this file from a backup, or move the data directory \
+                                 away and rebuild it from the other replicas (`stormglass inspect wal` shows what \
+                                 is readable)";
 
 /// Decides how segment `number` ends.
 pub(crate) fn judge(number: u32, evidence: Evidence) -> Ending {
     let Evidence { offset, file_bytes, fault, has_successor, proven_by_record, next_record, zeros } = evidence;
-    assert!(offset <= file_bytes, "a segment cannot end behind its end");
+    assert!(offset <= file_bytes, "the offset must be within the segment");
     if has_successor || proven_by_record || !fault.may_be_a_torn_write() {
         let end = next_record.unwrap_or(file_bytes);
         return Ending::Corrupt(Damage { number, offset, length: end - offset, fault });
@@ -108,7 +109,7 @@ mod tests {
     fn damage_that_nothing_proves_synced_is_a_torn_tail() {
         let torn = Ending::Torn { offset: 100, length: 80, zeros: false, fault: evidence().fault };
         assert_eq!(judge(1, evidence()), torn);
-        // A whole record behind it is no proof: the disk may have written it first.
+        // A valid later record proves nothing: the disk may have reordered the writes.
         assert_eq!(judge(1, Evidence { next_record: Some(140), ..evidence() }), torn);
     }
 

@@ -192,7 +192,7 @@ impl<F: File> Reader<F> {
     /// Exactly `length` bytes at `offset`, which must be within the file.
     async fn read(&mut self, offset: u64, length: usize) -> Result<Bytes, DiskError> {
         let end = offset + length as u64;
-        assert!(end <= self.file_bytes, "the reader looked behind the end of the file");
+        assert!(end <= self.file_bytes, "read past the end of the file");
         if offset < self.window_offset || end > self.window_offset + self.window.len() as u64 {
             let wanted = length.max(WINDOW_BYTES).min(usize_of(self.file_bytes - offset));
             self.window = self.fill(offset, wanted).await?;
@@ -212,7 +212,7 @@ impl<F: File> Reader<F> {
             let more = self.file.read_at(offset + filled.len() as u64, wanted - filled.len()).await?;
             if more.is_empty() {
                 let mut error = DiskError::new(DiskErrorKind::InputOutput, "read", &self.path);
-                error.detail = format!("the file became shorter than {} bytes while it was read", self.file_bytes);
+                error.detail = format!("the file shrank below {} bytes while it was being read", self.file_bytes);
                 return Err(error);
             }
             filled.extend_from_slice(&more);

@@ -344,6 +344,6 @@ pub(crate) fn corrupt(directory: &Path, damage: Damage) -> Error {
 
 fn numbers_used_up(directory: &Path) -> DiskError {
     let mut error = DiskError::new(DiskErrorKind::NoSpace, "create", directory);
-    error.detail = "all 4,294,967,295 log numbers are used up; move the data to a new directory".to_string();
+    error.detail = "all 4,294,967,295 log numbers are exhausted; move the data to a new directory".to_string();
     error
 }

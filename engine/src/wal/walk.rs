@@ -57,16 +57,16 @@ impl Chain {
                 self.accept_start(number, *start).map_err(|other| other.unwrap_or_else(impossible))?;
                 0
             }
-            Body::SegmentStart(_) => return Err(impossible("a segment's start in the middle of a segment")),
-            _ if is_first => return Err(impossible("a segment that does not begin with its start")),
-            Body::Edit(_) => return Err(impossible("a change of the manifest in a log")),
+            Body::SegmentStart(_) => return Err(impossible("start record in the middle of a segment")),
+            _ if is_first => return Err(impossible("the segment has no start record")),
+            Body::Edit(_) => return Err(impossible("manifest edit in a WAL segment")),
             Body::Batch(operations) => operations.len(),
             Body::Seal => 0,
         };
         if let Some(expected) = self.next_sequence.filter(|expected| *expected != found) {
             return Err(damage(Fault::SequenceBreak { expected, found }));
         }
-        let next = found.checked_plus(count).ok_or_else(|| impossible("the sequence is beyond all sequences"))?;
+        let next = found.checked_plus(count).ok_or_else(|| impossible("sequence number overflow"))?;
         self.next_sequence = Some(next);
         Ok(())
     }
@@ -82,7 +82,7 @@ impl Chain {
             return Err(Ok(Damage { number: start.previous_number, offset, length, fault }));
         }
         if start.previous_number < previous.previous_number || start.previous_number >= number {
-            return Err(Err("a segment that names the wrong predecessor"));
+            return Err(Err("the segment names the wrong predecessor"));
         }
         let fault = Fault::SegmentMissing { length_bytes: expected_bytes };
         Err(Ok(Damage { number: start.previous_number, offset: 0, length: expected_bytes, fault }))
@@ -102,7 +102,7 @@ pub(crate) async fn walk<F: File>(
         match reader.step().await? {
             Step::Record(record) => {
                 if sealed {
-                    let fault = Fault::ImpossibleHeader { what: "a record behind the seal" };
+                    let fault = Fault::ImpossibleHeader { what: "record after the seal" };
                     let (offset, length) = (record.offset, record.header.record_bytes());
                     return Ok(Ending::Corrupt(Damage { number: reader.number(), offset, length, fault }));
                 }
@@ -138,7 +138,7 @@ mod tests {
         Start { previous_number, previous_bytes }
     }
 
-    /// A record as a reader would hand it over.
+    /// A record as the reader returns it.
     fn record(kind: Kind, first_sequence: u64, body: Body) -> Record {
         let mut bytes = BytesMut::new();
         let place = Place { log_number: 1, offset: 60 };
@@ -183,7 +183,7 @@ mod tests {
         assert_eq!(chain.accept_start(4, start(3, 500)), Ok(()));
         for (found, number, offset, length) in [
             (start(3, 600), 3, 500, 100), // it was longer: its end is lost
-            (start(3, 400), 3, 400, 100), // it was shorter: something was put behind it
+            (start(3, 400), 3, 400, 100), // it was shorter: bytes were appended
             (start(5, 80), 5, 0, 80),     // one in between is missing
         ] {
             let damage = chain.accept_start(6, found).expect_err("a broken chain").expect("the predecessor's damage");

@@ -95,13 +95,13 @@ impl<D: Disk> Writer<D> {
         }
         let mut buffer = BytesMut::with_capacity(group_bytes);
         for batch in group {
-            assert!(batch.count > 0, "a batch without operations has no place in the log");
+            assert!(batch.count > 0, "an empty batch must not be logged");
             let place = self.place(buffer.len());
             record::encode(&mut buffer, place, Kind::Batch, batch.first_sequence, self.synced, |buffer| {
                 operation::put_payload(buffer, batch.count, batch.encoded);
             });
         }
-        assert_eq!(buffer.len(), group_bytes, "a record took other bytes than announced");
+        assert_eq!(buffer.len(), group_bytes, "the record length differs from the computed length");
         self.append_bytes(buffer.freeze()).await?;
         self.counters.appends += 1;
         Ok(())
@@ -157,7 +157,7 @@ impl<D: Disk> Writer<D> {
     /// Seals the segment and starts the next, which receives the caller's next write.
     pub(crate) async fn rotate(&mut self, next_sequence: Sequence) -> Result<(), DiskError> {
         self.seal(next_sequence).await?;
-        let number = self.number.checked_add(1).ok_or_else(|| self.error("create", "all log numbers are used up"))?;
+        let number = self.number.checked_add(1).ok_or_else(|| self.error("create", "log numbers are exhausted"))?;
         let start = Start { previous_number: self.number, previous_bytes: self.length };
         self.is_intact = false;
         let (file, length) = match begin_segment(&self.disk, &self.directory, number, start, next_sequence).await {
@@ -194,7 +194,7 @@ impl<D: Disk> Writer<D> {
         };
         if offset != self.length {
             // Checksums are seeded with the offset: these records would be unreadable.
-            return Err(self.error("append", "somebody else wrote to the log"));
+            return Err(self.error("append", "the log was modified by another writer"));
         }
         self.is_intact = true;
         self.length += appended;

@@ -130,7 +130,7 @@ pub async fn linger<W: World>(world: &W, site: &'static str) {
 }
 
 #[cfg(test)]
-#[allow(clippy::disallowed_methods, reason = "what the laboratory makes is looked at here")]
+#[allow(clippy::disallowed_methods, reason = "these tests cover what the simulator constructs")]
 mod tests {
     use super::*;
 
@@ -167,7 +167,7 @@ mod tests {
         assert!((0..20).all(|run| active(run, 1) == active(run, 2)));
         assert!((1..20).any(|run| active(run, 1) != active(0, 1)));
         let all: usize = (0..100).map(|run| active(run, 1).len()).sum();
-        assert!((150..250).contains(&all), "{all} of 800 sites are active, which is not one of four");
+        assert!((150..250).contains(&all), "{all} of 800 sites are active, expected about one in four");
     }
 
     #[test]

@@ -93,7 +93,7 @@ impl fmt::Display for DiskErrorKind {
             Self::NoSpace => "no space left on the disk",
             Self::Locked => "locked by another process",
             Self::Poisoned => "an earlier write or sync of this file failed; reopen and recover",
-            Self::ReadOnly => "opened for reading only",
+            Self::ReadOnly => "opened read-only",
             Self::InputOutput => "input/output error",
         })
     }
@@ -199,7 +199,10 @@ pub trait Disk: Clone + Send + Sync + 'static {
 /// sync would return `Ok` for lost data. For this reason a writer must be owned by a task that only a crash can cancel.
 ///
 /// At most one handle appends to a file at a time.
-#[expect(clippy::len_without_is_empty, reason = "`len` asks the disk and may fail; emptiness is the caller's question")]
+#[expect(
+    clippy::len_without_is_empty,
+    reason = "`len` is a fallible disk call; callers check for emptiness themselves"
+)]
 pub trait File: Send + Sync + 'static {
     /// Reads up to `length` bytes at `offset`; fewer only where the file ends.
     fn read_at(&self, offset: u64, length: usize) -> impl Future<Output = Result<Bytes, DiskError>> + Send;

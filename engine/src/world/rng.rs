@@ -38,13 +38,13 @@ impl Rng {
 
     /// A uniform number in `0..bound` (Lemire's multiplication; the bias is below `bound` / 2^64). `bound` must not be 0.
     pub fn below(&mut self, bound: u64) -> u64 {
-        assert!(bound > 0, "a number below 0 was asked for");
+        assert!(bound > 0, "the upper bound must be positive");
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 
     /// A number in `range`, which must not be empty.
     pub fn within(&mut self, range: Range<u64>) -> u64 {
-        assert!(range.start < range.end, "a number within an empty range was asked for");
+        assert!(range.start < range.end, "the range must not be empty");
         range.start + self.below(range.end - range.start)
     }
 

@@ -1,4 +1,4 @@
-//! Backups: incremental, complete or absent whatever happens while they are made, refused when any byte is wrong.
+//! Backups are incremental, atomic under any fault, and rejected if any byte is corrupt.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -79,7 +79,7 @@ fn a_restored_database_may_be_backed_up_beside_the_one_it_came_from() {
         let world = sample().await;
         restore(&world.disk, backups(), Some(1), Path::new(NEW)).await.expect("restoring");
         let (db, _) = Db::open(world.clone(), Path::new(NEW), options()).await.expect("a data directory");
-        // The table that follows gets the number that the other database's second table has.
+        // The next table gets the same number as the other database's second table.
         write(&db, 11..=13).await;
         let made = backup(&db, backups()).await.expect("a backup");
         assert_eq!((made.backup.number, made.tables_copied), (3, 1));
@@ -100,7 +100,7 @@ fn a_restored_database_that_does_the_same_again_leaves_the_tables_of_earlier_bac
         restore(&world.disk, backups(), Some(1), Path::new(NEW)).await.expect("restoring");
         let (db, _) = Db::open(world.clone(), Path::new(NEW), options()).await.expect("a data directory");
         // The same writes get the same sequences, and fill a table with the number, the entries and the length of the other
-        // database's: only the time of its flush is its own.
+        // database's: only the flush time differs.
         write(&db, 11..=20).await;
         let made = backup(&db, backups()).await.expect("a backup");
         assert_eq!((made.backup.number, made.tables_copied), (3, 1));

@@ -1,4 +1,4 @@
-//! What an acknowledgement means, how many writers share a sync, and what happens when the disk fails.
+//! Tests of acknowledgement durability, group commit and disk failures.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use crate::support::{
 async fn opened(options: Options) -> (MemoryWorld, Db<MemoryWorld>) {
     let world = MemoryWorld::new();
     let (db, _) = world.open(options).await.expect("an engine");
-    // Until it has kept its room aside.
+    // Wait until the space reserve is allocated.
     settle().await;
     (world, db)
 }
@@ -61,7 +61,7 @@ fn nobody_sees_a_write_before_it_is_synced() {
     });
 }
 
-/// Holds every name in the data directory against the calls: who depends on it before its folder was synced?
+/// Checks the call log: nothing may depend on a file name before its directory is synced.
 fn check_names_are_synced(world: &MemoryWorld) {
     let directory = Path::new(DIRECTORY);
     let mut unsynced: BTreeSet<PathBuf> = BTreeSet::new();
@@ -104,7 +104,7 @@ fn every_name_is_synced_before_anything_depends_on_it() {
         assert!(world.disk.content(&segment(3)).is_some(), "the log did not rotate");
         check_names_are_synced(&world);
 
-        // A recovery that sets a tail aside.
+        // A recovery that saves a torn tail.
         let (world, db) = opened(Options::default()).await;
         write_numbered(&db, 3).await;
         drop(db);
@@ -193,7 +193,7 @@ fn a_failed_sync_poisons_the_engine_and_is_not_tried_again() {
         assert!(matches!(db.close().await, Err(Error::Poisoned { .. })));
         assert_eq!((world.disk.count("sync"), world.disk.count("append")), (syncs, appends), "something was retried");
 
-        // The directory is free, and recovery decides.
+        // The lock is released, and recovery determines the outcome.
         let (db, _) = world.open(Options::default()).await.expect("reopening");
         assert!(db.get(b"before").await.expect("a read").is_some());
         assert!(db.get(b"after").await.expect("a read").is_none());
@@ -269,7 +269,7 @@ fn of_writers_that_compare_and_set_one_key_together_each_value_is_replaced_once(
             writer.await.expect("a writer");
         }
         assert_eq!(db.get(b"counter").await.expect("a read").expect("a value").value[..], [30]);
-        assert!(db.statistics().batches_refused > 0, "nobody got in anybody's way");
+        assert!(db.statistics().batches_refused > 0, "no writers conflicted");
     });
 }
 
@@ -310,7 +310,7 @@ fn an_abandoned_engine_ends_although_a_sync_is_due_and_does_nothing_more() {
         settle().await;
         world.clock.advance(Duration::from_secs(1));
         settle().await;
-        assert_eq!(world.disk.calls().len(), calls, "somebody did I/O for an engine that nobody holds");
+        assert_eq!(world.disk.calls().len(), calls, "I/O continued after the engine was dropped");
         world.open(Options::default()).await.expect("the directory is free");
     });
 }
@@ -337,7 +337,7 @@ fn what_a_recovery_has_shown_survives_a_power_loss() {
     run(async {
         let (world, db) = opened(with(Durability::None)).await;
         write_numbered(&db, 3).await;
-        // The process dies, the machine does not: nothing was synced so far.
+        // A process crash, not a power loss: nothing has been synced yet.
         drop(db);
         settle().await;
         assert_eq!(world.disk.durable_bytes(&segment(1)), 60);

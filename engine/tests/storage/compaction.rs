@@ -1,9 +1,9 @@
-//! Compactions under way: given up when the engine is closed, and not in each other's way.
+//! Running compactions are cancelled on close and do not block each other.
 //!
 //! ```text
-//!   closing           a merge of many tables ends within the table that it writes, and leaves nothing
-//!   a full merge      newer tables are merged beside it
-//!   many tables       few of their files are open, also those that a scan reads after a merge removed them
+//!   closing           a large compaction stops within its current output table and leaves no files
+//!   a full merge      newer tables are compacted concurrently
+//!   many tables       few files stay open, including those that a scan reads after a compaction removed them
 //! ```
 
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
@@ -11,7 +11,7 @@ use engine::{Compression, Db, Options};
 
 use crate::support::{MemoryWorld, run, settle};
 
-/// Tables of 4 KiB, so that a merge of everything takes hundreds of them.
+/// Tables of 4 KiB, so that a full compaction involves hundreds of them.
 fn options(compaction_jobs: usize) -> Options {
     let leveled = Leveled { levels: 3, level0_runs: 2, base_bytes: 1 << 20, fanout: 4, table_bytes: 4096 };
     Options {
@@ -30,7 +30,7 @@ async fn write(db: &Db<MemoryWorld>, round: u64, keys: u64) {
     db.flush().await.expect("a flush");
 }
 
-/// Asks for a merge of everything; returns when it has written its first table.
+/// Requests a full compaction and returns once it has written its first table.
 async fn begin_merging(
     world: &MemoryWorld,
     db: &Db<MemoryWorld>,
@@ -74,9 +74,9 @@ fn closing_gives_up_a_merge_under_way_and_leaves_nothing_of_it() {
 fn newer_tables_are_merged_beside_a_merge_of_everything() {
     let tiered = Tiered { levels: 3, runs: 2, table_bytes: 4096 };
     let lazy = LazyLeveled { levels: 3, runs: 2, table_bytes: 4096 };
-    merges_newer_tables_beside_everything(options(1), "runs of its own");
+    merges_newer_tables_beside_everything(options(1), "intra-level-0");
     for strategy in [Strategy::Tiered(tiered), Strategy::LazyLeveled(lazy)] {
-        merges_newer_tables_beside_everything(Options { strategy, ..options(1) }, "may stay");
+        merges_newer_tables_beside_everything(Options { strategy, ..options(1) }, "runs, limit is");
     }
 }
 
@@ -93,7 +93,7 @@ fn merges_newer_tables_beside_everything(options: Options, reason: &str) {
         merging.await.expect("a task").expect("a merge");
         db.settle().await.expect("a quiet tree");
         let reasons: Vec<String> = db.statistics().recent_jobs.into_iter().map(|job| job.reason).collect();
-        let asked = reasons.iter().position(|reason| reason.contains("asked for")).expect("it was done");
+        let asked = reasons.iter().position(|reason| reason.contains("requested")).expect("it was done");
         assert!(reasons[..asked].iter().any(|found| found.contains(reason)), "{reasons:#?}");
         for key in 0..2_000 {
             let found = db.get(format!("key {key:05}").as_bytes()).await.expect("a read").expect("a value");
@@ -129,7 +129,7 @@ fn few_files_are_open_however_many_tables_there_are_and_a_scan_outlives_the_tabl
         for key in (0..1_500).step_by(7) {
             assert!(db.get(format!("key {key:05}").as_bytes()).await.expect("a read").is_some(), "key {key}");
         }
-        // The log, the manifest, and one more while it takes the place of another.
+        // The log, the manifest, and one more file during a rotation.
         assert!(world.disk.take_open_most() <= 4 + 4, "too many files were open");
         write(&db, 2, 1_500).await;
         db.compact().await.expect("a merge");

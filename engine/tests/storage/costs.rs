@@ -1,7 +1,7 @@
-//! What must not grow with the past: reads beside many versions, flushes of many deletions, conflicts over large ranges.
+//! Costs that must not grow with history: reads among many versions, flushes of many deletions, conflict checks of large ranges.
 //!
-//! Costs are counted in blocks and tombstones, not in time, so that these tests say the same on every machine. The one
-//! that measures is run by hand: `cargo test -p engine --test storage costs -- --ignored --nocapture`.
+//! Costs are counted in blocks and tombstones, not time, so results are machine-independent. The one timing
+//! test is run manually: `cargo test -p engine --test storage costs -- --ignored --nocapture`.
 
 use std::time::Instant;
 
@@ -13,7 +13,7 @@ fn options() -> Options {
     Options { block_bytes: 256, compaction_jobs: 0, ..Options::default() }
 }
 
-/// All keys, forwards, and the blocks that this took.
+/// Scans all keys forward and counts the blocks read.
 async fn scan(db: &Db<MemoryWorld>) -> (Vec<Vec<u8>>, u64) {
     let before = db.statistics().reads.blocks;
     let mut found = Vec::new();
@@ -66,7 +66,7 @@ fn an_ordered_read_goes_on_where_it_is_told_and_reads_nothing_in_between() {
             assert_eq!(found, expected);
             let cost = keys.cost();
             assert!(cost.blocks <= 8, "{} blocks for three keys", cost.blocks);
-            // Behind the last key forwards, and before the first backwards, there is nothing more.
+            // Nothing follows the last key or precedes the first.
             keys.seek(if direction == Direction::Forward { b"2" } else { b"" });
             assert_eq!(keys.next().await.expect("a read"), None);
         }
@@ -110,7 +110,7 @@ fn whether_a_range_has_changed_is_found_out_without_reading_what_is_older() {
         assert_eq!(transaction.scan(all_keys(), 1).await.expect("a page").len(), 1);
         transaction.put("000001", "changed");
         let reads = world.disk.count("read");
-        transaction.commit().await.expect("nobody was faster");
+        transaction.commit().await.expect("no conflicting write");
         // The key that it writes is looked up, the range that it read is not.
         assert!(world.disk.count("read") - reads <= 2, "{} reads", world.disk.count("read") - reads);
 

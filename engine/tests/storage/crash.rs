@@ -1,8 +1,8 @@
-//! Power lost, or a call failed, at every single disk call: while writing, and again while recovering.
+//! Injects a power loss or an I/O error at every disk call, during writes and again during recovery.
 //!
 //! ```text
-//!   for each call n of a life:       power goes at n  ─▶  for each kind of surviving state
-//!     for each call m of recovery:   power goes at m  ─▶  for each kind of surviving state
+//!   for each call n of a run:        power loss at n  ─▶  for each kind of post-crash disk state
+//!     for each call m of recovery:   power loss at m  ─▶  for each kind of post-crash disk state
 //!       then it must open: everything acknowledged is there, and a prefix of what was attempted
 //! ```
 
@@ -15,12 +15,12 @@ use crate::support::{Keep, MemoryDisk, MemoryWorld, Trouble, key_of, numbered_pr
 
 const WRITES: u64 = 7;
 
-/// Small segments, so that a life rotates, and safe.
+/// Small segments, so that the log rotates, with synced writes.
 fn options() -> Options {
     Options { segment_bytes: 250, ..Options::default() }
 }
 
-/// What a life was told about its writes.
+/// The outcomes reported for a run's writes.
 #[derive(Debug, Default)]
 struct Told {
     acknowledged: u64,
@@ -28,7 +28,7 @@ struct Told {
     closed: bool,
 }
 
-/// Opens, writes, closes; stops at what fails.
+/// Opens, writes and closes, stopping at the first failure.
 async fn live(disk: &MemoryDisk) -> Told {
     live_with(disk, options()).await
 }
@@ -52,7 +52,7 @@ async fn live_with(disk: &MemoryDisk, options: Options) -> Told {
     told
 }
 
-/// Opens for good and checks what must be there.
+/// Opens without faults and checks the recovered writes.
 async fn check(disk: MemoryDisk, told: &Told, what: &str) {
     let (db, _) = match MemoryWorld::on(disk).open(options()).await {
         Ok(opened) => opened,
@@ -60,7 +60,7 @@ async fn check(disk: MemoryDisk, told: &Told, what: &str) {
     };
     let recovered = numbered_prefix(&db, WRITES).await;
     assert!(recovered >= told.acknowledged, "{what}: {recovered} of {} acknowledged", told.acknowledged);
-    assert!(!told.not_applied.contains(&recovered), "{what}: write {recovered} was said not to be applied");
+    assert!(!told.not_applied.contains(&recovered), "{what}: write {recovered} was reported as not applied");
     db.put("and it", "goes on").await.expect("a write");
     db.close().await.expect("closing");
 }
@@ -73,7 +73,7 @@ fn survivors(disk: &MemoryDisk, seed: u64) -> [MemoryDisk; 5] {
 async fn calls_of_a_whole_life() -> u64 {
     let disk = MemoryDisk::new();
     let told = live(&disk).await;
-    assert!(told.closed && told.acknowledged == WRITES, "a life without trouble went wrong");
+    assert!(told.closed && told.acknowledged == WRITES, "a fault-free run failed");
     assert!(disk.count("create") > 3, "the log did not rotate");
     disk.calls().len() as u64
 }
@@ -117,7 +117,7 @@ fn without_syncs_power_lost_at_any_call_leaves_a_prefix_and_never_looks_like_cor
             let disk = MemoryDisk::new();
             disk.arrange(Trouble::PowerLoss(call));
             let told = live_with(&disk, options.clone()).await;
-            // Nothing was promised, unless it was closed.
+            // Durability is guaranteed only after a clean close.
             let told = Told { acknowledged: if told.closed { told.acknowledged } else { 0 }, ..told };
             for seed in 0..20 {
                 let found = disk.after_power_loss(Keep::Part(seed));
@@ -162,8 +162,8 @@ fn a_tail_is_in_the_segment_or_kept_aside_whenever_power_is_lost_while_recoverin
     });
 }
 
-/// Whether a call only takes away what nothing names any more, or keeps room aside: it may fail without a word, the next
-/// opening does it.
+/// Whether a call only removes unreferenced files or reserves space. It may fail silently, because the next
+/// open repeats it.
 fn is_tidying(disk: &MemoryDisk, call: u64) -> bool {
     let calls = disk.calls();
     let Call { operation, path, .. } = &calls[call as usize];
@@ -186,7 +186,7 @@ fn a_failure_of_any_call_is_an_error_and_never_the_end_of_the_log() {
             let noticed = !told.closed || told.acknowledged < WRITES;
             assert!(
                 noticed || is_tidying(&disk, call),
-                "call {call} failed and nobody noticed: {:?}",
+                "call {call} failed but no error was reported: {:?}",
                 disk.calls()[call as usize]
             );
             for (state, found) in survivors(&disk, call).into_iter().enumerate() {

@@ -1,9 +1,9 @@
-//! Tables, manifests and the pointer damaged bit by bit, missing, swapped; and files that do not belong there.
+//! Tests of corrupt, missing or swapped tables, manifests and CURRENT, and of stray files.
 //!
 //! ```text
-//!   a bit flipped            refused, by name: when opening, or by the read that meets it; never another answer
-//!   missing, or another's    refused when opening, with every byte where it was
-//!   named by nothing         ours: removed when opening      not ours: left alone
+//!   a bit flipped            an error naming the file, on open or on the affected read; never a wrong result
+//!   missing or foreign       opening fails and changes nothing
+//!   unreferenced             engine files are removed on open; other files are left alone
 //! ```
 
 use std::collections::BTreeMap;
@@ -56,14 +56,14 @@ fn is_corrupt(error: &Error, path: &Path) -> bool {
     matches!(error, Error::Corrupt { file, .. } if file == path)
 }
 
-/// What lies in the directory, but for the lock's file, which opening may make.
+/// The directory's contents, except the lock file, which opening may create.
 fn content(disk: &MemoryDisk) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut content = disk.everything();
     content.remove(&inside("LOCK"));
     content
 }
 
-/// The refusal of an opening that must change nothing.
+/// Returns the error of an open that must fail without changing anything.
 async fn refusal(disk: &MemoryDisk) -> Error {
     let before = content(disk);
     let opened = MemoryWorld::on(disk.clone()).open(options()).await;
@@ -72,7 +72,7 @@ async fn refusal(disk: &MemoryDisk) -> Error {
     error
 }
 
-/// Flips every byte of a file in turn. Returns which flips an opened engine did not meet.
+/// Flips every byte of a file in turn. Returns the flips that went undetected.
 async fn flip_every_byte(original: &MemoryDisk, told: &Told, path: &Path) -> Vec<usize> {
     let whole = original.content(path).expect("a file");
     let mut unmet = Vec::new();
@@ -120,7 +120,7 @@ fn a_flip_of_any_byte_of_the_pointer_or_of_a_manifest_is_refused() {
         let (disk, told) = two_tables().await;
         assert_eq!(flip_every_byte(&disk, &told, &inside("CURRENT")).await, [0; 0]);
         let manifest = files(&disk, "manifest-").pop().expect("a manifest");
-        // An edit, which proves what lies before it; nothing proves the edit.
+        // A later edit proves that earlier ones were synced; nothing proves that for the last edit.
         let (db, _) = MemoryWorld::on(disk.clone()).open(options()).await.expect("opens");
         db.keyspace("birds").await.expect("a keyspace");
         db.close().await.expect("closing");
@@ -131,7 +131,7 @@ fn a_flip_of_any_byte_of_the_pointer_or_of_a_manifest_is_refused() {
         let unmet = flip_every_byte(&disk, &told, &manifest).await;
         assert!(
             unmet.iter().all(|index| *index >= length - last_edit),
-            "only the last edit may pass for torn: {unmet:?}"
+            "only the last edit may be treated as torn: {unmet:?}"
         );
         assert!(!unmet.is_empty(), "nothing proves the last edit");
     });
@@ -155,7 +155,7 @@ fn a_merge_that_meets_damage_is_undone_and_the_damage_named() {
     });
 }
 
-/// Merges begin by themselves as soon as level 0 holds two tables.
+/// Compaction starts automatically once level 0 has two tables.
 fn eager() -> Options {
     let leveled = Leveled { levels: 3, level0_runs: 2, ..Leveled::default() };
     Options { compaction_jobs: 1, strategy: Strategy::Leveled(leveled), ..options() }
@@ -178,8 +178,8 @@ fn a_damaged_table_is_left_alone_after_one_merge_and_the_others_are_merged() {
             world.clock.advance(Duration::from_secs(60));
             settle().await;
         }
-        assert_eq!((db.statistics().jobs_failed, disk.count("create")), (1, begun), "it was begun again");
-        let [aside] = &db.statistics().tables_set_aside[..] else { panic!("one table is set aside: {db:?}") };
+        assert_eq!((db.statistics().jobs_failed, disk.count("create")), (1, begun), "the compaction was retried");
+        let [aside] = &db.statistics().tables_set_aside[..] else { panic!("one table is quarantined: {db:?}") };
         assert!((aside.table, aside.failures, aside.is_retried) == (1, 1, false), "{aside:?}");
         assert!(aside.reason.contains(&table.display().to_string()), "{aside:?}");
 
@@ -192,7 +192,7 @@ fn a_damaged_table_is_left_alone_after_one_merge_and_the_others_are_merged() {
         assert!(statistics.compactions.jobs > 0 && statistics.levels[0].runs < 5, "{statistics:?}");
         assert_eq!(statistics.jobs_failed, 1);
         told.check(&db, |error| is_corrupt(error, &table), "beside a damaged table").await;
-        // Who asks gets a new try.
+        // A manual compaction retries.
         assert!(is_corrupt(&db.compact().await.expect_err("it is still damaged"), &table));
     });
 }
@@ -239,7 +239,7 @@ fn a_table_that_is_missing_short_long_or_anothers_is_refused_by_name() {
             assert!(is_corrupt(&error, &first), "{error}");
         }
 
-        // A whole table of the same name and length that another engine made.
+        // A valid table with the same name and length, written by another engine.
         let elsewhere = MemoryWorld::new();
         let (db, _) = elsewhere.open(options()).await.expect("an engine");
         for index in 0..12 {
@@ -291,7 +291,7 @@ fn what_nothing_names_is_removed_when_opening_and_foreign_files_are_left_alone()
         for name in foreign {
             assert_eq!(disk.content(&inside(name)).as_deref(), Some(&b"something"[..]), "{name} was touched");
         }
-        // Numbers are not used again, also those of orphans.
+        // File numbers are never reused, even those of orphans.
         db.put("a", "1").await.expect("a write");
         db.flush().await.expect("a flush");
         assert!(disk.content(&inside("table-00000000000000000078.sst")).is_some());

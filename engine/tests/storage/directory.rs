@@ -1,4 +1,4 @@
-//! Whose folder is it, and what is refused at the door.
+//! Tests of directory ownership and input validation.
 
 use std::path::{Path, PathBuf};
 
@@ -57,7 +57,7 @@ fn our_own_half_made_files_count_as_an_empty_directory() {
         let (db, _) = MemoryWorld::on(disk.clone()).open(Options::default()).await.expect("an engine");
         db.put("a", "1").await.expect("a write");
         assert!(disk.content(&inside("STORMGLASS.tmp")).is_none());
-        // And the marker is there to stay.
+        // The marker is durable.
         MemoryWorld::on(disk.after_power_loss(Keep::Nothing)).open(Options::default()).await.expect("opens");
     });
 }

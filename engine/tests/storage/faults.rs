@@ -1,9 +1,9 @@
-//! Disks that fail while tables are made: one call, or all of a kind, for want of space or for good.
+//! Disk failures during flushes and compactions: one call or all calls of a kind, from a full disk or a permanent error.
 //!
 //! ```text
-//!   any one call of a life     an error, or tried again in the background; what was acknowledged is there afterwards
-//!   no space for tables        writes go on until two memtables wait, then are refused; room again: they go on
-//!   the log or the manifest    the engine is poisoned, and makes nothing more
+//!   any single call            an error, or a background retry; acknowledged writes survive
+//!   no space for tables        writes continue until two memtables are frozen, then fail until space is freed
+//!   the log or the manifest    the engine is poisoned and stops writing
 //! ```
 //!
 //! Whatever fails, a read gives what was written or an error.
@@ -18,7 +18,7 @@ use engine::{Db, Error, Options, Outcome};
 use crate::support::told::Told;
 use crate::support::{DIRECTORY, Keep, MemoryDisk, MemoryWorld, Trouble, run, settle};
 
-/// Small tables and memtables, so that a short life flushes, merges and begins new manifests.
+/// Small tables and memtables, so that a short run flushes, compacts and rotates manifests.
 fn small() -> Options {
     let leveled = Leveled { levels: 3, level0_runs: 2, base_bytes: 8192, fanout: 2, table_bytes: 4096 };
     Options {
@@ -37,7 +37,7 @@ const CANNOT_MAKE_TABLES: Trouble =
 const NO_SPACE_FOR_TABLES: Trouble =
     Trouble::FailNamed { operations: &["create", "append"], prefix: "table-", kind: DiskErrorKind::NoSpace };
 
-/// Opens, writes through some flushes, merges and manifests, copies, closes; goes on after what fails.
+/// Opens, writes through several flushes, compactions and manifests, checkpoints and closes, ignoring failures.
 async fn live(disk: &MemoryDisk) -> Told {
     let mut told = Told::default();
     let world = MemoryWorld::on(disk.clone());
@@ -112,7 +112,7 @@ fn whatever_single_call_fails_nothing_acknowledged_is_lost_and_no_answer_is_wron
     });
 }
 
-/// Writes numbered values until one is refused, at most `most`; tells how many went through, and the refusal.
+/// Writes up to `most` numbered values until one is rejected. Returns the number written and the error.
 async fn write_until_refused(db: &Db<MemoryWorld>, from: u64, most: u64) -> (u64, Option<Error>) {
     for index in from..from + most {
         if let Err(error) = db.put(format!("key {index}"), vec![b'v'; 300]).await {
@@ -130,7 +130,7 @@ fn without_space_for_tables_writes_are_refused_once_two_memtables_wait_and_go_on
         let (db, _) = world.open(small()).await.expect("an engine");
         world.disk.arrange(NO_SPACE_FOR_TABLES);
         let (written, refusal) = write_until_refused(&db, 0, 1_000).await;
-        let refusal = refusal.expect("memory is not filled without end");
+        let refusal = refusal.expect("memory use is bounded");
         assert!(matches!(refusal, Error::OutOfSpace { .. }), "{refusal}");
         assert_eq!(refusal.outcome(), Outcome::NotApplied);
         assert!(written > 10 && db.statistics().memtables_frozen == 2, "{written} writes, {db:?}");
@@ -147,7 +147,7 @@ fn without_space_for_tables_writes_are_refused_once_two_memtables_wait_and_go_on
         }
         let (more, refusal) = write_until_refused(&db, written, 100).await;
         assert!(more == 100, "{refusal:?}");
-        db.compact().await.expect("there is room");
+        db.compact().await.expect("space is available");
         db.close().await.expect("closing");
         let (db, _) = world.open(small()).await.expect("reopening");
         for index in 0..written + 100 {
@@ -156,7 +156,7 @@ fn without_space_for_tables_writes_are_refused_once_two_memtables_wait_and_go_on
         let orphans =
             world.disk.everything().into_keys().filter(|path| path.to_string_lossy().contains("table-")).count();
         let tables: u64 = db.statistics().levels.iter().map(|level| level.tables).sum();
-        assert_eq!(orphans as u64, tables, "half-made tables were left");
+        assert_eq!(orphans as u64, tables, "incomplete tables were left");
     });
 }
 
@@ -170,7 +170,7 @@ fn a_flush_without_space_is_told_although_only_one_memtable_waits() {
         assert!(matches!(db.flush().await, Err(Error::OutOfSpace { .. })));
         db.put("b", "2").await.expect("one memtable may wait");
         world.disk.heal();
-        db.flush().await.expect("there is room");
+        db.flush().await.expect("space is available");
     });
 }
 
@@ -185,7 +185,7 @@ fn a_failure_of_the_past_fails_no_flush_of_today() {
             assert!(matches!(db.flush().await, Err(Error::JobFailed { .. })), "round {round}");
             assert!(matches!(db.compact().await, Err(Error::JobFailed { .. })), "round {round}");
             world.disk.heal();
-            // Time stands still: nobody waits for the next try.
+            // The clock is frozen, so this does not wait for the next retry.
             db.flush().await.expect("a flush");
             db.compact().await.expect("a merge");
         }
@@ -245,7 +245,7 @@ fn a_poisoned_engine_makes_no_more_tables() {
         assert!(matches!(db.put("b", "2").await, Err(Error::Poisoned { .. })));
         assert!(matches!(db.flush().await, Err(Error::Poisoned { .. })));
         assert!(matches!(db.compact().await, Err(Error::Poisoned { .. })));
-        assert_eq!(world.disk.count("create"), made, "tables that nothing can name");
+        assert_eq!(world.disk.count("create"), made, "unreferenced tables");
         assert!(db.get(b"a").await.expect("reads go on").is_some());
         assert!(db.close().await.is_err());
         let (db, _) = world.open(small()).await.expect("reopening");
@@ -277,7 +277,7 @@ fn closing_waits_for_jobs_that_have_not_run_yet_and_for_none_that_rests() {
             let calls = world.disk.calls().len();
             world.disk.heal();
             settle().await;
-            assert_eq!(world.disk.calls().len(), calls, "somebody was at work when the engine had been closed");
+            assert_eq!(world.disk.calls().len(), calls, "a task was still running after close");
             world.open(small()).await.expect("reopening").0.close().await.expect("closing");
         }
     });

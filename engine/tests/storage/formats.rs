@@ -1,5 +1,5 @@
-//! The bytes of every format, written down: what an older program wrote must open for ever, and a change of what this
-//! one writes shows as a difference in `testdata/`.
+//! Golden bytes of every format: files from older versions must always open, and any change to the current
+//! format shows as a diff in `testdata/`.
 //!
 //! ```text
 //!   small_log_v1.hex      the log of a directory of format 1: no keyspaces, no tables, no manifest
@@ -16,17 +16,17 @@ use engine::{Batch, Durability, Options, Sequence};
 use crate::inspect::{compare, hexadecimal};
 use crate::support::{DIRECTORY, MemoryDisk, MemoryWorld, run, segment};
 
-/// The bytes that a dump of `hexadecimal` shows, one list a blank line.
+/// Parses a `hexadecimal` dump into byte lists, split at blank lines.
 fn parse(dump: &str) -> Vec<Vec<u8>> {
     let bytes_of = |line: &str| -> Vec<u8> {
         let digits = line.get(6..53.min(line.len())).expect("a row");
-        digits.split_whitespace().map(|byte| u8::from_str_radix(byte, 16).expect("a byte")).collect()
+        digits.split_whitespace().map(|byte| u8::from_str_radix(byte, 16).expect("amp.")).collect()
     };
     let files = dump.split("\n\n").filter(|file| !file.trim().is_empty());
     files.map(|file| file.lines().flat_map(bytes_of).collect()).collect()
 }
 
-/// A directory as a program of the first format left it.
+/// A data directory in format 1.
 fn directory_of_format_1() -> MemoryDisk {
     let disk = MemoryDisk::new();
     let files = parse(include_str!("../testdata/small_log_v1.hex"));
@@ -86,7 +86,7 @@ fn a_log_of_the_first_format_is_read_for_reading_only_and_not_touched() {
     });
 }
 
-/// A record of a log: a batch of one operation, which nothing proves synced.
+/// A log record with one operation and no evidence that it was synced.
 fn record(log_number: u32, offset: u64, sequence: u64, operation: &[u8]) -> Vec<u8> {
     let payload = [&[1], operation].concat();
     let mut header = (payload.len() as u32).to_le_bytes().to_vec();
@@ -100,7 +100,7 @@ fn record(log_number: u32, offset: u64, sequence: u64, operation: &[u8]) -> Vec<
     [&checksum.to_le_bytes()[..], &record].concat()
 }
 
-/// Version 1 of the program logged a deleted range without a look at the length of its bounds, and died of it.
+/// Version 1 logged range deletions without validating the length of their bounds, and then crashed.
 #[test]
 fn a_directory_with_a_bound_beyond_the_limit_in_its_log_opens_with_that_range_deleted() {
     run(async {
@@ -133,7 +133,7 @@ fn a_directory_with_a_bound_beyond_the_limit_in_its_log_opens_with_that_range_de
     });
 }
 
-/// A directory whose manifest has an edit of each kind behind the first: a keyspace, flushes, a merge.
+/// A directory whose manifest has every kind of edit after the first: a keyspace, flushes, a compaction.
 async fn directory_with_a_manifest() -> MemoryDisk {
     let world = MemoryWorld::new();
     let options = Options { durability: Durability::Always, compaction_jobs: 0, ..Options::default() };

@@ -1,5 +1,5 @@
-//! What an operator relies on: dumps of tables, manifests and the tree, and the verdict over a whole directory, on sound
-//! files, and on files with every byte flipped and cut at every length.
+//! Operator tools: dumps of tables, manifests and the tree, and directory verification, on intact
+//! files, and on files with every byte flipped or truncated at every length.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +10,7 @@ use engine::{Batch, Compression, Db, Options};
 
 use crate::support::{DIRECTORY, MemoryDisk, MemoryWorld, run};
 
-/// Small blocks, so that a small table has many; nothing is merged unless asked.
+/// Small blocks, so that a small table has many; no automatic compaction.
 pub(crate) fn options() -> Options {
     Options { block_bytes: 64, compression: Compression::None, compaction_jobs: 0, ..Options::default() }
 }
@@ -56,7 +56,7 @@ async fn report(disk: &MemoryDisk) -> Report {
     verify(disk, Path::new(DIRECTORY), |_, _| ()).await.expect("a report")
 }
 
-/// The content with one bit of one byte the other way round.
+/// The content with one bit flipped.
 pub(crate) fn flipped(content: &[u8], index: usize) -> Vec<u8> {
     let mut flipped = content.to_vec();
     flipped[index] ^= 1 << (index % 8);
@@ -199,7 +199,7 @@ fn the_tree_says_what_lies_where_and_on_request_what_lives() {
         // 21 keys; one deleted, two under a range tombstone; one more expires some day.
         assert_eq!((living.keys, living.old_versions, living.tombstones), (19, 4, 1));
         let text = tree.to_string();
-        assert!(text.contains("alive: 19 keys"), "{text}");
+        assert!(text.contains("\nlive: 19 keys"), "{text}");
         assert!(text.lines().skip(1).all(|line| line.len() <= 80), "{text}");
     });
 }
@@ -214,9 +214,9 @@ fn a_sound_directory_is_sound_and_an_orphan_is_harmless() {
         disk.plant(&Path::new(DIRECTORY).join("table-00000000000000000099.sst"), b"half made");
         let found = report(&disk).await;
         assert!(found.is_sound(), "{found}");
-        assert!(found.to_string().contains("table-00000000000000000099.sst: no part of the database"), "{found}");
+        assert!(found.to_string().contains("table-00000000000000000099.sst: orphan file"), "{found}");
         let opened = MemoryWorld::on(disk.after_kill()).open(options()).await;
-        assert!(opened.is_ok(), "what verify calls sound opens");
+        assert!(opened.is_ok(), "a directory that passes verification opens");
     });
 }
 

@@ -1,9 +1,9 @@
-//! A bug that makes a task panic: whoever waits for that task, and whoever comes later, is told and never left waiting.
+//! When a task panics, current and later callers get an error and never hang.
 //!
 //! ```text
-//!   commit       its group: unknown          what waits behind it, later writes, syncs, flushes: refused with the reason
-//!   flush, compaction                        the same, but for what was committed before
-//!   afterwards   reads go on, closing lets go of the directory, reopening recovers
+//!   commit       its group: outcome unknown  queued and later writes, syncs, flushes: rejected with the reason
+//!   flush, compaction                        the same, except for writes already committed
+//!   afterwards   reads still work, closing releases the directory, reopening recovers
 //! ```
 
 use std::future::Future;
@@ -13,7 +13,7 @@ use engine::{Db, Durability, Error, Options, Outcome};
 
 use crate::support::{MemoryWorld, Trouble, run, with};
 
-/// What a future gives within a time that none of these takes.
+/// Awaits a future with a generous timeout.
 async fn soon<T>(future: impl Future<Output = T>) -> T {
     let turns = async {
         for _ in 0..10_000 {
@@ -32,7 +32,7 @@ fn is_refused_with_the_reason<T>(answer: Result<T, Error>) -> bool {
     matches!(error, Error::Poisoned { .. }) && error.to_string().contains("a planted bug")
 }
 
-/// Everything that writes is refused, what was written is read, and the directory can be had again.
+/// Checks that writes are rejected, reads work, and the directory can be reopened.
 async fn ends_well(world: &MemoryWorld, db: Db<MemoryWorld>) {
     assert!(is_refused_with_the_reason(soon(db.put("later", "value")).await));
     assert!(is_refused_with_the_reason(soon(db.sync()).await));
@@ -44,7 +44,7 @@ async fn ends_well(world: &MemoryWorld, db: Db<MemoryWorld>) {
     assert!(db.get(b"before").await.expect("reads go on").is_some());
     assert!(is_refused_with_the_reason(soon(db.close()).await));
     world.disk.heal();
-    let (db, _) = soon(world.open(Options::default())).await.expect("the directory was let go of");
+    let (db, _) = soon(world.open(Options::default())).await.expect("the directory lock was released");
     assert!(db.get(b"before").await.expect("a read").is_some());
     db.put("later", "value").await.expect("a write");
 }

@@ -1,4 +1,4 @@
-//! The engine on the real disk: that the two worlds agree on what the others of these tests rely on.
+//! Runs the engine on the real disk, to check that it behaves as the in-memory one does.
 
 use std::future::poll_fn;
 use std::task::Poll;

@@ -1,5 +1,5 @@
-//! Snapshots while the tree is rebuilt beneath them: what they see does not change, what they need is kept, and what
-//! nobody needs any more goes.
+//! Snapshots during flushes and compactions: their view does not change, the versions they need are kept, and
+//! unneeded versions are dropped.
 
 use std::time::Duration;
 
@@ -37,7 +37,7 @@ async fn everything(db: &Db<MemoryWorld>, snapshot: &Snapshot) -> Vec<(String, u
     found
 }
 
-/// Versions and tombstones that lie in tables.
+/// The versions and tombstones stored in tables.
 fn entries(db: &Db<MemoryWorld>) -> u64 {
     db.statistics().levels.iter().map(|level| level.entries).sum()
 }
@@ -92,7 +92,7 @@ fn an_iteration_goes_on_in_what_it_began_with_although_its_tables_are_gone() {
         let seen = everything(&db, &snapshot).await;
         let mut iteration = db.iterate(all_keys(), Direction::Backward, &snapshot).expect("an iteration");
         let mut found = vec![iteration.next().await.expect("a key").expect("a key")];
-        // The snapshot goes, the iteration stays.
+        // The iterator outlives the snapshot.
         drop(snapshot);
         db.write(db.batch().delete_range("", None)).await.expect("a write");
         db.compact().await.expect("a merge");
@@ -127,7 +127,7 @@ fn old_versions_are_kept_for_a_snapshot_and_gone_when_it_was_released() {
                 db.delete(format!("key {index}")).await.expect("a write");
             }
             db.compact().await.expect("a merge");
-            // Of each key one version a snapshot, and the tombstone that hides them from everybody else.
+            // One version of each key per snapshot, plus the tombstone that hides them from other readers.
             assert_eq!(entries(&db), 40);
             drop(held.remove(1));
             db.compact().await.expect("a merge");
@@ -161,7 +161,7 @@ fn a_snapshot_beyond_its_age_is_told_so_and_keeps_nothing() {
 
         world.clock.advance(Duration::from_secs(11));
         db.compact().await.expect("a merge");
-        assert_eq!(entries(&db), 2, "nobody keeps what the old one saw");
+        assert_eq!(entries(&db), 2, "versions of the expired snapshot are not retained");
         assert!(matches!(db.get_at(b"a", &old).await, Err(Error::SnapshotTooOld { .. })));
         assert!(matches!(db.iterate(all_keys(), Direction::Forward, &old), Err(Error::SnapshotTooOld { .. })));
         assert!(matches!(

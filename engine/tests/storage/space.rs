@@ -1,5 +1,5 @@
-//! A full disk, at whatever write it becomes full: refused at once as not applied, read from, deleted from, opened, and
-//! written to again as soon as there is room.
+//! Fills the disk at every write: writes are rejected at once as not applied; reads, deletes and opening still work;
+//! writes resume once space is freed.
 
 use std::path::Path;
 use std::time::Duration;
@@ -10,12 +10,12 @@ use engine::{Compression, Db, Durability, Error, Options, Outcome};
 use crate::support::told::Told;
 use crate::support::{DIRECTORY, MemoryWorld, Trouble, run, settle, with};
 
-/// Memtables of which a few fit into what the tests leave.
+/// Memtables small enough that a few fit in the tests' free space.
 fn small() -> Options {
     Options { memtable_bytes: 16 * 1024, compression: Compression::None, ..Options::default() }
 }
 
-/// Puts values until one is refused, which must have been for want of space.
+/// Puts values until one is rejected, which must be for lack of space.
 async fn fill(db: &Db<MemoryWorld>, told: &mut Told, name: &str) {
     for number in 0..10_000 {
         let (key, value) = (format!("{name} {number:04}"), "v".repeat(300));
@@ -27,7 +27,7 @@ async fn fill(db: &Db<MemoryWorld>, told: &mut Told, name: &str) {
             return;
         }
     }
-    panic!("the disk was never full");
+    panic!("the disk never filled up");
 }
 
 async fn delete(db: &Db<MemoryWorld>, told: &mut Told, key: &str) {
@@ -50,7 +50,7 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
             assert!(matches!(db.check_writable(), Err(Error::OutOfSpace { .. })));
             let calls = world.disk.count("append");
             assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
-            assert_eq!(world.disk.count("append"), calls, "it was known that there is no room");
+            assert_eq!(world.disk.count("append"), calls, "the disk was already known to be full");
             for number in 0..20 {
                 delete(&db, &mut told, &format!("first {number:04}")).await;
             }
@@ -65,9 +65,9 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
                 settle().await;
             }
             assert_eq!(db.statistics().out_of_space, None);
-            let answer = db.put("again", "there is room").await.map(drop);
+            let answer = db.put("again", "space is available").await.map(drop);
             answer.clone().expect("a write");
-            told.note("again", Some("there is room".to_string()), answer);
+            told.note("again", Some("space is available".to_string()), answer);
             world.disk.leave_room(None);
             db.compact().await.expect("a merge");
             db.close().await.expect("closing");
@@ -129,15 +129,15 @@ fn deleting_everything_on_a_full_disk_makes_room() {
         db.write(db.batch().delete_range("old", Some(b"olf"))).await.expect("a deletion");
         db.compact().await.expect("a merge");
         settle().await;
-        db.put("again", "there is room").await.expect("a write");
-        told.note("again", Some("there is room".to_string()), Ok(()));
+        db.put("again", "space is available").await.expect("a write");
+        told.note("again", Some("space is available".to_string()), Ok(()));
         told.check(&db, |_| false, "afterwards").await;
     });
 }
 
-/// A life on a disk that has room for `room` bytes more. Nothing but `OutOfSpace` may come of it.
+/// A run on a disk with `room` bytes free. `OutOfSpace` is the only error allowed.
 async fn live(room: u64) {
-    let what = format!("{room} bytes of room");
+    let what = format!("{room} bytes free");
     let world = MemoryWorld::new();
     world.clock.leap();
     let options = Options { memtable_bytes: 2048, segment_bytes: 3000, block_bytes: 256, ..small() };
@@ -209,7 +209,7 @@ fn an_opening_that_finds_no_room_at_all_says_so_and_harms_nothing() {
         assert!(matches!(world.open(Options::default()).await, Err(Error::OutOfSpace { .. })));
         let (reader, _) = Db::open_read_only(world.clone(), Path::new(DIRECTORY), Options::default())
             .await
-            .expect("reading needs no room");
+            .expect("reads need no free space");
         assert!(reader.get(b"a").await.expect("a read").is_some());
         world.disk.leave_room(None);
         let (db, _) = world.open(Options::default()).await.expect("an engine");

@@ -1,11 +1,11 @@
-//! Damaged logs: cut at every length, flipped at every byte, with files missing, swapped or cut short.
+//! Corrupt logs: truncated at every length, flipped at every byte, or with missing, swapped or short files.
 //!
 //! ```text
-//!   behind the last proof    opens, with a prefix of the writes, the rest kept aside
-//!   before it                refuses, names the file and the place, changes nothing
+//!   past the last proven sync    opens with a prefix of the writes and saves the rest
+//!   before it                    fails with the file and offset, and changes nothing
 //! ```
 //!
-//! Never is a value seen that was not written, or a write without those before it.
+//! Recovery never yields a value that was not written, or a write without its predecessors.
 
 use std::path::{Path, PathBuf};
 
@@ -47,7 +47,7 @@ fn a_log_cut_at_any_length_opens_with_a_prefix_and_keeps_the_tail_aside() {
         let whole = original.content(&segment(1)).expect("a log");
         let mut last = 0;
         for length in 0..60 {
-            // The manifest was told of the segment when its beginning had been synced.
+            // The segment was added to the manifest after its start was synced.
             let (file, _, _) = refusal(&altered(&original, &segment(1), &whole[..length])).await;
             assert_eq!(file, segment(1), "cut at {length}");
         }
@@ -80,7 +80,7 @@ fn a_log_cut_at_any_length_opens_with_a_prefix_and_keeps_the_tail_aside() {
     });
 }
 
-/// Whether a cut at `length` goes through a record, told by the lengths in the headers.
+/// Whether truncating at `length` splits a record, according to the header lengths.
 fn is_inside_a_record(log: &[u8], length: usize) -> bool {
     let mut end = 16;
     while end < length {
@@ -124,7 +124,7 @@ fn a_flip_of_any_byte_is_refused_where_a_later_record_proves_it_and_cut_off_behi
     run(async {
         let killed = small_log(with(Durability::Always), false).await;
         let length = killed.content(&segment(1)).expect("a log").len();
-        // Nothing was written behind the last record, so nothing proves it.
+        // No record follows the last one, so nothing proves that it was synced.
         let last_record = last_record(&killed.content(&segment(1)).expect("a log"));
         flip_every_byte(&killed, &segment(1), |index| index < last_record).await;
 
@@ -144,7 +144,7 @@ fn last_record(log: &[u8]) -> usize {
 fn a_flip_in_a_log_that_was_never_synced_is_a_torn_tail_from_its_first_batch_on() {
     run(async {
         let killed = small_log(with(Durability::None), false).await;
-        // Its beginning was synced before anything was written behind it.
+        // Its start was synced before anything was appended.
         flip_every_byte(&killed, &segment(1), |index| index < 60).await;
     });
 }
@@ -166,7 +166,7 @@ fn a_record_inside_a_value_is_never_taken_for_a_record() {
         let image = small_log(with(Durability::Always), true).await.content(&segment(1)).expect("a log");
         let world = MemoryWorld::new();
         let (db, _) = world.open(with(Durability::None)).await.expect("an engine");
-        // The image lies at another offset than the original, at every distance from a multiple of anything.
+        // The embedded copy is at a different offset than the original, at every alignment.
         for shift in 0..40 {
             db.put("image", [&vec![7; shift], &image[..]].concat()).await.expect("a write");
         }
@@ -247,7 +247,7 @@ fn segments_that_are_missing_short_long_or_old_are_refused() {
         first_missing.unplant(&segment(1));
         assert_eq!(refusal(&first_missing).await.0, segment(1));
 
-        // Cut at the end of a record: every checksum holds, and only the successor knows.
+        // Truncated at a record boundary: all checksums are valid, and only the next segment reveals the loss.
         let cut = last_record(&second);
         let (file, offset, fault) = refusal(&altered(&original, &segment(2), &second[..cut])).await;
         assert_eq!((file, offset), (segment(2), cut as u64));
@@ -255,7 +255,7 @@ fn segments_that_are_missing_short_long_or_old_are_refused() {
 
         let longer = [&second[..], &[0; 64]].concat();
         assert_eq!(refusal(&altered(&original, &segment(2), &longer)).await.0, segment(2));
-        // A segment under another's name: its checksums belong to its own number.
+        // A renamed segment: its checksums depend on its original number.
         assert_eq!(refusal(&altered(&original, &segment(2), &first)).await.0, segment(2));
     });
 }

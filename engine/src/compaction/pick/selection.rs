@@ -191,7 +191,7 @@ impl<T: HasFacts + Clone> Selection<'_, T> {
                 }
                 if let Some((smallest, end)) = moving {
                     let left = run.overlapping(smallest, end).find(|table| !claim.uses(table.facts().number));
-                    assert!(left.is_none(), "a job would pass a newer table of level {level}: {job:?}");
+                    assert!(left.is_none(), "a job would skip a newer table in level {level}: {job:?}");
                 }
                 let own = self.inputs.iter().filter(|(position, _)| *position == (level, index));
                 for facts in own.flat_map(|(_, tables)| tables.iter().map(|table| table.facts())) {

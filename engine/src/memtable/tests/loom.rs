@@ -6,8 +6,8 @@
 //!   readers   a lookup of each │ a cursor over everything
 //! ```
 //!
-//! The model reports a read of bytes that were not published to the reader: each stands beside a `Witness`. Replace a
-//! `Release` in `arena.rs` by `Relaxed` and it does.
+//! The model reports reads of unpublished bytes, each of which is tracked by a `Witness`. To see a failure, replace a
+//! `Release` in `arena.rs` with `Relaxed`.
 
 use ::loom::thread;
 
@@ -19,7 +19,7 @@ fn write(memtable: &Memtable) {
     put(memtable, b"\0\0b", 3, b"b3");
 }
 
-/// With the hash that all keys have here, so that they meet in one table.
+/// Uses the same hash for all keys, so that they collide.
 const HASH: u64 = 5 << 48;
 
 fn put(memtable: &Memtable, key: &[u8], sequence: u64, value: &[u8]) {

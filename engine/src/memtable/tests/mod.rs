@@ -30,7 +30,7 @@ fn get(memtable: &Memtable, key: &[u8], at: u64) -> Option<(u64, Option<Bytes>)>
     Some((version.sequence.0, version.value))
 }
 
-/// Every entry from where the cursor stands, as key and sequence.
+/// The key and sequence of every entry from the cursor's position on.
 fn rest(cursor: &mut MemtableCursor, step: impl Fn(&mut MemtableCursor)) -> Vec<(Vec<u8>, u64)> {
     let mut found = Vec::new();
     while cursor.at() == At::Entry {
@@ -114,7 +114,7 @@ fn a_reader_at_one_sequence_passes_each_key_in_one_step_both_ways() {
     let memtable = Arc::new(Memtable::new(1 << 20));
     let keys = [b"\0\0a", b"\0\0b", b"\0\0c", b"\0\0d", b"\0\0e"];
     for sequence in 1..=500_u64 {
-        // The last key is first written at 400, and there are runs of the order between which the cursor goes to and fro.
+        // The last key is first written at 400, and the cursor alternates between several sorted runs.
         let count = if sequence < 400 { 4 } else { 5 };
         let key = (sequence.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32) % count;
         put(&memtable, keys[key as usize], sequence, b"");

@@ -1,4 +1,4 @@
-//! The memtable against the simplest thing that must answer the same: an ordered map of all versions.
+//! Tests the memtable against a reference model: an ordered map of all versions.
 //!
 //! ```text
 //!   key, newest first ─▶ value, expiry        get = the first at or behind (key, at); a cursor = an iterator
@@ -40,7 +40,7 @@ impl Target {
     }
 }
 
-/// Few keys, so that they meet; some that differ late, some that differ only in trailing zeros.
+/// Few keys, so that they collide; some share long prefixes, some differ only in trailing zeros.
 fn keys() -> impl Strategy<Value = Vec<u8>> {
     let keyspace = prop_oneof![Just([0, 0]), Just([0, 1]), Just([1, 0]), Just([255, 255])];
     let user_key = prop_oneof![

@@ -1,4 +1,4 @@
-//! Range tombstones against a walk over all of them.
+//! Tests range tombstones against a linear scan.
 
 use proptest::collection::vec;
 use proptest::prelude::*;

@@ -1,8 +1,8 @@
-//! One thread writes while others read: every value says which key and sequence it belongs to.
+//! One thread writes while others read. Every value encodes its key and sequence.
 //!
 //! ```text
-//!   writer    sequence 1, 2, 3, ...  of key (sequence mod keys)       and tells how far it is, after each insert
-//!   readers   what was told must be found: by lookup, and by cursor, complete and in order
+//!   writer    sequence 1, 2, 3, ...  of key (sequence mod keys)       publishes its progress after each insert
+//!   readers   must find every published write: by lookup, and by cursor, complete and in order
 //! ```
 
 #![allow(clippy::disallowed_methods, reason = "threads are what is tested")]
@@ -27,7 +27,7 @@ fn value_of(key: &[u8], sequence: u64) -> Vec<u8> {
 fn look_up(memtable: &Memtable, told: u64, turn: u64) {
     let sequence = told - turn % told.min(KEYS);
     let key = key_of(sequence);
-    let (found, value) = get(memtable, &key, told).expect("what was told is there");
+    let (found, value) = get(memtable, &key, told).expect("a published write is visible");
     assert_eq!(found, sequence);
     assert_eq!(value.as_deref(), Some(&value_of(&key, sequence)[..]));
     assert!(newest_sequence(memtable, &key, key_hash(&key)) >= Some(Sequence(sequence)));

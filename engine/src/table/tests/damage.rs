@@ -1,4 +1,4 @@
-//! Damage anywhere in a file: an error that names file and place, never a wrong answer, never a panic.
+//! Corruption anywhere in a file gives an error with the file and offset, never a wrong result or a panic.
 
 use bytes::BytesMut;
 
@@ -11,7 +11,7 @@ use crate::format::seal::{self, Sealer};
 use crate::format::table::{FOOTER_BYTES, Footer};
 use crate::table::survey::Part;
 
-/// A table of three partitions or so, with everything that a table can have.
+/// A table of about three partitions that uses every feature of the format.
 async fn small_table() -> (MemoryFile, Vec<Owned>) {
     let entries: Vec<Owned> = (0..60_u32)
         .map(|number| Owned {
@@ -27,13 +27,13 @@ async fn small_table() -> (MemoryFile, Vec<Owned>) {
     (file, entries)
 }
 
-/// Asks a table everything: the entries that it gives, or the first error.
+/// Reads the whole table. Returns its entries or the first error.
 async fn read_all(file: &MemoryFile, entries: &[Owned]) -> Result<Vec<Owned>, Error> {
     let table = open(file, &cache()).await?;
     for entry in entries {
         let (key, hash, at) = (&entry.key[..], key_hash(&entry.key), Sequence(entry.sequence));
         let found = table.get(key, hash, at, &mut ReadCost::default()).await?;
-        let found = found.expect("a table that opens and reads without an error holds what it held");
+        let found = found.expect("a table that reads without error returns its original content");
         assert_eq!((found.sequence, found.value.as_deref()), (at, entry.value.as_deref()));
         assert_eq!(found.expires_micros, entry.expires_micros);
     }
@@ -54,7 +54,7 @@ async fn read_all(file: &MemoryFile, entries: &[Owned]) -> Result<Vec<Owned>, Er
     Ok(read)
 }
 
-/// The place that an error names; it must lie in the file that the test knows.
+/// The byte range that an error reports, which must be in the test's file.
 fn place(error: &Error, file_bytes: u64) -> (u64, u64, Fault) {
     let Error::Corrupt { file, offset, length, fault, advice } = error else { panic!("not corrupt: {error}") };
     assert!(file.ends_with(table_name(NUMBER)) && !advice.is_empty());
@@ -66,7 +66,7 @@ fn place(error: &Error, file_bytes: u64) -> (u64, u64, Fault) {
 fn every_flipped_byte_is_an_error_that_names_the_block_it_is_in() {
     run(async {
         let (whole, entries) = small_table().await;
-        assert_eq!(read_all(&whole, &entries).await.expect("a whole table"), entries);
+        assert_eq!(read_all(&whole, &entries).await.expect("an intact table"), entries);
         let bytes = whole.bytes();
         for index in 0..bytes.len() {
             for bits in [0x01, 0x80, 0xff] {
@@ -106,7 +106,7 @@ fn a_file_that_becomes_shorter_while_it_is_open_is_an_error_that_names_the_range
     run(async {
         let (whole, entries) = small_table().await;
         let file = MemoryFile::of(&whole.bytes());
-        let table = open(&file, &cache()).await.expect("a whole table");
+        let table = open(&file, &cache()).await.expect("an intact table");
         file.cut(100);
         let last = entries.last().expect("there are entries");
         let at = Sequence(u64::MAX);
@@ -121,7 +121,7 @@ fn a_block_of_another_place_or_another_file_is_caught() {
     run(async {
         let (whole, entries) = small_table().await;
         let bytes = whole.bytes();
-        let survey = survey(whole, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("memory does not fail");
+        let survey = survey(whole, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("in-memory I/O cannot fail");
         let data: Vec<Part> = survey.layout.iter().copied().filter(|part| part.kind == PartKind::Data).collect();
         let range_of = |part: &Part| part.offset as usize..(part.offset + part.length_bytes) as usize;
         let mut moved = 0;
@@ -143,23 +143,23 @@ fn a_block_of_another_place_or_another_file_is_caught() {
             TableOptions { block_bytes: 256, ..TableOptions::default() },
         );
         entries.iter().for_each(|entry| builder.add(entry.borrow()));
-        builder.finish().await.expect("memory does not fail");
+        builder.finish().await.expect("in-memory I/O cannot fail");
         let mut copied = bytes.clone();
         copied[range_of(&data[0])].copy_from_slice(&other.bytes()[range_of(&data[0])]);
         let error = read_all(&MemoryFile::of(&copied), &entries).await.expect_err("a foreign block is seen");
         assert_eq!(place(&error, u64::MAX).0, 0);
-        let error = open(&other, &cache()).await.map(|_| ()).expect_err("the whole file is another's");
+        let error = open(&other, &cache()).await.map(|_| ()).expect_err("the file belongs to another table");
         assert_eq!(place(&error, u64::MAX).2, Fault::WrongTable { found: NUMBER + 1, expected: NUMBER });
     });
 }
 
-/// The same table with other properties, and checksums that hold.
+/// The same table with different properties and valid checksums.
 fn with_properties(bytes: &[u8], change: impl Fn(&mut Properties)) -> MemoryFile {
     let footer = Footer::claimed(&bytes[bytes.len() - FOOTER_BYTES..]).expect("a footer");
     let begin = footer.properties.offset as usize;
     let end = begin + footer.properties.length_bytes as usize;
     let sealed = Bytes::copy_from_slice(&bytes[begin..end]);
-    let opened = seal::open(NUMBER, begin as u64, &sealed).expect("a whole block");
+    let opened = seal::open(NUMBER, begin as u64, &sealed).expect("an intact block");
     let mut properties = Properties::decode(&opened).expect("properties");
     change(&mut properties);
     let (mut payload, mut changed) = (BytesMut::new(), BytesMut::from(&bytes[..begin]));
@@ -183,7 +183,7 @@ fn a_table_that_does_not_hold_what_its_properties_say_is_found_by_verifying() {
         ];
         for (number, lie) in lies.into_iter().enumerate() {
             let table = open(&with_properties(&bytes, lie), &cache()).await.expect("opening does not read it all");
-            let error = table.verify(|_| {}).await.map(|_| ()).expect_err("a lie is found");
+            let error = table.verify(|_| {}).await.map(|_| ()).expect_err("the inconsistency is detected");
             assert!(matches!(place(&error, u64::MAX).2, Fault::TableContradiction { .. }), "lie {number}: {error}");
         }
         let at_once: [fn(&mut Properties); 5] = [
@@ -219,7 +219,7 @@ fn a_failing_disk_is_no_damage_and_an_error_met_while_moving_is_kept() {
     run(async {
         let (whole, entries) = small_table().await;
         let file = MemoryFile::of(&whole.bytes());
-        let table = open(&file, &cache()).await.expect("a whole table");
+        let table = open(&file, &cache()).await.expect("an intact table");
         file.fail();
         let mut cursor = table.cursor(CursorSettings { fill_cache: true, readahead_bytes: 0 });
         cursor.seek(Seek::First);
@@ -236,7 +236,7 @@ fn a_survey_shows_the_whole_layout_and_every_damaged_part_at_once() {
     run(async {
         let (whole, _) = small_table().await;
         let bytes = whole.bytes();
-        let sound = survey(whole, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("memory does not fail");
+        let sound = survey(whole, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("in-memory I/O cannot fail");
         assert_eq!(sound.damages, []);
         assert!(sound.properties.is_some());
         let mut end = 0;
@@ -246,16 +246,16 @@ fn a_survey_shows_the_whole_layout_and_every_damaged_part_at_once() {
         }
         assert_eq!(end, bytes.len() as u64);
 
-        // All but those that name others: each damaged, each found.
+        // Corrupt every part that does not point to other parts; each must be reported.
         let leaves = |part: &&Part| !matches!(part.kind, PartKind::Partition | PartKind::TopIndex);
         let damaged: Vec<Part> = sound.layout.iter().filter(leaves).copied().collect();
         let file = MemoryFile::of(&bytes);
         for part in &damaged {
-            // In the footer, the table's number: what it names is still found.
+            // Corrupt the table number in the footer: the parts it points to are still found.
             let within = if part.kind == PartKind::Footer { 37 } else { 1 };
             file.flip(part.offset as usize + within, 4);
         }
-        let found = survey(file, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("memory does not fail");
+        let found = survey(file, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("in-memory I/O cannot fail");
         assert_eq!(found.layout, sound.layout);
         assert_eq!(found.damages.iter().map(|damage| damage.part).collect::<Vec<_>>(), damaged);
         assert_eq!(found.properties, None);
@@ -271,7 +271,7 @@ fn a_survey_follows_a_footer_whose_last_bytes_are_damaged() {
         for behind_handles in 36..FOOTER_BYTES {
             let file = MemoryFile::of(&whole.bytes());
             file.flip(length - FOOTER_BYTES + behind_handles, 0x42);
-            let found = survey(file, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("memory does not fail");
+            let found = survey(file, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("in-memory I/O cannot fail");
             assert_eq!(found.layout, sound.layout);
             assert_eq!(found.damages.len(), 1);
         }
@@ -286,10 +286,10 @@ fn a_survey_of_any_damage_ends_and_finds_something() {
         for index in 0..bytes.len() {
             let file = MemoryFile::of(&bytes);
             file.flip(index, 0x55);
-            let found = survey(file, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("memory does not fail");
+            let found = survey(file, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("in-memory I/O cannot fail");
             assert!(!found.damages.is_empty(), "byte {index}");
             let cut = MemoryFile::of(&bytes[..index]);
-            let found = survey(cut, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("memory does not fail");
+            let found = survey(cut, "/data/x".as_ref(), NUMBER, |_| ()).await.expect("in-memory I/O cannot fail");
             assert!(!found.damages.is_empty(), "cut at {index}");
         }
     });

@@ -1,7 +1,7 @@
-//! A table of format 1, byte by byte: what was written once must be read for ever.
+//! Golden bytes of a format 1 table, which must always stay readable.
 //!
-//! `UPDATE_TESTDATA=1` rewrites the file, which is right only before a format is in anybody's hands. A new format gets a
-//! file of its own; this one stays.
+//! `UPDATE_TESTDATA=1` rewrites the file; do that only before the format is released. A new format gets its
+//! own file.
 
 use super::*;
 use crate::cost::ReadCost;
@@ -68,13 +68,13 @@ fn a_table_is_written_as_it_was_when_the_format_was_fixed() {
 #[test]
 fn a_table_of_format_1_is_read() {
     run(async {
-        let table = open(&MemoryFile::of(&bytes_of(&read_golden())), &cache()).await.expect("a whole table");
+        let table = open(&MemoryFile::of(&bytes_of(&read_golden())), &cache()).await.expect("an intact table");
         let mut read = Vec::new();
-        table.verify(|entry| read.push(Owned::of(entry))).await.expect("a whole table");
+        table.verify(|entry| read.push(Owned::of(entry))).await.expect("an intact table");
         assert_eq!(read, entries());
         for entry in entries() {
             let (hash, at) = (key_hash(&entry.key), Sequence(entry.sequence));
-            let found = table.get(&entry.key, hash, at, &mut ReadCost::default()).await.expect("a whole table");
+            let found = table.get(&entry.key, hash, at, &mut ReadCost::default()).await.expect("an intact table");
             assert_eq!(found.expect("it is there").value.as_deref(), entry.value.as_deref());
         }
         assert_eq!(table.range_tombstones(), [range("\0\x01storm 03", "\0\x01storm 05", 40)]);

@@ -58,7 +58,7 @@ impl MemoryFile {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no test panicked with it")
+        self.state.lock().expect("the lock is not poisoned")
     }
 
     fn working(&self, operation: &'static str) -> Result<MutexGuard<'_, State>, DiskError> {

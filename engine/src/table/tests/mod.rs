@@ -1,9 +1,9 @@
-//! Tables against a sorted map of the same entries, against damage, and against bytes of an earlier day.
+//! Tests tables against a sorted map of the same entries, against corruption, and against golden files.
 //!
 //! ```text
-//!   memory   a file in memory         model    random tables, every question, both answers
-//!   damage   every flip and cut       golden   a table of format 1, byte by byte
-//!   speed    how fast, by hand        whole    properties, range tombstones, what reads and writes cost
+//!   memory   an in-memory file        model    random tables compared with a reference
+//!   damage   bit flips, truncation    golden   a table of format 1, byte by byte
+//!   speed    manual benchmarks        whole    properties, range tombstones, read and write costs
 //! ```
 
 #![allow(clippy::disallowed_methods, reason = "tests bring their own runtime")]
@@ -70,11 +70,11 @@ async fn build(options: TableOptions, entries: &[Owned], tombstones: &[RangeTomb
     for (index, entry) in entries.iter().enumerate() {
         builder.add(entry.borrow());
         if index % 100 == 99 {
-            builder.write_buffered().await.expect("memory does not fail");
+            builder.write_buffered().await.expect("in-memory I/O cannot fail");
         }
     }
     tombstones.iter().for_each(|tombstone| builder.add_range_tombstone(tombstone.clone()));
-    let properties = builder.finish().await.expect("memory does not fail");
+    let properties = builder.finish().await.expect("in-memory I/O cannot fail");
     (file, properties)
 }
 

@@ -1,4 +1,4 @@
-//! Random tables against a sorted list of the same entries: every question is asked of both.
+//! Runs every query on random tables and on a sorted list of the same entries.
 
 use proptest::prelude::*;
 
@@ -47,10 +47,10 @@ fn entries() -> impl Strategy<Value = Vec<Owned>> {
     })
 }
 
-/// The entry where a cursor stands, loading as often as it asks to.
+/// The cursor's current entry, loading blocks as needed.
 async fn settled(cursor: &mut TableCursor<MemoryFile>) -> Option<Owned> {
     while cursor.at() == At::Unloaded {
-        cursor.load().await.expect("a whole table");
+        cursor.load().await.expect("an intact table");
     }
     (cursor.at() == At::Entry).then(|| Owned::of(cursor.entry()))
 }
@@ -64,7 +64,7 @@ fn model_get(entries: &[Owned], key: &[u8], at: u64) -> Option<Version> {
     })
 }
 
-/// Where a cursor must stand after a seek: the index of the entry.
+/// The index of the entry that a seek must find.
 fn model_seek(entries: &[Owned], target: Seek<'_>) -> Option<usize> {
     match target {
         Seek::First => Some(0),
@@ -81,12 +81,12 @@ async fn check_gets(table: &Table<MemoryFile>, entries: &[Owned], strangers: &[V
             let expected = model_get(entries, key, at);
             let hash = key_hash(key);
             if let Some(found) = table.try_get(key, hash, Sequence(at), &mut cost) {
-                assert_eq!(found.expect("a whole table"), expected);
+                assert_eq!(found.expect("an intact table"), expected);
             }
             let found = table.get(key, hash, Sequence(at), &mut cost).await;
-            assert_eq!(found.expect("a whole table"), expected, "{key:?} at {at}");
+            assert_eq!(found.expect("an intact table"), expected, "{key:?} at {at}");
             let found = table.try_get(key, hash, Sequence(at), &mut cost).expect("all is cached now");
-            assert_eq!(found.expect("a whole table"), expected);
+            assert_eq!(found.expect("an intact table"), expected);
         }
     }
 }
@@ -110,7 +110,7 @@ async fn check_cursor(table: &Arc<Table<MemoryFile>>, settings: CursorSettings, 
     for (number, target) in targets.chain([Seek::First, Seek::Last]).enumerate() {
         cursor.seek(target);
         let mut place = model_seek(entries, target);
-        // A few steps from there, there and back.
+        // A few steps forward and backward from there.
         for step in 0..8 {
             let expected = place.map(|place| entries[place].clone());
             assert_eq!(settled(&mut cursor).await, expected, "{target:?}, step {step}");
@@ -138,18 +138,18 @@ proptest! {
         run(async {
             let (file, properties) = build(options, &entries, &[]).await;
             assert_eq!(file.synced_bytes() as u64, properties.file_bytes);
-            let table = open(&file, &cache()).await.expect("a whole table");
+            let table = open(&file, &cache()).await.expect("an intact table");
             assert_eq!(table.properties(), &properties);
             check_gets(&table, &entries, &strangers).await;
             let mut seeks = strangers.clone();
             seeks.extend(entries.iter().map(|entry| entry.key.clone()));
             seeks.extend(entries.iter().map(|entry| [&entry.key[..], &[0]].concat()));
             for (fill_cache, readahead_bytes) in [(false, 0), (false, 700), (true, 1 << 20), (true, 0)] {
-                let fresh = open(&file, &cache()).await.expect("a whole table");
+                let fresh = open(&file, &cache()).await.expect("an intact table");
                 check_cursor(&fresh, CursorSettings { fill_cache, readahead_bytes }, &entries, &seeks).await;
             }
             let mut visited = Vec::new();
-            table.verify(|entry| visited.push(Owned::of(entry))).await.expect("a whole table");
+            table.verify(|entry| visited.push(Owned::of(entry))).await.expect("an intact table");
             assert_eq!(visited, entries);
         });
     }

@@ -1,4 +1,4 @@
-//! Whole tables: their properties, their range tombstones, what reads cost, how they are written.
+//! Tests of complete tables: properties, range tombstones, read costs and write patterns.
 
 use super::*;
 use crate::cost::ReadCost;
@@ -31,7 +31,7 @@ fn tables_and_what_reads_them_may_change_threads() {
     sent(&opening);
     run(async {
         let (file, _) = build(uncompressed(), &many(3), &[]).await;
-        let table = open(&file, &cache()).await.expect("a whole table");
+        let table = open(&file, &cache()).await.expect("an intact table");
         shared(&table);
         sent(&table.get(b"a", 0, Sequence(1), &mut ReadCost::default()));
         sent(&table.verify(|_| {}));
@@ -81,7 +81,7 @@ fn a_table_of_range_tombstones_alone_covers_and_holds_nothing() {
     run(async {
         let (file, properties) = build(uncompressed(), &[], &[range("c", "k", 20), range("d", "e", 30)]).await;
         assert_eq!((&properties.smallest[..], &properties.end[..]), (&b"c"[..], &b"k"[..]));
-        let table = open(&file, &cache()).await.expect("a whole table");
+        let table = open(&file, &cache()).await.expect("an intact table");
         assert_eq!(table.covering(b"d", Sequence(40)), Some(Sequence(30)));
         assert_eq!(table.covering(b"d", Sequence(29)), Some(Sequence(20)));
         assert_eq!(table.covering(b"k", Sequence(40)), None);
@@ -91,7 +91,7 @@ fn a_table_of_range_tombstones_alone_covers_and_holds_nothing() {
             cursor.seek(target);
             assert_eq!(cursor.at(), At::End);
         }
-        table.verify(|_| panic!("there is no entry")).await.expect("a whole table");
+        table.verify(|_| panic!("there is no entry")).await.expect("an intact table");
     });
 }
 
@@ -101,7 +101,7 @@ fn a_point_read_costs_a_partition_and_a_block_and_an_absent_key_mostly_a_partiti
         let entries = many(10_000);
         let (file, properties) = build(uncompressed(), &entries, &[]).await;
         assert!(properties.partitions >= 2 && properties.data_blocks > 250, "{properties:?}");
-        let table = open(&file, &cache()).await.expect("a whole table");
+        let table = open(&file, &cache()).await.expect("an intact table");
         let at = Sequence(u64::MAX);
         let mut cost = ReadCost::default();
         let key = &entries[5_000].key;
@@ -116,7 +116,7 @@ fn a_point_read_costs_a_partition_and_a_block_and_an_absent_key_mostly_a_partiti
             let absent = format!("\0\x07key {number:08}x").into_bytes();
             assert_eq!(table.get(&absent, key_hash(&absent), at, &mut cost).await.expect("whole"), None);
         }
-        // The last of them lies behind the table: no filter was asked.
+        // The last key is past the table's range, so no filter was checked.
         assert_eq!(cost.filters_asked, 9_999);
         assert!(cost.filters_false_positive <= 120, "{cost:?}");
         assert_eq!(cost.filters_negative + cost.filters_false_positive, cost.filters_asked);
@@ -137,13 +137,13 @@ fn one_key_with_more_versions_than_a_partition_holds_is_found_at_each() {
         let options = TableOptions { block_bytes: 256, ..uncompressed() };
         let (file, properties) = build(options, &entries, &[]).await;
         assert!(properties.partitions >= 3);
-        let table = open(&file, &cache()).await.expect("a whole table");
+        let table = open(&file, &cache()).await.expect("an intact table");
         for entry in &entries {
             let (hash, at) = (key_hash(&entry.key), Sequence(entry.sequence));
-            let found = table.get(&entry.key, hash, at, &mut ReadCost::default()).await.expect("a whole table");
+            let found = table.get(&entry.key, hash, at, &mut ReadCost::default()).await.expect("an intact table");
             assert_eq!(found.expect("it is there").sequence, at);
         }
-        table.verify(|_| {}).await.expect("a whole table");
+        table.verify(|_| {}).await.expect("an intact table");
     });
 }
 
@@ -155,12 +155,12 @@ fn a_table_is_written_in_few_appends_and_synced_once_whole() {
         for entry in many(30_000) {
             builder.add(entry.borrow());
             if builder.buffered_bytes() >= 1 << 20 {
-                builder.write_buffered().await.expect("memory does not fail");
+                builder.write_buffered().await.expect("in-memory I/O cannot fail");
             }
         }
         assert_eq!(builder.entries(), 30_000);
         let announced = builder.file_bytes();
-        let properties = builder.finish().await.expect("memory does not fail");
+        let properties = builder.finish().await.expect("in-memory I/O cannot fail");
         assert_eq!(file.appends(), properties.file_bytes.div_ceil(1 << 20));
         assert_eq!((file.bytes().len(), file.synced_bytes()), (properties.file_bytes as usize, file.bytes().len()));
         assert!(announced <= properties.file_bytes && properties.file_bytes - announced < 20_000);
@@ -173,13 +173,13 @@ fn reading_ahead_takes_few_reads_and_leaves_the_cache_alone() {
         let entries = many(20_000);
         let (file, properties) = build(uncompressed(), &entries, &[]).await;
         for (seek, backwards) in [(Seek::First, false), (Seek::Last, true)] {
-            let table = open(&file, &cache()).await.expect("a whole table");
+            let table = open(&file, &cache()).await.expect("an intact table");
             let before = file.reads();
             let mut cursor = table.cursor(CursorSettings { fill_cache: false, readahead_bytes: 256 << 10 });
             let mut count = 0;
             cursor.seek(seek);
             while cursor.at() != At::End {
-                cursor.load().await.expect("a whole table");
+                cursor.load().await.expect("an intact table");
                 if cursor.at() == At::Entry {
                     count += 1;
                     if backwards { cursor.previous() } else { cursor.next() }

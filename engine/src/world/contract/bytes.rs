@@ -69,14 +69,17 @@ pub async fn reads_are_short_only_at_the_end<D: Disk>(disk: &D, root: &Path) {
     ];
     for (offset, length, expected) in cases {
         let read = must(file.read_at(offset, length).await, "a read past the end is short, not an error");
-        assert_eq!(read, expected, "violated: a read of {length} bytes at {offset} of ten gives what is there");
+        assert_eq!(
+            read, expected,
+            "violated: a read of {length} bytes at {offset} of a 10-byte file returns the available bytes"
+        );
     }
 }
 
 /// An append returns the offset of its first byte. Empty chunks and empty appends write nothing.
 pub async fn appends_land_at_the_end_in_chunk_order<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "appends").await.join("file");
-    let file = must(disk.create(&path).await, "a file can be created under a free name");
+    let file = must(disk.create(&path).await, "a file can be created under an unused name");
     let appends: [(&[&'static [u8]], u64); 5] =
         [(&[b"ab", b"c"], 0), (&[], 3), (&[b"", b"d", b""], 3), (&[b""], 4), (&[b"e", b"f", b"g"], 4)];
     for (chunks, expected_offset) in appends {
@@ -84,12 +87,12 @@ pub async fn appends_land_at_the_end_in_chunk_order<D: Disk>(disk: &D, root: &Pa
         let offset = must(file.append(chunks).await, "a file can be appended to");
         assert_eq!(offset, expected_offset, "violated: an append returns the offset of its first byte");
     }
-    assert_eq!(&content(&file).await[..], b"abcdefg", "violated: chunks land one after the other in their order");
+    assert_eq!(&content(&file).await[..], b"abcdefg", "violated: chunks are appended contiguously and in order");
     let many: Vec<Bytes> = (0..3_000_u32).map(|number| Bytes::copy_from_slice(&number.to_le_bytes())).collect();
     let expected: Vec<u8> = many.iter().flat_map(|chunk| chunk.iter().copied()).collect();
     let offset = must(file.append(many).await, "thousands of chunks can be appended at once");
     let read = must(file.read_at(offset, expected.len()).await, "an open file can be read");
-    assert_eq!(read, expected, "violated: thousands of chunks land one after the other in their order");
+    assert_eq!(read, expected, "violated: thousands of chunks are appended contiguously and in order");
 }
 
 /// A 1 MiB append and a 1 MiB read each complete in one call.
@@ -103,26 +106,27 @@ pub async fn a_long_append_arrives_whole<D: Disk>(disk: &D, root: &Path) {
     let read = must(file.read_at(4, long.len()).await, "a megabyte can be read at once");
     assert!(read == long, "violated: a read of a megabyte gives all of it");
     let tail = must(file.append(vec![Bytes::from_static(b"tail")]).await, "a file can be appended to");
-    assert_eq!(tail, 4 + 1_048_576, "violated: an append lands right behind the one before");
+    assert_eq!(tail, 4 + 1_048_576, "violated: an append starts where the previous one ended");
 }
 
 /// After a truncation the next append starts at the new end. Truncation cannot extend a file.
 pub async fn truncation_moves_the_end<D: Disk>(disk: &D, root: &Path) {
     let path = folder(disk, root, "truncation").await.join("file");
     let file = file_with(disk, &path, b"keep and lose").await;
-    must_refuse(file.truncate(14).await, DiskErrorKind::InputOutput, "a file is not cut to more than it has");
-    must(
-        file.truncate(13).await,
-        "a file can be cut to the length it has, also by the handle that was refused another",
+    must_refuse(file.truncate(14).await, DiskErrorKind::InputOutput, "a file cannot be truncated beyond its length");
+    must(file.truncate(13).await, "a file can be truncated to its own length, even after a rejected truncation");
+    must(file.truncate(4).await, "a file can be truncated");
+    assert_eq!(
+        must(file.len().await, "an open file has a length"),
+        4,
+        "violated: a truncated file has the requested length"
     );
-    must(file.truncate(4).await, "a file can be cut");
-    assert_eq!(must(file.len().await, "an open file has a length"), 4, "violated: a cut file is as long as asked");
-    let offset = must(file.append(vec![Bytes::from_static(b"ing")]).await, "a cut file can be appended to");
-    assert_eq!(offset, 4, "violated: after a cut the next append lands at the cut");
-    assert_eq!(&content(&file).await[..], b"keeping", "violated: what was cut off is gone");
-    must(file.truncate(0).await, "a file can be cut to nothing");
-    assert_eq!(&content(&file).await[..], b"", "violated: a file cut to nothing is empty");
-    must(file.sync().await, "a cut file can be synced");
+    let offset = must(file.append(vec![Bytes::from_static(b"ing")]).await, "a truncated file can be appended to");
+    assert_eq!(offset, 4, "violated: an append after a truncation starts at the new end");
+    assert_eq!(&content(&file).await[..], b"keeping", "violated: truncated bytes are gone");
+    must(file.truncate(0).await, "a file can be truncated to zero");
+    assert_eq!(&content(&file).await[..], b"", "violated: a file truncated to zero is empty");
+    must(file.sync().await, "a truncated file can be synced");
 }
 
 /// Appends to a reopened file start at its end.
@@ -132,7 +136,7 @@ pub async fn a_reopened_file_goes_on_at_its_end<D: Disk>(disk: &D, root: &Path) 
     let file = must(disk.open(&path, Access::Append).await, "an existing file can be opened for appending");
     assert_eq!(must(file.len().await, "an open file has a length"), 5, "violated: a reopened file has its length");
     let offset = must(file.append(vec![Bytes::from_static(b"second")]).await, "a reopened file can be appended to");
-    assert_eq!(offset, 5, "violated: a reopened file goes on at its end");
+    assert_eq!(offset, 5, "violated: a reopened file is appended to at its end");
     assert_eq!(&content(&file).await[..], b"firstsecond", "violated: reopening changes no content");
 }
 

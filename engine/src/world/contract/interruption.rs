@@ -49,28 +49,36 @@ pub async fn a_dropped_append_poisons<D: Disk>(disk: &D, root: &Path) {
     let interrupted = match reported {
         Some(result) => {
             must(result, "an append that completes in its first poll succeeds");
-            must(later, "an append behind a reported one succeeds");
+            must(later, "an append after a completed one succeeds");
             false
         }
         None => {
             must_refuse(later, DiskErrorKind::Poisoned, "after a dropped append, appends are refused");
-            must_refuse(file.truncate(0).await, DiskErrorKind::Poisoned, "after a dropped append, cuts are refused");
+            must_refuse(
+                file.truncate(0).await,
+                DiskErrorKind::Poisoned,
+                "after a dropped append, truncations are refused",
+            );
             must_refuse(file.sync().await, DiskErrorKind::Poisoned, "after a dropped append, syncs are refused");
             true
         }
     };
     let through_poisoned = content(&file).await;
-    assert!(through_poisoned.starts_with(b"reported"), "violated: what was reported is read, also when poisoned");
+    assert!(through_poisoned.starts_with(b"reported"), "violated: completed appends are readable, even when poisoned");
     drop(file);
     let reopened = must(disk.open(&path, Access::Read).await, "a poisoned file can be opened again");
     let content = content(&reopened).await;
-    let rest =
-        content.strip_prefix(b"reported").unwrap_or_else(|| panic!("violated: a dropped append harms none before it"));
+    let rest = content
+        .strip_prefix(b"reported")
+        .unwrap_or_else(|| panic!("violated: a dropped append does not affect earlier ones"));
     if interrupted {
         let only_of_the_dropped = rest.len() <= long.len() && rest.iter().all(|byte| *byte == b'?');
-        assert!(only_of_the_dropped, "violated: a dropped append leaves a part of its own bytes and no more");
+        assert!(only_of_the_dropped, "violated: a dropped append leaves at most part of its own bytes");
     } else {
-        assert!(rest.len() == long.len() + 5 && rest.ends_with(b"?later"), "violated: reported appends are all there");
+        assert!(
+            rest.len() == long.len() + 5 && rest.ends_with(b"?later"),
+            "violated: all completed appends are present"
+        );
     }
 }
 
@@ -86,7 +94,7 @@ pub async fn a_dropped_sync_poisons<D: Disk>(disk: &D, root: &Path) {
     match reported {
         Some(result) => {
             must(result, "a sync that completes in its first poll succeeds");
-            must(later, "an append behind a reported sync succeeds");
+            must(later, "an append after a completed sync succeeds");
         }
         None => {
             must_refuse(later, DiskErrorKind::Poisoned, "after a dropped sync, appends are refused");
@@ -95,7 +103,7 @@ pub async fn a_dropped_sync_poisons<D: Disk>(disk: &D, root: &Path) {
     }
     drop(file);
     let reopened = must(disk.open(&path, Access::Append).await, "a poisoned file can be opened again");
-    assert!(content(&reopened).await.starts_with(b"reported"), "violated: a dropped sync takes nothing away");
+    assert!(content(&reopened).await.starts_with(b"reported"), "violated: a dropped sync loses no data");
     must(reopened.append(vec![Bytes::from_static(b"again")]).await, "a reopened file is not poisoned");
     must(reopened.sync().await, "a reopened file can be synced");
 }
@@ -120,7 +128,7 @@ pub async fn a_dropped_truncation_poisons<D: Disk>(disk: &D, root: &Path) {
     let content = content(&reopened).await;
     assert!(
         content == b"kept and cut"[..] || content == b"kept"[..],
-        "violated: a dropped truncation happened or did not; found {content:?}"
+        "violated: a dropped truncation is atomic; found {content:?}"
     );
 }
 
@@ -128,7 +136,7 @@ pub async fn a_dropped_truncation_poisons<D: Disk>(disk: &D, root: &Path) {
 pub async fn appends_at_the_same_time_land_in_call_order<D: Disk>(disk: &D, root: &Path) {
     const LENGTHS: [usize; 4] = [600_000, 3, 300_000, 1];
     let path = folder(disk, root, "at-the-same-time").await.join("file");
-    let file = must(disk.create(&path).await, "a file can be created under a free name");
+    let file = must(disk.create(&path).await, "a file can be created under an unused name");
     let chunk = |index: usize| vec![Bytes::from(vec![b'a' + index as u8; LENGTHS[index]])];
     // Joined futures are first polled in the order they are written in.
     let (first, second, third, fourth) = tokio::join!(
@@ -144,7 +152,7 @@ pub async fn appends_at_the_same_time_land_in_call_order<D: Disk>(disk: &D, root
         assert_eq!(offset, expected_offset, "violated: appends land in call order, without gaps");
         expected_offset += LENGTHS[index] as u64;
         let read = must(file.read_at(offset, LENGTHS[index]).await, "an open file can be read");
-        assert!(read == chunk(index)[0], "violated: every append's bytes are where it said");
+        assert!(read == chunk(index)[0], "violated: every append is at the offset that it returned");
     }
     assert_eq!(must(file.len().await, "an open file has a length"), expected_offset, "violated: appends leave no gaps");
 }

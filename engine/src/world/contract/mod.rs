@@ -48,7 +48,7 @@ async fn folder<D: Disk>(disk: &D, root: &Path, name: &str) -> PathBuf {
 }
 
 async fn file_with<D: Disk>(disk: &D, path: &Path, content: &'static [u8]) -> D::File {
-    let file = must(disk.create(path).await, "a file can be created under a free name");
+    let file = must(disk.create(path).await, "a file can be created under an unused name");
     must(file.append(vec![Bytes::from_static(content)]).await, "a new file can be appended to");
     file
 }

@@ -99,7 +99,7 @@ pub async fn rename_replaces_its_target<D: Disk>(disk: &D, root: &Path) {
     must(disk.rename(&from, &to).await, "a file can be renamed to a taken name");
     must_refuse(disk.open(&from, Access::Read).await, DiskErrorKind::NotFound, "a renamed file's old name is gone");
     let target = must(disk.open(&to, Access::Read).await, "a renamed file has its new name");
-    assert_eq!(&content(&target).await[..], b"new", "violated: the new name means the renamed file");
+    assert_eq!(&content(&target).await[..], b"new", "violated: the new name refers to the renamed file");
     assert_eq!(&content(&replaced).await[..], b"old", "violated: a replaced file stays readable through open handles");
     must(renamed.append(vec![Bytes::from_static(b"er")]).await, "a handle follows its file through a rename");
     assert_eq!(&content(&target).await[..], b"newer", "violated: a handle follows its file through a rename");
@@ -120,7 +120,7 @@ pub async fn a_link_is_a_second_name_of_one_file<D: Disk>(disk: &D, root: &Path)
     must(disk.link(&first, &second).await, "a file can be given a second name");
     must(writer.append(vec![Bytes::from_static(b" bytes")]).await, "a file with two names can be appended to");
     let through_second = must(disk.open(&second, Access::Read).await, "a link can be opened");
-    assert_eq!(&content(&through_second).await[..], b"same bytes", "violated: both names mean the same bytes");
+    assert_eq!(&content(&through_second).await[..], b"same bytes", "violated: both names refer to the same bytes");
     must(disk.remove(&first).await, "one name of a file can be removed");
     let again = must(disk.open(&second, Access::Read).await, "removing one name leaves the other");
     assert_eq!(&content(&again).await[..], b"same bytes", "violated: removing one name leaves the file");
@@ -169,10 +169,10 @@ pub async fn a_lock_has_one_holder<D: Disk>(disk: &D, root: &Path) {
 
 /// Capacity is positive, and free space does not exceed it.
 pub async fn space_is_measured<D: Disk>(disk: &D, root: &Path) {
-    let space = must(disk.space(root).await, "the room on a disk can be measured");
+    let space = must(disk.space(root).await, "free disk space can be measured");
     assert!(
         space.available_bytes <= space.total_bytes,
-        "violated: there is no more room than the disk's size: {space:?}"
+        "violated: free space does not exceed the disk size: {space:?}"
     );
     assert!(space.total_bytes > 0, "violated: a disk has a size");
 }

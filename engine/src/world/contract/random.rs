@@ -290,7 +290,7 @@ impl<D: Disk> Performer<'_, D> {
             Err(error) => Answer::Refused(error.kind),
             Ok(file) => {
                 let number = self.files.get(name).copied();
-                let number = number.expect("what could be opened was made by a call that succeeded");
+                let number = number.expect("a file that opens was created by a successful call");
                 if access == Access::Append {
                     self.handles.retain(|_, handle| handle.number != number || handle.access == Access::Read);
                 }
@@ -362,7 +362,7 @@ impl<D: Disk> Performer<'_, D> {
             after >= least && appended.starts_with(&rest),
             "violated: a dropped write leaves {after} of {before} bytes"
         );
-        must(file.truncate(kept).await, "a reopened file can be cut");
+        must(file.truncate(kept).await, "a reopened file can be truncated");
         Answer::Done
     }
 }

@@ -34,7 +34,7 @@ pub async fn time_never_goes_back<C: Clock>(clock: &C) {
     }
     clock.sleep_until(before + Duration::from_millis(1)).await;
     assert!(clock.clone().now() >= before + Duration::from_millis(1), "violated: clones are the same clock");
-    assert!(clock.wall().micros > 0, "violated: a wall clock tells a time after 1970");
+    assert!(clock.wall().micros > 0, "violated: the wall clock is after 1970");
 }
 
 /// A sleep ends at or after its deadline; one whose deadline has passed ends at once.
@@ -101,7 +101,7 @@ pub async fn a_task_goes_on_without_its_handle<T: Tasks>(tasks: &T) {
         }
     }));
     let _ = start.send(());
-    assert_eq!(receiver.await, Ok("done"), "violated: a task goes on without its handle");
+    assert_eq!(receiver.await, Ok("done"), "violated: a task keeps running after its handle is dropped");
 }
 
 /// The same label gives the same stream at any time; different labels give different ones.
@@ -118,5 +118,5 @@ pub fn a_label_names_a_stream<W: World>(world: &W) {
 pub async fn a_panic_is_reported<T: Tasks>(tasks: &T) {
     let handle = tasks.spawn("conformance: panic", async { panic!("a panic that the conformance suite asked for") });
     let end: Result<(), TaskEnd> = handle.join().await;
-    assert_eq!(end, Err(TaskEnd::Panicked), "violated: a panic is reported to who joins");
+    assert_eq!(end, Err(TaskEnd::Panicked), "violated: join reports a panic");
 }

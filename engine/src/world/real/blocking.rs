@@ -6,7 +6,7 @@
 //!        ─▶ park until woken
 //! ```
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where real threads come in")]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps real threads")]
 
 use std::future::Future;
 use std::hint::spin_loop;

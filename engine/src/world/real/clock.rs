@@ -3,7 +3,7 @@
 //! `now` counts from the first reading in the process, so all instants of a process are comparable. `wall` is the system time, which
 //! an administrator or NTP can step. Sleeps use tokio's millisecond timer wheel: they may end up to a millisecond late, never early.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real clocks come in")]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps the real clocks")]
 
 use std::sync::OnceLock;
 use std::time::{Instant as SystemInstant, SystemTime, UNIX_EPOCH};

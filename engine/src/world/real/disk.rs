@@ -14,7 +14,7 @@
 //! exits. A forked child shares the lock until it calls exec, which can briefly delay a release. On old kernels the lock does not
 //! exclude other NFS clients.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real file system comes in")]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps the real file system")]
 
 use std::fs;
 use std::io;

@@ -15,7 +15,7 @@
 //! on success. As PostgreSQL found in 2018, the state of the pages is unknown after a failed fsync, and a retry can falsely succeed.
 //! Rejected calls (`ReadOnly`, `Poisoned`, truncation beyond the end) neither change the file nor poison the handle.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real file system comes in")]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps the real file system")]
 
 use std::fs;
 use std::io::{self, IoSlice};
@@ -174,7 +174,7 @@ impl File for RealFile {
         let (mut end, guard) = self.take_turn(&self.end, "truncate").await?;
         if length > *end {
             guard.done();
-            let beyond = io::Error::other(format!("cannot cut to {length} bytes: the file has {}", *end));
+            let beyond = io::Error::other(format!("cannot truncate to {length} bytes: the file has {}", *end));
             return Err(self.error(&beyond, "truncate"));
         }
         let file = Arc::clone(&self.file);
@@ -236,7 +236,7 @@ impl RealFile {
 
 /// Fills the buffer with a non-blocking `read`. A result of 0 means end of file only if the file's length confirms it:
 /// Linux 5.9 and 5.10 also return 0 for uncached pages (preadv2(2), BUGS).
-#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only Linux reads without waiting"))]
+#[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "non-blocking reads are Linux-only"))]
 pub(super) fn fill_cached(
     buffer: &mut [u8],
     offset: u64,

@@ -13,7 +13,11 @@
 //! This module has no policy. It forwards calls and adds the guarantees that the operating system lacks: poisoning, serialised appends
 //! and complete reads.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real world comes in")]
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "this module implements the real I/O abstraction"
+)]
 
 mod blocking;
 mod clock;
@@ -50,7 +54,7 @@ impl RealWorld {
     /// # Panics
     ///
     /// Outside a tokio runtime with a timer, or if the operating system provides no entropy.
-    #[expect(clippy::new_without_default, reason = "a default that panics outside a runtime would surprise")]
+    #[expect(clippy::new_without_default, reason = "a `Default` that panics outside a runtime would be surprising")]
     pub fn new() -> Self {
         Self::on(tokio::runtime::Handle::current())
     }
@@ -66,7 +70,7 @@ impl RealWorld {
     }
 
     fn on(runtime: tokio::runtime::Handle) -> Self {
-        let seed = SysRng.try_next_u64().expect("the operating system has entropy once it has booted");
+        let seed = SysRng.try_next_u64().expect("the operating system provides entropy");
         Self {
             clock: RealClock,
             disk: RealDisk::new(runtime.clone()),
@@ -82,7 +86,7 @@ fn standalone_runtime() -> &'static Runtime {
     RUNTIME.get_or_init(|| {
         let mut builder = Builder::new_multi_thread();
         let built = builder.worker_threads(2).thread_name("stormglass").enable_all().build();
-        built.expect("an operating system that runs programs gives them threads")
+        built.expect("the operating system can spawn a thread")
     })
 }
 

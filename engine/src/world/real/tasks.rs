@@ -9,7 +9,7 @@
 //! kernel's scheduler shares the CPUs between the two. That runtime starts with the first background task and runs until the process
 //! exits, as `Tasks` requires.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where real threads come in")]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module wraps real threads")]
 
 use std::future::Future;
 use std::mem::size_of;

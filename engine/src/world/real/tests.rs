@@ -1,6 +1,6 @@
-//! The real world keeps the contract, and what only a real world can show.
+//! Runs the conformance suite on the real I/O implementation, plus tests specific to it.
 
-#![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
+#![allow(clippy::unwrap_used, reason = "tests may unwrap")]
 
 use std::fs;
 use std::future::{Future as _, poll_fn};
@@ -58,7 +58,7 @@ async fn a_short_append_and_a_cached_read_need_no_second_poll() {
 #[tokio::test]
 async fn a_failed_write_poisons_the_handle() {
     let world = RealWorld::new();
-    // Every write to this device fails for want of space.
+    // Every write to this device fails with ENOSPC.
     let full = world.disk().open(Path::new("/dev/full"), Access::Append).await.unwrap();
     let failed = full.append(vec![Bytes::from_static(b"x")]).await.unwrap_err();
     assert_eq!(failed.kind, DiskErrorKind::NoSpace);
@@ -160,7 +160,7 @@ async fn a_page_that_is_not_cached_is_read_by_another_thread() {
     }
 }
 
-/// The kernel forgets pages where it likes: reads begin in what it has kept and end in what it has not, and the other way round.
+/// The kernel may evict any page: reads start in cached pages and end in evicted ones, and vice versa.
 #[tokio::test]
 async fn a_file_of_which_the_kernel_has_forgotten_parts_reads_the_same() {
     const FILE_BYTES: u64 = 2 << 20;
@@ -171,7 +171,7 @@ async fn a_file_of_which_the_kernel_has_forgotten_parts_reads_the_same() {
     fs::write(&path, &content).unwrap();
     let on_disk = fs::File::open(&path).unwrap();
     on_disk.sync_all().unwrap();
-    // Without reading ahead, which would bring back what was forgotten.
+    // Disable read-ahead, which would reload evicted pages.
     rustix::fs::fadvise(&on_disk, 0, None, rustix::fs::Advice::Random).unwrap();
     let file = RealWorld::new().disk().open(&path, Access::Read).await.unwrap();
     let drawn = |rng: &mut Rng| {
@@ -180,7 +180,7 @@ async fn a_file_of_which_the_kernel_has_forgotten_parts_reads_the_same() {
     };
     let (mut waited, mut at_once) = (0, 0);
     for _ in 0..400 {
-        // All of it, since the kernel keeps what lies in one piece whole; then some parts come back.
+        // Evict everything, since the kernel keeps large folios whole; then reload some parts.
         rustix::fs::fadvise(&on_disk, 0, None, rustix::fs::Advice::DontNeed).unwrap();
         for _ in 0..4 {
             let (kept, bytes) = drawn(&mut rng);
@@ -201,7 +201,7 @@ async fn a_file_of_which_the_kernel_has_forgotten_parts_reads_the_same() {
         };
         assert!(read.unwrap() == content[offset as usize..][..length as usize], "{length} bytes at {offset}");
     }
-    // A file system in memory forgets nothing, and one without RWF_NOWAIT always waits.
+    // An in-memory file system evicts nothing, and one without RWF_NOWAIT always blocks.
     eprintln!("{at_once} reads needed no thread, {waited} did");
 }
 

@@ -2,12 +2,12 @@
 //! losses between them, against an ordered map that knows every version.
 //!
 //! ```text
-//!   steps    what may be done, as values: proptest makes them up and shrinks what fails
-//!   oracle   what must come of it
-//!   play     does both, and compares after every step what that step read, at the end everything
+//!   steps    operations as values, generated and shrunk by proptest
+//!   oracle   the expected results
+//!   play     runs both, comparing each step's reads and the final state
 //! ```
 //!
-//! `MODEL_CASES=5000 cargo test -p engine` plays more than the 512 of every day.
+//! `MODEL_CASES=5000 cargo test -p engine` runs more than the default 512 cases.
 
 pub(crate) mod oracle;
 mod play;

@@ -1,4 +1,4 @@
-//! What the engine must answer: an ordered map, and the list of everything that was ever written.
+//! The reference model: an ordered map and the list of all writes.
 //!
 //! ```text
 //!   history   every operation, in order: the sequence of one is its place, counted from 1
@@ -39,7 +39,7 @@ impl Write {
                 let ends_before = match (&range.0, end) {
                     (_, None) | (Bound::Unbounded, _) => false,
                     (Bound::Included(from), Some(end)) => end <= from,
-                    // The first key behind `from` is `from` with a zero.
+                    // The smallest key after `from` is `from` with a zero byte appended.
                     (Bound::Excluded(from), Some(end)) => *end <= [&from[..], &[0]].concat(),
                 };
                 let begins_behind = match &range.1 {
@@ -72,7 +72,7 @@ struct Kept {
     expires_hour: Option<u64>,
 }
 
-/// What somebody sees who reads at one moment.
+/// The state visible at one point in time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct State {
     spaces: [BTreeMap<Vec<u8>, Kept>; 2],
@@ -110,7 +110,7 @@ impl State {
     }
 }
 
-/// Everything that was written, and what it adds up to.
+/// All writes and the resulting state.
 #[derive(Debug, Default)]
 pub(crate) struct Model {
     pub(crate) history: Vec<(Space, Write)>,
@@ -127,7 +127,7 @@ impl Model {
         self.state.apply(space, &write, self.sequence());
     }
 
-    /// Whether a transaction finds that somebody was faster.
+    /// Whether a transaction conflicts with a newer write.
     pub(crate) fn conflicts(&self, transaction: &Pending) -> bool {
         let since = transaction.since.0 as usize;
         let writes = || self.history[since..].iter().filter(|(space, _)| *space == transaction.space);

@@ -1,4 +1,4 @@
-//! Does each step to the engine and to the model, and compares what both say.
+//! Applies each step to the engine and the model, and compares the results.
 
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
@@ -29,7 +29,7 @@ struct Player {
     copies: usize,
 }
 
-/// Plays a whole case.
+/// Runs one test case.
 pub(super) async fn play(options: Options, steps: Vec<Step>) {
     let world = MemoryWorld::new();
     world.clock.leap();
@@ -152,7 +152,7 @@ impl Player {
                         assert_eq!(sequence, self.model.sequence());
                     }
                     (Err(Error::Conflict { .. }), true) => {}
-                    (other, conflicts) => panic!("a commit whose conflict is {conflicts} came to {other:?}"),
+                    (other, conflicts) => panic!("a commit with conflict = {conflicts} returned {other:?}"),
                 }
             }
             _ => {}
@@ -192,7 +192,7 @@ impl Player {
             (Err(Error::PreconditionFailed { key }), false) => {
                 assert_eq!(key, key_of(demand.expect("it failed").key));
             }
-            (other, holds) => panic!("a batch whose demand is {holds} came to {other:?}"),
+            (other, holds) => panic!("a batch with precondition = {holds} returned {other:?}"),
         }
     }
 
@@ -261,7 +261,7 @@ impl Player {
         }
     }
 
-    /// Everything, in both directions, from an engine that may be another than the player's.
+    /// Scans everything in both directions, possibly on an engine other than the player's.
     async fn compare(&self, db: &Db<MemoryWorld>, space: Space, state: &State) {
         let snapshot = db.snapshot();
         for backward in [false, true] {
@@ -270,7 +270,7 @@ impl Player {
         }
     }
 
-    /// Reads on in the stream that was begun when the engine was opened.
+    /// Continues reading the change stream started when the engine was opened.
     async fn follow(&mut self) {
         loop {
             let changes = self.stream.next(7).await.expect("changes");
@@ -304,7 +304,7 @@ impl Player {
         assert_eq!((change.sequence, change.keyspace), (Sequence(number as u64), self.spaces[*space].own_keyspace()));
         let found = match &change.what {
             ChangeKind::Put { key, value, expires_micros } => {
-                // A batch takes an expiry at hour zero for one at the first microsecond.
+                // A batch treats an expiry at hour zero as the first microsecond.
                 let expires_hour = (*expires_micros != 0).then_some(expires_micros / HOUR_MICROS);
                 Write::Put { key: key.to_vec(), value: value.to_vec(), expires_hour }
             }
@@ -386,7 +386,7 @@ fn same(found: &[Found], expected: &[Found], what: &str) {
         all.iter().map(brief).collect()
     };
     assert_eq!(brief(found), brief(expected), "{what}");
-    assert!(found == expected, "{what}: a value is another");
+    assert!(found == expected, "{what}: a value differs");
 }
 
 async fn iterate(db: &Db<MemoryWorld>, range: &KeyRange, backward: bool, snapshot: &Snapshot) -> Vec<Found> {

@@ -1,4 +1,4 @@
-//! What may be done to an engine, as values that proptest makes and shrinks.
+//! Engine operations, as values that proptest generates and shrinks.
 
 use std::ops::Bound;
 
@@ -17,18 +17,18 @@ pub(crate) const KEYS: u8 = 40;
 pub(crate) enum End {
     Closed,
     Killed,
-    /// The power goes; what was not synced is there or not, as this seed says.
+    /// A power loss; the seed selects which unsynced data survives.
     PowerLost(u64),
 }
 
-/// What a batch is to ask of one key.
+/// A batch's precondition on one key.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Demand {
     pub(crate) space: Space,
     pub(crate) key: u8,
-    /// Whether what is demanded shall be so.
+    /// Whether the precondition should hold.
     pub(crate) holds: bool,
-    /// By sequence, or by being there.
+    /// Checks the sequence rather than only existence.
     pub(crate) exact: bool,
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn key_of(key: u8) -> Vec<u8> {
     }
 }
 
-/// A value that says which it is. Half of them can be compressed.
+/// A self-identifying value. Half of the values are compressible.
 pub(crate) fn value_of(value: u16) -> Vec<u8> {
     let length = match value % 8 {
         0 => 0,
@@ -154,7 +154,7 @@ pub(crate) fn options() -> impl Strategy<Value = Options> {
         filter_by_level: kinds.1,
         compression: kinds.2,
         cache_policy: kinds.3,
-        // All of it, so that the stream of changes can be held against all that was written.
+        // Retain everything, so that the change stream can be compared with all writes.
         change_retention_bytes: u64::MAX,
         ..Options::default()
     })

@@ -1,4 +1,4 @@
-//! A disk in memory that keeps apart what was written and what is durable.
+//! An in-memory disk that tracks written and durable state separately.
 //!
 //! ```text
 //!   file     data       what every reader sees          ── sync ──▶  durable data
@@ -6,7 +6,7 @@
 //!   crash    durable state, plus none, all or an arbitrary part of what was never synced
 //! ```
 //!
-//! Every call is numbered and noted down. A test says which call shall fail, or at which the power goes: from then on
+//! Every call is numbered and recorded. A test chooses the call that fails or loses power. After a power loss
 //! nothing succeeds, and `after_power_loss` gives the disk that the next incarnation finds.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use bytes::Bytes;
 use engine::world::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Rng, Space};
 
-/// One call, as it was noted down: the operation, on what, and the file's length afterwards.
+/// A recorded call: the operation, its path, and the file's length afterwards.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Call {
     pub(crate) operation: &'static str,
@@ -25,22 +25,22 @@ pub(crate) struct Call {
     pub(crate) length: u64,
 }
 
-/// What goes wrong.
+/// The fault to inject.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Trouble {
     /// Call number `.0` fails, whatever it is.
     FailCall(u64),
-    /// The power goes at call number `.0`.
+    /// Power is lost at call number `.0`.
     PowerLoss(u64),
     /// Every call of this operation fails.
     FailEvery(&'static str),
-    /// Every call of these operations fails like this, on files whose names begin like this.
+    /// Every call of these operations fails with this error, on files with this name prefix.
     FailNamed { operations: &'static [&'static str], prefix: &'static str, kind: DiskErrorKind },
-    /// This operation panics on files whose names begin like this: a bug in whatever task calls it.
+    /// This operation panics on files with this name prefix, simulating a bug in the calling task.
     PanicIn { operation: &'static str, prefix: &'static str },
 }
 
-/// What a power loss leaves of what was not synced.
+/// Which unsynced data survives a power loss.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Keep {
     Nothing,
@@ -72,15 +72,15 @@ struct State {
     locks: BTreeSet<PathBuf>,
     calls: Vec<Call>,
     trouble: Option<Trouble>,
-    /// Bytes that fit on it; `None` for any number.
+    /// Capacity in bytes; `None` for unlimited.
     capacity: Option<u64>,
-    /// Files that are open, and the most that ever were.
+    /// The current and peak number of open files.
     open: usize,
     open_most: usize,
 }
 
 impl State {
-    /// Bytes that still fit.
+    /// Free bytes.
     fn room(&self) -> u64 {
         let Some(capacity) = self.capacity else { return u64::MAX };
         let named: BTreeSet<usize> = self.names.values().copied().collect();
@@ -105,7 +105,7 @@ impl MemoryDisk {
         Self { state: Arc::new(Mutex::new(State { folders, ..State::default() })) }
     }
 
-    /// What will go wrong from now on. Calls are numbered from the disk's beginning.
+    /// Sets the fault to inject. Calls are numbered from the disk's creation.
     pub(crate) fn arrange(&self, trouble: Trouble) {
         self.lock_state().trouble = Some(trouble);
     }
@@ -115,7 +115,7 @@ impl MemoryDisk {
         self.lock_state().trouble = None;
     }
 
-    /// Leaves so many bytes of room; `None` for no end of it.
+    /// Sets the free space in bytes; `None` for unlimited.
     pub(crate) fn leave_room(&self, bytes: Option<u64>) {
         let mut state = self.lock_state();
         state.capacity = Some(u64::MAX);
@@ -133,14 +133,14 @@ impl MemoryDisk {
         self.lock_state().calls.iter().filter(|call| call.operation == operation).count()
     }
 
-    /// The most files that were open at once since this was last asked.
+    /// The peak number of open files since the last call.
     pub(crate) fn take_open_most(&self) -> usize {
         let mut state = self.lock_state();
         let open = state.open;
         std::mem::replace(&mut state.open_most, open)
     }
 
-    /// The disk that is found after the power went now.
+    /// The disk state after a power loss at this point.
     pub(crate) fn after_power_loss(&self, keep: Keep) -> Self {
         let state = self.lock_state();
         let mut rng = Rng::from_seed(if let Keep::Part(seed) = keep { seed } else { 0 });
@@ -167,7 +167,7 @@ impl MemoryDisk {
         Self { state: Arc::new(Mutex::new(state)) }
     }
 
-    /// The disk as another process finds it after this one was killed: nothing is lost but its locks.
+    /// The disk state after a process kill: only locks are lost.
     pub(crate) fn after_kill(&self) -> Self {
         self.after_power_loss(Keep::Everything)
     }
@@ -178,13 +178,13 @@ impl MemoryDisk {
         state.names.get(path).map(|file| state.files[*file].data.clone())
     }
 
-    /// How much of a file is durable.
+    /// The durable length of a file.
     pub(crate) fn durable_bytes(&self, path: &Path) -> usize {
         let state = self.lock_state();
         state.durable_names.get(path).map_or(0, |file| state.files[*file].durable.len())
     }
 
-    /// Puts a file there, durable, whatever was there before.
+    /// Durably creates or replaces a file.
     pub(crate) fn plant(&self, path: &Path, content: &[u8]) {
         let mut state = self.lock_state();
         state.files.push(FileState { data: content.to_vec(), durable: content.to_vec() });
@@ -206,21 +206,21 @@ impl MemoryDisk {
         state.files[file].durable[offset] ^= 1;
     }
 
-    /// Takes a file away, durably.
+    /// Durably removes a file.
     pub(crate) fn unplant(&self, path: &Path) {
         let mut state = self.lock_state();
         state.names.remove(path);
         state.durable_names.remove(path);
     }
 
-    /// All names, and what is in them.
+    /// All paths and their contents.
     pub(crate) fn everything(&self) -> BTreeMap<PathBuf, Vec<u8>> {
         let state = self.lock_state();
         state.names.iter().map(|(name, file)| (name.clone(), state.files[*file].data.clone())).collect()
     }
 
     fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no test panicked with it")
+        self.state.lock().expect("the lock is not poisoned")
     }
 
     fn call(&self, operation: &'static str, path: &Path) -> Result<MutexGuard<'_, State>, DiskError> {
@@ -264,7 +264,7 @@ fn apply(names: &mut BTreeMap<PathBuf, usize>, change: &NameChange) {
     }
 }
 
-/// Some length between the two, and behind the durable part some runs of bytes there and some not.
+/// Picks a length between the two; past the durable part, only some byte ranges survive.
 fn part_of(file: &FileState, rng: &mut Rng) -> Vec<u8> {
     let (short, long) = (file.durable.len().min(file.data.len()), file.durable.len().max(file.data.len()));
     let length = rng.within(short as u64..long as u64 + 1) as usize;
@@ -361,7 +361,7 @@ impl File for MemoryFile {
     }
 
     async fn sync(&self) -> Result<(), DiskError> {
-        // Covers what was there when it was called, and takes a while.
+        // A sync covers the data present when it was called, and takes time.
         let covered = self.disk.lock_state().files[self.file].data.clone();
         for _ in 0..4 {
             tokio::task::yield_now().await;

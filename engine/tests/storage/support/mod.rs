@@ -1,5 +1,5 @@
-//! A small world in memory for the engine's own tests: a disk that can fail any call and lose power, a clock that moves
-//! when told, tasks on one thread.
+//! An in-memory environment for the engine's tests: a disk that can fail any call and lose power, a manual
+//! clock, and single-threaded tasks.
 //!
 //! ```text
 //!   MemoryWorld ── disk   data | durable data, names | durable names; counts calls, fails the one it is told to
@@ -7,7 +7,7 @@
 //!               └─ tasks  the test's own single-threaded runtime
 //! ```
 //!
-//! It is no simulator: one node, no schedule but the runtime's, faults where a test puts them.
+//! This is not the simulator: it has one node, the runtime's own schedule, and only explicitly injected faults.
 
 pub(crate) mod disk;
 pub(crate) mod told;
@@ -27,7 +27,7 @@ pub(crate) use disk::{Keep, MemoryDisk, Trouble};
 /// The directory of every test's engine.
 pub(crate) const DIRECTORY: &str = "/data/node";
 
-/// Runs a test on one thread, with nothing of the real world in it.
+/// Runs a test on one thread, without real I/O.
 pub(crate) fn run<T>(test: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().build().expect("a runtime").block_on(test)
 }
@@ -86,14 +86,14 @@ pub(crate) struct MemoryClock {
 }
 
 impl MemoryClock {
-    /// From now on whoever sleeps takes the time with it, once the others have had their turn.
+    /// From now on a sleep advances the clock, after other tasks have run.
     pub(crate) fn leap(&self) {
         self.leaps.store(true, Ordering::Relaxed);
     }
 
-    /// Moves time, and wakes whoever slept.
+    /// Advances the clock and wakes sleeping tasks.
     pub(crate) fn advance(&self, by: Duration) {
-        let mut state = self.state.lock().expect("no test panicked with it");
+        let mut state = self.state.lock().expect("the lock is not poisoned");
         state.0 = state.0 + by;
         state.1.drain(..).for_each(Waker::wake);
     }
@@ -101,7 +101,7 @@ impl MemoryClock {
 
 impl Clock for MemoryClock {
     fn now(&self) -> Instant {
-        self.state.lock().expect("no test panicked with it").0
+        self.state.lock().expect("the lock is not poisoned").0
     }
 
     fn wall(&self) -> WallTime {
@@ -116,7 +116,7 @@ impl Clock for MemoryClock {
             self.advance(deadline.saturating_since(self.now()));
         }
         poll_fn(|context| {
-            let mut state = self.state.lock().expect("no test panicked with it");
+            let mut state = self.state.lock().expect("the lock is not poisoned");
             if state.0 >= deadline {
                 return Poll::Ready(());
             }
@@ -163,7 +163,7 @@ impl Tasks for MemoryTasks {
     }
 }
 
-/// Lets every task that can go on do so.
+/// Runs all ready tasks.
 pub(crate) async fn settle() {
     for _ in 0..1_000 {
         tokio::task::yield_now().await;

@@ -1,9 +1,9 @@
-//! What an engine's callers were told, and what it may therefore answer.
+//! Tracks write outcomes and the read results that they allow.
 //!
 //! ```text
-//!   acknowledged      the key holds this, and nothing else
-//!   refused           it holds what it held
-//!   nobody knows      either
+//!   acknowledged      the key has the new value
+//!   rejected          the key keeps its previous value
+//!   unknown           either
 //! ```
 
 use std::collections::BTreeMap;
@@ -34,7 +34,7 @@ impl Told {
         }
     }
 
-    /// Reads everything in every way; what cannot be read is an error, and never another answer.
+    /// Reads everything by every method. A read may fail but must never return a wrong result.
     pub(crate) async fn check(&self, db: &Db<MemoryWorld>, may_fail: impl Fn(&Error) -> bool, what: &str) {
         for (key, held) in &self.keys {
             match db.get(key.as_bytes()).await {
@@ -69,7 +69,7 @@ impl Told {
                     found.get(key)
                 );
             }
-            assert!(found.keys().all(|key| self.keys.contains_key(key)), "{what}: a key that nobody wrote");
+            assert!(found.keys().all(|key| self.keys.contains_key(key)), "{what}: found a key that was never written");
         }
     }
 }

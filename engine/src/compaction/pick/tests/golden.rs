@@ -1,4 +1,4 @@
-//! A few decisions as text, for a reader to judge.
+//! Snapshot tests of compaction decisions.
 
 use std::fmt::Write as _;
 
@@ -42,7 +42,7 @@ fn context() -> Context {
     Context { now_micros: 1_000, oldest_snapshot: Sequence(1_000), memtable_bytes: 64 * MIB, ..Context::default() }
 }
 
-/// The first jobs that would be started one after the other, none of them ending.
+/// The first jobs that would start if none of them finished.
 fn told(shape: &Shape<TableFacts>, strategy: &Strategy) -> String {
     let mut context = context();
     let mut text = format!("debt {} MiB\n", debt(shape, strategy).bytes / MIB);

@@ -1,5 +1,5 @@
-//! What `pick` chooses, on sets of entries: every read finds the newest version, whatever runs at once and however the
-//! strategy changes, and the shape comes to rest.
+//! Model tests of `pick`: every read finds the newest version under concurrent jobs and strategy changes,
+//! and compaction quiesces.
 
 mod golden;
 mod world;
@@ -77,7 +77,7 @@ fn deletes_alone_leave_an_empty_tree_below_level_0() {
     for strategy in [leveled(), tiered(), lazy()] {
         let mut world = random_steps(&strategy, Workload { delete_percent: 50, expire_percent: 0, ..WORKLOAD }, 5);
         assert!(world.jobs.keys().any(|name| name.contains("Tombstones")), "{strategy:?}: {:?}", world.jobs);
-        // Everything expires: all that is left is what level 0 has not given down yet.
+        // Everything expires, so only the data still in level 0 remains.
         world = World::new(1, strategy.clone(), Workload { delete_percent: 0, expire_percent: 100, ..WORKLOAD });
         (0..500).for_each(|_| world.step());
         world.release_snapshot();
@@ -121,7 +121,7 @@ fn a_strategy_may_change_at_any_moment() {
     }
 }
 
-/// Entries that merges wrote for each entry that was flushed, on uniformly chosen keys.
+/// Write amplification with uniformly distributed keys.
 fn write_amplification(strategy: Strategy) -> f64 {
     let workload = Workload { keys: 40_000, flush_entries: 200, delete_percent: 0, expire_percent: 0 };
     let mut world = World::new(5, strategy, workload);

@@ -1,5 +1,5 @@
-//! A tree of tables that are sets of entries: random flushes, jobs that run at once and end in any order, and a map that
-//! knows what every read must find.
+//! A model LSM tree whose tables are sets of entries: random flushes, concurrent jobs that finish in any order,
+//! and a reference map of the expected reads.
 //!
 //! The merge here is naive on purpose: it shares no code with the engine's.
 
@@ -31,7 +31,7 @@ impl Entry {
     }
 }
 
-/// What is written.
+/// The kind of write.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Workload {
     pub(super) keys: u64,
@@ -56,9 +56,9 @@ pub(super) struct World {
     workload: Workload,
     tables: BTreeMap<u64, Vec<Entry>>,
     newest: BTreeMap<u32, Entry>,
-    /// A snapshot's sequence, and what it must go on to read.
+    /// A snapshot's sequence and its expected contents.
     snapshot: Option<(u64, BTreeMap<u32, Entry>)>,
-    /// Fifo has dropped data: a key may be missing, but never be older than it was.
+    /// FIFO has dropped data: a key may be missing, but must never revert to an older version.
     pub(super) lossy: bool,
     running: Vec<Running>,
     cursors: Cursors,
@@ -238,7 +238,7 @@ impl World {
         tables
     }
 
-    /// Everything that must hold at any time.
+    /// Checks the invariants.
     pub(super) fn check(&self) {
         let mut versions: BTreeMap<u32, Vec<Entry>> = BTreeMap::new();
         let mut tables = 0;
@@ -273,7 +273,7 @@ impl World {
         }
     }
 
-    /// Runs until nothing is left to do, and holds what must then be so.
+    /// Runs until no job is left, then checks the final state.
     pub(super) fn settle(&mut self) {
         for _ in 0..20_000 {
             while self.running.len() < 3 && self.start() {}
@@ -285,7 +285,7 @@ impl World {
             self.finish_any();
             self.check();
         }
-        panic!("{:?} never comes to rest: {:?}", self.strategy, self.jobs);
+        panic!("{:?} never quiesces: {:?}", self.strategy, self.jobs);
     }
 
     /// One random step.
