@@ -9,7 +9,7 @@ use std::path::PathBuf;
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
     /// The directory could not be created.
-    #[error("cannot create the report's directory {}: {source}", .path.display())]
+    #[error("cannot create the report directory {}: {source}", .path.display())]
     CreateDirectory {
         /// The directory.
         path: PathBuf,
@@ -33,6 +33,6 @@ pub enum ReportError {
         detail: String,
     },
     /// The results could not be serialised to JSON. This is a bug: please report it.
-    #[error("cannot turn the facts into JSON: {0}")]
+    #[error("cannot serialize the report to JSON: {0}")]
     Json(#[from] serde_json::Error),
 }

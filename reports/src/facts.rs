@@ -46,13 +46,15 @@ impl Verdict {
     /// What the verdict says, in one sentence.
     pub fn meaning(self) -> &'static str {
         match self {
-            Self::Holds => "every expectation was met, in a run where enough happened to put each of them to the test.",
-            Self::Fails => "at least one expectation was not met; the same seed shows it again.",
+            Self::Holds => "every expectation was met, and the run had enough activity to test each one.",
+            Self::Fails => "at least one expectation was not met; the same seed reproduces the failure.",
             Self::Vacuous => {
-                "too little happened to prove anything (a fault met no traffic, or a kind of operation hardly ran), so \
-                 nothing may be concluded."
+                "the run had too little activity to prove anything (a fault hit no traffic, or an operation type \
+                 barely ran)."
             }
-            Self::Undecided => "a check reached its bound before it knew; give it more room or a shorter history.",
+            Self::Undecided => {
+                "a check hit its search limit before reaching a verdict; raise the limit or shorten the history."
+            }
         }
     }
 }

@@ -149,8 +149,8 @@ pub fn history_page_with(facts: &HistoryFacts, remarks: &Remarks) -> String {
     put(&mut page, &format!("<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title>"));
     put(&mut page, "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">");
     put(&mut page, &format!("<style>{STYLE}</style><h1>{title}</h1>"));
-    let counted = format!("{calls} calls of {keys} keys, each judged as a {}", escaped(model));
-    put(&mut page, &format!("<p class=\"faint\">{counted}; {failed_keys} of them have no order.</p>"));
+    let counted = format!("{calls} calls on {keys} keys, each checked as a {}", escaped(model));
+    put(&mut page, &format!("<p class=\"faint\">{counted}; {failed_keys} of them are not linearizable.</p>"));
     for note in &remarks.notes {
         put(&mut page, &format!("<p>{}.</p>", escaped(note)));
     }
@@ -172,18 +172,13 @@ fn put(page: &mut String, text: &str) {
 fn section(page: &mut String, violation: &ViolationFacts, remarks: &Remarks) {
     let ViolationFacts { key, sentence, prefix_calls, completed_calls, states, more_states, needed, bars } = violation;
     put(page, &format!("<h2>{}</h2><p>{}.</p>", escaped(key), escaped(sentence)));
-    put(
-        page,
-        &format!(
-            "<p>The longest prefix that has an order: {prefix_calls} of {completed_calls} acknowledged calls.</p>"
-        ),
-    );
+    put(page, &format!("<p>Longest linearizable prefix: {prefix_calls} of {completed_calls} acknowledged calls.</p>"));
     if !states.is_empty() {
         let states: Vec<String> = states.iter().map(|state| format!("<li>{}</li>", escaped(state))).collect();
         let more = if *more_states { "<li>and others</li>" } else { "" };
-        put(page, &format!("<p>What it may have held before that:</p><ul>{}{more}</ul>", states.concat()));
+        put(page, &format!("<p>Possible states before that:</p><ul>{}{more}</ul>", states.concat()));
     }
-    put(page, "<p>The fewest calls found that show it:</p><table><tr><th>client<th>call<th>where</tr>");
+    put(page, "<p>Smallest counterexample found:</p><table><tr><th>client<th>call<th>where</tr>");
     for call in needed {
         let class = if call.is_culprit { " class=\"wrong\"" } else { "" };
         let (label, place) = (escaped(&call.label), escaped(&call.place));
@@ -193,9 +188,9 @@ fn section(page: &mut String, violation: &ViolationFacts, remarks: &Remarks) {
     put(page, &picture(bars, remarks));
     put(
         page,
-        "<figcaption>Calls from invocation to completion, in the order of events; time is not to scale. A green point: where \
-         the call takes effect in an order of everything that completed before. Red: the call that fits nowhere. Darker: \
-         needed to show it. Dashed: the outcome is unknown.</figcaption></figure>",
+        "<figcaption>Calls from invocation to completion, in event order; time is not to scale. Green point: the \
+         linearization point within the linearizable prefix. Red: the call that cannot be linearized. Darker: part \
+         of the counterexample. Dashed: unknown outcome.</figcaption></figure>",
     );
 }
 

@@ -52,7 +52,7 @@ fn opening(facts: &RunFacts) -> String {
     page.push_str(&format!("- seed: {}\n", facts.seed));
     page.push_str(&format!("- trace: `{}`\n", plain(&facts.trace).replace('`', "")));
     page.push_str(&format!("- speed: {}\n\n", speed(facts)));
-    page.push_str("The same file and seed give the same run, and print the same trace:\n\n");
+    page.push_str("The same file and seed reproduce the run and its trace hash:\n\n");
     page.push_str(&format!("```sh\n{}\n```\n", replay(facts)));
     page
 }
@@ -101,7 +101,7 @@ fn timeline(facts: &RunFacts) -> String {
         return body;
     }
     let columns = [Column::Words("fault"), Column::Words("targets"), Column::Number("from"), Column::Number("until")];
-    let mut rows = Rows::new(columns.into_iter().chain([Column::Number("met")]).collect());
+    let mut rows = Rows::new(columns.into_iter().chain([Column::Number("hits")]).collect());
     for fault in facts.faults.iter().take(ROWS_SHOWN) {
         let until = fault.until_micros.map_or("-".to_string(), moment);
         rows.push(vec![fault.name.clone(), fault.targets.clone(), moment(fault.at_micros), until, count(fault.met)]);

@@ -14,7 +14,7 @@ use crate::tables::{
 
 /// One row per expectation, without the notes.
 pub(crate) fn expectations(facts: &RunFacts) -> Rows {
-    let columns = vec![Words("held"), Words("expectation"), Words("demanded"), Words("observed"), Number("examined")];
+    let columns = vec![Words("passed"), Words("expectation"), Words("expected"), Words("observed"), Number("examined")];
     let mut rows = Rows::new(columns);
     for fact in &facts.expectations {
         let [name, demanded, observed] = [&fact.name, &fact.demanded, &fact.observed].map(String::clone);

@@ -53,7 +53,7 @@ pub fn share(runs: &[(u64, u64)]) -> Option<Share> {
 /// If strata differ in their number of runs, or a numerator exceeds its denominator.
 pub fn stratified_share(strata: &[Vec<(u64, u64)>]) -> Option<Share> {
     let all = strata.iter().flatten();
-    assert!(all.clone().all(|(part, whole)| part <= whole), "a part is never more than its whole");
+    assert!(all.clone().all(|(part, whole)| part <= whole), "the part must not exceed the total");
     let (part, whole) = all.fold((0, 0), |(parts, wholes), (part, whole)| (parts + part, wholes + whole));
     let counted: Vec<&Vec<(u64, u64)>> =
         strata.iter().filter(|stratum| stratum.iter().any(|(_, whole)| *whole > 0)).collect();
@@ -191,7 +191,7 @@ mod tests {
 
     #[test]
     fn operations_that_fail_together_count_as_one() {
-        // Half of the runs fail altogether: a thousand operations each tell no more than one.
+        // Half of the runs fail completely, so their thousand operations count as one sample each.
         let runs: Vec<(u64, u64)> = (0..100).map(|run| (if run % 2 == 0 { 1_000 } else { 0 }, 1_000)).collect();
         let found = share(&runs).expect("there is a whole");
         let (low, high) = wilson(0.5, 100.0);

@@ -45,7 +45,7 @@ impl Rows {
 
     /// Adds a row, which must have a cell for each column.
     pub(crate) fn push(&mut self, row: Vec<String>) {
-        assert_eq!(row.len(), self.columns.len(), "a row has one cell a column");
+        assert_eq!(row.len(), self.columns.len(), "a row has one cell per column");
         self.rows.push(row);
     }
 

@@ -1,4 +1,4 @@
-//! Golden pages, and what must be true of a page whatever the facts are.
+//! Golden pages, and invariants that hold for any input.
 //!
 //! The golden files are in `testdata/`; `UPDATE_TESTDATA=1 cargo test -p reports --test pages` rewrites them. Style and script
 //! are left out of them, and every element has a line of its own, so that a diff can be read.
@@ -18,7 +18,7 @@ use support::{empty_run, hostile_detail, hostile_run, small_campaign, small_cap,
 fn golden(name: &str, found: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/testdata").join(name);
     if std::env::var_os("UPDATE_TESTDATA").is_some() {
-        fs::create_dir_all(path.parent().expect("it lies in a folder")).expect("the folder can be made");
+        fs::create_dir_all(path.parent().expect("the path has a parent")).expect("the folder can be made");
         fs::write(&path, found).expect("the golden file can be written");
         return;
     }
@@ -35,7 +35,7 @@ fn golden(name: &str, found: &str) {
     );
 }
 
-/// A page with a line for each element, without what is the same on every page.
+/// Formats a page with one element per line, omitting the shared style and script.
 fn readable(page: &str) -> String {
     let mut page = page.to_string();
     for (from, until) in [("<style>", "</style>"), ("<script>", "</script>")] {
@@ -108,7 +108,7 @@ fn a_page_is_well_formed_as_far_as_a_reader_of_xml_can_tell() {
 fn what_is_too_much_to_draw_is_left_out_and_told() {
     let page = run_page(&hostile_run(), &hostile_detail()).expect("it can be made");
     assert!(page.len() < 12_000_000, "{} bytes", page.len());
-    assert!(page.contains("of 30,000 operations are drawn"), "nothing is told of what was left out");
+    assert!(page.contains("of 30,000 operations are drawn"), "the page does not mention the omitted operations");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Golden reports, and what must be true of a report whatever the facts are.
+//! Golden reports, and invariants that hold for any input.
 //!
 //! The golden files are in `snapshots/`: a report that reads differently shows there as a diff. To accept it, run the
 //! tests once more with `INSTA_UPDATE=always`.

@@ -23,7 +23,7 @@ pub fn ways_svg(facts: &AmplificationFacts, screen: Screen) -> Result<String, Re
             Bar { name: way(fact), value, colour: colours[usize::from(fact.from.is_some())] }
         })
         .collect();
-    let title = "Bytes written to tables for each byte that callers write: by flushes (orange) and merges (blue)";
+    let title = "Write amplification: flushes (orange) and compactions (blue)";
     bar_chart("ways.svg", title, &bars, screen)
 }
 
@@ -37,15 +37,15 @@ pub fn debt_svg(facts: &AmplificationFacts, screen: Screen) -> Option<Result<Str
         _ => (3_600.0, "time (h)"),
     };
     let (bytes, upright) = match samples.iter().map(|sample| sample.debt_bytes).max()? {
-        0..2_000_000 => (1e3, "kB behind"),
-        2_000_000..2_000_000_000 => (1e6, "MB behind"),
-        _ => (1e9, "GB behind"),
+        0..2_000_000 => (1e3, "debt (kB)"),
+        2_000_000..2_000_000_000 => (1e6, "debt (MB)"),
+        _ => (1e9, "debt (GB)"),
     };
     let points: Vec<(f64, f64)> =
         samples.iter().map(|sample| (sample.seconds / unit, sample.debt_bytes as f64 / bytes)).collect();
     let chart = Chart {
         picture: "debt.svg",
-        title: "What compaction is behind: bytes that waiting merges will read and write",
+        title: "Compaction debt: bytes that pending compactions will read and write",
         flat: name,
         upright,
         screen,
@@ -60,8 +60,8 @@ pub fn sweep_svg(facts: &AmplificationFacts, screen: Screen) -> Option<Result<St
         compared.iter().map(|(fact, is_best)| Spot { at: (fact.write, fact.seek_blocks), is_best: *is_best }).collect();
     let scatter = Scatter {
         picture: "sweep.svg",
-        title: "What other settings would write, and what ranges would cost to read",
-        axes: ("bytes written for each byte that callers write", "sorted runs that a range read looks into"),
+        title: "Write amplification and range read cost of other settings",
+        axes: ("write amplification", "sorted runs per range read"),
         here: (facts.write(), facts.reads.seek_blocks),
         screen,
     };

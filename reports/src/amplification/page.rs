@@ -24,69 +24,71 @@ pub fn amplification_page(facts: &AmplificationFacts) -> Result<String, ReportEr
     let [(_, by_way), (_, by_level), (_, reads), (_, changes), (_, best)] = tables(facts);
     let deepest = facts.levels.iter().filter(|level| level.bytes > 0).map(|level: &LevelFact| level.level).max();
     let body = html! {
-        h1 { @if facts.name.is_empty() { "Where the bytes go" } @else { (facts.name) ": where the bytes go" } }
+        h1 { @if facts.name.is_empty() { "Amplification report" } @else { (facts.name) ": amplification report" } }
         p.lead { (facts.workload) }
         p { (facts.strategy) }
         p { strong { (totals(facts)) } }
         p { strong { (headline(facts)) } }
         (section("How to read this", true, &html! {
-            p { "New data is collected in memory. When the memory is full it is written to a file, a sorted table of level 0. Many \
-                small tables would make reads slow and keep old values for ever, so tables are merged: several go in, one sorted run \
-                comes out further down, and of each key only the newest value is left. Every merge writes its data again. That is \
-                where more bytes are written than callers wrote." }
-            p { "Each level may hold several times as much as the one above it. Levels that there is too little data for stay empty, \
-                and merges pass over them. What comes down is merged with what lies there already: the more, the fuller the level."
+            p { "New data is buffered in the memtable. A full memtable is flushed to a sorted table in level 0. \
+                Many small tables would slow reads and retain obsolete values, so compaction merges several tables \
+                into one sorted run in a lower level, keeping only the newest value of each key. Every compaction \
+                rewrites its data, so the engine writes more bytes than its clients did." }
+            p { "Each level may be several times larger than the one above. Levels that are not needed yet stay \
+                empty, and compaction skips them. Incoming data is merged with the data already in the level, so a \
+                fuller level costs more."
                 @if let Some(deepest) = deepest { " Here data ends up in level " (deepest) ", the deepest." } }
             (table(&words()))
         }))
-        (section("Who writes the bytes", true, &html! {
+        (section("Write amplification by source", true, &html! {
             (ways)
             p { (sum(facts)) }
             (table(&by_way))
         }))
         @if let Some(of_disk) = &facts.budget {
-            (section("Whether the disk keeps up", true, &html! {
+            (section("Disk utilization", true, &html! {
                 p { (budget(of_disk)) }
                 @if let Some(debt) = &debt { (debt) }
-                p.note { "Writers that are held back write more slowly, or not at all, until merges have caught up. A byte counts for each \
-                    merge that it waits for, so that this can be more than all data. Once writing has ended, all of it is done." }
+                p.note { "Stalled writers are slowed or stopped until compaction catches up. A byte counts once for \
+                    each pending compaction, so the debt can exceed the data size. All debt is cleared after writes \
+                    end." }
             }))
         }
-        (section("What lies where in the end", true, &table(&by_level)))
-        (section("What a read costs", true, &html! {
+        (section("Final level sizes", true, &table(&by_level)))
+        (section("Read amplification", true, &html! {
             (table(&reads))
-            p.note { "Blocks that nobody has in memory. Filters keep reads away from most tables that do not have their key; ranges \
-                have to look into each sorted run." }
+            p.note { "Uncached blocks per read. Filters let point reads skip most tables that lack the key; range \
+                reads must search every sorted run." }
         }))
-        (section("What else could be chosen", !facts.changes.is_empty(), &html! {
+        (section("Alternative settings", !facts.changes.is_empty(), &html! {
             (table(&changes))
-            p.note { "The same workload with one thing changed: bytes written and kept for each byte, blocks for a read of a key and \
-                for the first key of a range. Nothing is best at all of them."
-                @if facts.budget.is_some() { " Above 100% of the disk, compaction never catches up." } }
+            p.note { "The same workload with one setting changed: write and space amplification, and blocks read \
+                for a point read and for the first key of a range. No setting is best on all of them."
+                @if facts.budget.is_some() { " Above 100% disk utilization, compaction never catches up." } }
         }))
         @if let Some(sweep) = &sweep {
             (section("The trade-off", true, &html! {
                 (sweep)
                 (table(&best))
-                p.note { "Of all settings tried, those that no other beats at writes, space and ranges at once." }
+                p.note { "The Pareto-optimal settings for write, space and range read cost, among those tried." }
             }))
         }
-        (section("How to make this page again", true, &html! { pre { (facts.command) } }))
+        (section("How to reproduce", true, &html! { pre { (facts.command) } }))
     };
-    Ok(page("Where the bytes go", &body, None))
+    Ok(page("Amplification report", &body, None))
 }
 
 /// A glossary of LSM terms.
 fn words() -> Rows {
-    let mut rows = Rows::new(vec![Column::Words("word"), Column::Words("what it means")]);
+    let mut rows = Rows::new(vec![Column::Words("word"), Column::Words("meaning")]);
     for (word, meaning) in [
-        ("memtable", "the memory in which new data is collected; a flush writes it to a table"),
-        ("sorted run", "tables that do not overlap: a key is in one of them at most"),
-        ("fan-out", "how many times as much a level may hold as the one above it"),
-        ("leveled", "each level is one sorted run, and whatever comes down is merged into it"),
-        ("tiered", "runs gather in a level and are merged together: fewer writes, more places to look in"),
+        ("memtable", "the in-memory write buffer; a flush writes it to a table"),
+        ("sorted run", "non-overlapping tables: a key is in at most one of them"),
+        ("fan-out", "the size ratio between a level and the one above it"),
+        ("leveled", "each level is one sorted run, and incoming data is merged into it"),
+        ("tiered", "runs accumulate in a level and are merged together: fewer writes, more runs to search"),
         ("lazy leveled", "tiered, but with one run in the last level"),
-        ("filter", "a few bits for each key that tell, nearly always, that a table does not have it"),
+        ("filter", "a few bits per key that rule out most tables that lack the key"),
     ] {
         rows.push(vec![word.to_string(), meaning.to_string()]);
     }
@@ -98,5 +100,5 @@ fn drawn(draw: impl Fn(Screen) -> Option<Result<String, ReportError>>) -> Result
     if draw(Screen::Desk).is_none() {
         return Ok(None);
     }
-    figure(|screen| draw(screen).expect("there was something to draw")).map(Some)
+    figure(|screen| draw(screen).expect("the chart has data")).map(Some)
 }

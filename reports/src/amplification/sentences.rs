@@ -22,7 +22,7 @@ pub(super) fn time(seconds: f64) -> String {
 /// The label of a level pair: `memory to level 0`.
 pub(super) fn way(way: &WayFact) -> String {
     match way.from {
-        None => format!("memory to level {}", way.to),
+        None => format!("flush to level {}", way.to),
         Some(from) if from == way.to => format!("within level {from}"),
         Some(from) => format!("level {from} to level {}", way.to),
     }
@@ -32,9 +32,9 @@ pub(super) fn way(way: &WayFact) -> String {
 pub(super) fn cause(way: &WayFact) -> String {
     let along = way.bytes_read.saturating_sub(way.bytes_moved) as f64 / way.bytes_moved.max(1) as f64;
     match way.from {
-        None => "memory is written to tables once, of each key only the newest value".to_string(),
-        Some(_) if along < 0.05 => "whole runs are merged into a new one, and nothing below is touched".to_string(),
-        Some(_) => format!("each byte that moves down is merged with {along:.1} that lie there already"),
+        None => "a flush writes the newest value of each key once".to_string(),
+        Some(_) if along < 0.05 => "whole runs are merged into a new one, without rewriting lower levels".to_string(),
+        Some(_) => format!("each byte moved down is merged with {along:.1} bytes already there"),
     }
 }
 
@@ -43,8 +43,7 @@ pub(super) fn sum(facts: &AmplificationFacts) -> String {
     let merges: u64 = facts.ways.iter().filter(|way| way.from.is_some()).map(|way| way.bytes_written).sum();
     let a_byte = |bytes: u64| bytes as f64 / facts.user_bytes.max(1) as f64;
     format!(
-        "Together that is {:.2} bytes for each byte that callers write: {:.2} when memory is written to files for the first time, \
-         and {:.2} because merges write again what was on the disk already.",
+        "Total write amplification is {:.2}: {:.2} from flushes and {:.2} from compactions.",
         facts.write(),
         a_byte(facts.written() - merges),
         a_byte(merges)
@@ -58,9 +57,9 @@ pub(super) fn headline(facts: &AmplificationFacts) -> String {
     };
     let share = largest.bytes_written as f64 / facts.written().max(1) as f64 * 100.0;
     let what = match largest.from {
-        None => "flushes from memory".to_string(),
-        Some(from) if from == largest.to => format!("merges within level {from}"),
-        Some(from) => format!("merges of level {from} into level {}", largest.to),
+        None => "flushes".to_string(),
+        Some(from) if from == largest.to => format!("compactions within level {from}"),
+        Some(from) => format!("compactions of level {from} into level {}", largest.to),
     };
     format!("{share:.0}% of the bytes are written by {what}: {}.", cause(largest))
 }
@@ -70,16 +69,16 @@ pub(super) fn budget(budget: &BudgetFact) -> String {
     let BudgetFact { given_bytes_per_second: given, needed_bytes_per_second: needed, .. } = budget;
     let part = budget.part(*needed);
     let use_of_disk = format!(
-        "Reading and writing for this takes {} a second of the disk's {}: {}%.",
+        "Reads and writes use {} per second of the disk's {}: {}%.",
         bytes(*needed as f64),
         bytes(*given as f64),
         count((part * 100.0).round() as u64)
     );
     let outcome = match budget.first_held_back_seconds {
-        None => "Writers are never held back.".to_string(),
+        None => "Writes never stall.".to_string(),
         Some(first) => format!(
-            "{}Writers are held back for {} in all, for the first time after {}.",
-            if part > 1.0 { "It never catches up. " } else { "" },
+            "{}Writes stall for {} in total, first after {}.",
+            if part > 1.0 { "Compaction never catches up. " } else { "" },
             time(budget.held_back_seconds),
             time(first)
         ),

@@ -34,7 +34,7 @@ pub fn amplification_text(facts: &AmplificationFacts) -> String {
 
 /// Renders the amplification report as Markdown.
 pub fn amplification_markdown(facts: &AmplificationFacts) -> String {
-    let name = if facts.name.is_empty() { "Where the bytes go" } else { &facts.name };
+    let name = if facts.name.is_empty() { "Amplification report" } else { &facts.name };
     let mut text = format!("# {}\n\n{}\n\n{}\n\n", escape(name), escape(&facts.workload), escape(&facts.strategy));
     text += &format!("{}\n\n{}\n", escape(&totals(facts)), escape(&headline(facts)));
     if let Some(of_disk) = &facts.budget {
@@ -52,8 +52,8 @@ pub fn amplification_markdown(facts: &AmplificationFacts) -> String {
 pub(super) fn totals(facts: &AmplificationFacts) -> String {
     let ReadFact { hit_blocks, miss_blocks, .. } = facts.reads;
     format!(
-        "Each byte is written {:.2} times, and takes {:.2} bytes of the disk. A read of a key that is there costs {hit_blocks:.2} \
-         blocks, of one that is not {miss_blocks:.2}.",
+        "Each byte is written {:.2} times and takes {:.2} bytes on disk. A point read costs {hit_blocks:.2} blocks \
+         for an existing key and {miss_blocks:.2} for a missing one.",
         facts.write(),
         facts.space()
     )
@@ -62,19 +62,19 @@ pub(super) fn totals(facts: &AmplificationFacts) -> String {
 /// The tables below the sentences.
 pub(super) fn tables(facts: &AmplificationFacts) -> [(&'static str, Rows); 5] {
     [
-        ("Who writes the bytes", ways(facts)),
-        ("What lies where in the end", levels(facts)),
-        ("What a read costs", reads(&facts.reads)),
-        ("What else could be chosen", changes(facts)),
-        ("The best of all settings tried", best(facts)),
+        ("Write amplification by source", ways(facts)),
+        ("Final level sizes", levels(facts)),
+        ("Read amplification", reads(&facts.reads)),
+        ("Alternative settings", changes(facts)),
+        ("Best settings tried", best(facts)),
     ]
 }
 
 fn ways(facts: &AmplificationFacts) -> Rows {
     let mut rows = Rows::new(vec![
-        Column::Words("from, to"),
+        Column::Words("source"),
         Column::Number("share"),
-        Column::Number("a byte"),
+        Column::Number("amp."),
         Column::Words("because"),
     ]);
     let figures = |bytes_written: u64| {
@@ -88,7 +88,7 @@ fn ways(facts: &AmplificationFacts) -> Rows {
     let others = facts.written() - facts.large_ways().map(|fact| fact.bytes_written).sum::<u64>();
     if others > 0 {
         let [share, a_byte] = figures(others);
-        rows.push(vec!["others".to_string(), share, a_byte, "a hundredth or less each".to_string()]);
+        rows.push(vec!["others".to_string(), share, a_byte, "1% or less each".to_string()]);
     }
     rows
 }
@@ -109,8 +109,8 @@ fn levels(facts: &AmplificationFacts) -> Rows {
 fn reads(fact: &ReadFact) -> Rows {
     let mut rows = Rows::new(vec![Column::Words("of"), Column::Number("blocks from disk")]);
     for (what, blocks) in [
-        ("a key that is there", fact.hit_blocks),
-        ("a key that is not", fact.miss_blocks),
+        ("existing key", fact.hit_blocks),
+        ("missing key", fact.miss_blocks),
         ("the first key of a range", fact.seek_blocks),
         ("each further block of a range", fact.scan_bytes),
     ] {
@@ -139,7 +139,7 @@ fn compared(facts: &AmplificationFacts, others: &[&ChangeFact]) -> Rows {
         return rows;
     }
     let now = ChangeFact {
-        change: "as it is".to_string(),
+        change: "current".to_string(),
         write: facts.write(),
         space: facts.space(),
         hit_blocks: facts.reads.hit_blocks,

@@ -28,9 +28,9 @@ pub fn speed_svg(facts: &CampaignFacts) -> Option<Result<String, ReportError>> {
     let points = speed(facts);
     let chart = Chart {
         picture: "speed.svg",
-        title: "Speed: seeds a second of processor time",
-        flat: "processor time spent (s)",
-        upright: "seeds a second",
+        title: "Speed: seeds per CPU second",
+        flat: "CPU time (s)",
+        upright: "seeds per second",
         screen: Screen::Desk,
     };
     (!points.is_empty()).then(|| line_chart(&chart, &points))

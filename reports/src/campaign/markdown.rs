@@ -34,7 +34,7 @@ pub fn campaign_markdown(facts: &CampaignFacts) -> String {
         page.push_str("\n## Coverage\n\n![Abstract states reached, over runs](coverage.svg)\n");
     }
     if !speed(facts).is_empty() {
-        page.push_str("\n## Speed\n\n![Seeds a second, over processor time](speed.svg)\n");
+        page.push_str("\n## Speed\n\n![Seeds per second, over CPU time](speed.svg)\n");
     }
     if !facts.runs.is_empty() {
         page.push_str(&format!("\n## Scenarios\n\n{}", scenario_rows(facts).markdown()));

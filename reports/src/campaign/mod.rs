@@ -114,7 +114,7 @@ pub enum ResultsError {
         source: io::Error,
     },
     /// The line is not a JSON object.
-    #[error("line {line} is no result of a run ({reason}): give a results.jsonl of `storm fuzz --out DIR`")]
+    #[error("line {line} is not a run result ({reason}); expected a results.jsonl from `storm fuzz --out DIR`")]
     Line {
         /// The line, counted from 1.
         line: u64,

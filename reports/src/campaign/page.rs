@@ -27,10 +27,10 @@ pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
     let body = html! {
         h1 { "Campaign" }
         p.lead { (plain(&facts.source)) ": " (summary(facts)) }
-        @if facts.torn { p.note { "The last line was cut short, as by an interruption, and is left out." } }
+        @if facts.torn { p.note { "The last line is truncated, possibly by an interruption, and was ignored." } }
         (figures(facts))
         (section("Failures by cause", true, &html! {
-            @if causes_shown.is_empty() { p { "Every run held." } }
+            @if causes_shown.is_empty() { p { "Every run passed." } }
             @for cause in causes_shown.iter().take(CAUSES_MOST) {
                 details.anomaly open[causes_shown.len() <= 5] {
                     summary {
@@ -45,8 +45,8 @@ pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
             }
             @if causes_shown.len() > CAUSES_MOST { p.note { "And " (causes_shown.len() - CAUSES_MOST) " more causes." } }
         }))
-        (section("Coverage", true, &picture(coverage.as_deref(), "No line of this campaign tells of coverage.")))
-        (section("Speed", true, &picture(speed.as_deref(), "No line of this campaign tells of time.")))
+        (section("Coverage", true, &picture(coverage.as_deref(), "This campaign has no coverage data.")))
+        (section("Speed", true, &picture(speed.as_deref(), "This campaign has no timing data.")))
         (section("Scenarios", !facts.runs.is_empty(), &table(&scenario_rows(facts))))
         (section("Slowest runs", facts.runs.iter().any(|run| cost(run) > 0), &table(&slowest_rows(facts))))
     };
@@ -65,12 +65,12 @@ pub(super) fn replay(run: &ResultLine) -> String {
 pub(super) fn summary(facts: &CampaignFacts) -> String {
     let (runs, held) = (facts.runs.len() as u64, facts.runs.iter().filter(|run| run.holds()).count() as u64);
     match (runs, runs - held) {
-        (0, _) => "no run was written down.".to_string(),
-        (_, 0) => format!("all {} runs held.", count(runs)),
+        (0, _) => "no runs were recorded.".to_string(),
+        (_, 0) => format!("all {} runs passed.", count(runs)),
         (_, failed) => {
             let causes = causes(facts).len();
             let causes = if causes == 1 { "one cause".to_string() } else { format!("{causes} causes") };
-            format!("{} of {} runs did not hold, for {causes}.", count(failed), count(runs))
+            format!("{} of {} runs did not pass, with {causes}.", count(failed), count(runs))
         }
     }
 }
@@ -83,11 +83,11 @@ fn figures(facts: &CampaignFacts) -> Markup {
     html! {
         div.figures {
             div { b { (count(runs)) } span { "runs" } }
-            div { b { (share(held, runs)) } span { "held" } }
-            div { b { (count(runs - held)) } span { "did not hold" } }
+            div { b { (share(held, runs)) } span { "passed" } }
+            div { b { (count(runs - held)) } span { "did not pass" } }
             @if spent > 0 {
-                div { b { (per_second / 10) "." (per_second % 10) } span { "seeds a second of processor time" } }
-                div { b { (seconds_short(spent)) " s" } span { "processor time" } }
+                div { b { (per_second / 10) "." (per_second % 10) } span { "seeds per CPU second" } }
+                div { b { (seconds_short(spent)) " s" } span { "CPU time" } }
             }
             @if states > 0 { div { b { (count(states)) } span { "states reached" } } }
         }
@@ -105,8 +105,9 @@ fn picture(svg: Option<&str>, missing: &str) -> Markup {
 }
 
 pub(super) fn scenario_rows(facts: &CampaignFacts) -> Rows {
-    let columns = [Column::Words("scenario"), Column::Number("runs"), Column::Number("held"), Column::Number("share")];
-    let mut rows = Rows::new(columns.into_iter().chain([Column::Number("time a run")]).collect());
+    let columns =
+        [Column::Words("scenario"), Column::Number("runs"), Column::Number("passed"), Column::Number("share")];
+    let mut rows = Rows::new(columns.into_iter().chain([Column::Number("time per run")]).collect());
     for of in scenarios(facts) {
         let each = if of.cpu_micros == 0 { "-".to_string() } else { duration(of.cpu_micros / of.runs.max(1)) };
         rows.push(vec![of.scenario.to_string(), count(of.runs), count(of.held), share(of.held, of.runs), each]);

@@ -68,10 +68,10 @@ impl Picture {
     /// Its heading.
     pub fn title(self) -> &'static str {
         match self {
-            Self::Unanswered => "Who gets no answer",
-            Self::Stale => "Who is told old news",
-            Self::Lost => "What is forgotten",
-            Self::Latency => "What it costs in time",
+            Self::Unanswered => "Unavailability",
+            Self::Stale => "Stale reads",
+            Self::Lost => "Lost writes",
+            Self::Latency => "Latency",
         }
     }
 
@@ -79,21 +79,19 @@ impl Picture {
     pub fn caption(self) -> &'static str {
         match self {
             Self::Unanswered => {
-                "Share of operations without an answer while the fault is in force, by level of the operation. Struck: asked \
-                 through a node on the minority side, or through the slow or crashing one. What strikes all nodes alike has no \
-                 such row."
+                "Share of operations that failed or timed out during the fault, by consistency level. Affected: \
+                 sent to a node on the minority side, or to the slow or crashing node. Faults that affect all nodes \
+                 equally have no such row."
             }
             Self::Stale => {
-                "Share of reads that returned what had been superseded before they began. Rows are R, columns are W; framed \
-                 where R + W > N: there theory allows none while clocks are in step."
+                "Share of reads that returned a value overwritten before the read began. Rows are R, columns are W. \
+                 Framed cells have R + W > N, where theory allows no stale reads with synchronized clocks."
             }
             Self::Lost => {
-                "Acknowledged writes that are gone after everything has healed, of those that nothing later replaced. Rows \
-                 are R, columns are W; framed where R + W > N."
+                "Acknowledged writes missing after all faults healed, as a share of those not overwritten later. \
+                 Rows are R, columns are W. Framed cells have R + W > N."
             }
-            Self::Latency => {
-                "99th percentile of the time to an answer, while the fault is in force, of the median run."
-            }
+            Self::Latency => "p99 latency during the fault, in the median run.",
         }
     }
 }
@@ -153,16 +151,16 @@ pub(super) fn drawing(facts: &CapFacts, picture: Picture) -> Markup {
 
 fn axes(picture: Picture) -> &'static str {
     match picture {
-        Picture::Unanswered => "without an answer, by level of the operation (columns)",
+        Picture::Unanswered => "failed or timed out, by consistency level (columns)",
         Picture::Stale => "stale reads, by R (rows) and W (columns); framed: R + W > N",
         Picture::Lost => "acknowledged writes that were lost, by R (rows) and W (columns)",
-        Picture::Latency => "99th percentile, by level of the operation (columns)",
+        Picture::Latency => "p99 latency, by consistency level (columns)",
     }
 }
 
 fn row_names(picture: Picture) -> Vec<&'static str> {
     match picture {
-        Picture::Unanswered => vec!["reads, struck", "reads, others", "writes, struck", "writes, others"],
+        Picture::Unanswered => vec!["reads, affected", "reads, others", "writes, affected", "writes, others"],
         Picture::Stale | Picture::Lost => vec!["R one", "R quorum", "R all"],
         Picture::Latency => vec!["reads", "writes"],
     }
@@ -223,7 +221,7 @@ fn blank() -> Square {
 }
 
 fn nothing() -> Square {
-    Square { label: String::new(), title: "nothing to count".to_string(), shade: None, framed: false, flagged: false }
+    Square { label: String::new(), title: "no data".to_string(), shade: None, framed: false, flagged: false }
 }
 
 fn square_of(picture: Picture, cell: &CapCell) -> Square {
@@ -245,7 +243,7 @@ fn unanswered_square(share: Option<&Share>) -> Square {
     let Some(share) = share else { return nothing() };
     let missing = 1.0 - share.value;
     let title = format!(
-        "{} without an answer (95%: {:.1}% to {:.1}%), {} of {} answered",
+        "{} unavailable (95%: {:.1}% to {:.1}%), {} of {} answered",
         percent(missing),
         (1.0 - share.high) * 100.0,
         (1.0 - share.low) * 100.0,
@@ -354,7 +352,7 @@ fn scale(picture: Picture, top: u32) -> Markup {
             (Some(0.1), "10%"),
             (Some(0.33), "33%"),
             (Some(1.0), "100%"),
-            (None, "nothing to count"),
+            (None, "no data"),
         ],
     };
     html! {

@@ -13,8 +13,7 @@ use crate::tables::{Column, Rows, escape};
 
 /// Renders the CAP report as Markdown. It embeds the four heat maps from the same directory.
 pub fn cap_markdown(facts: &CapFacts) -> String {
-    let mut page =
-        format!("# CAP report: what each quorum gives, and what it costs\n\n{}\n\n", escape(&opening(facts)));
+    let mut page = format!("# CAP report: guarantees and costs of each quorum\n\n{}\n\n", escape(&opening(facts)));
     for finding in findings(facts) {
         page.push_str(&format!("- {}\n", escape(&finding)));
     }
@@ -24,21 +23,21 @@ pub fn cap_markdown(facts: &CapFacts) -> String {
     }
     let kinds = kinds(facts);
     if !kinds.cells().is_empty() {
-        page.push_str(&format!("\n## Keys of other kinds\n\n{KINDS}\n\n{}", kinds.markdown()));
+        page.push_str(&format!("\n## Other keyspace kinds\n\n{KINDS}\n\n{}", kinds.markdown()));
     }
-    page.push_str("\n## In sentences\n");
+    page.push_str("\n## Summary by fault\n");
     for fault in &facts.faults {
         page.push_str(&format!("\n### {}\n\n{}\n\n", escape(&fault.title), escape(&fault.about)));
         for cell in facts.cells.iter().filter(|cell| cell.fault == fault.key && is_typical(cell)) {
             page.push_str(&format!("- {}\n", escape(&sentence(cell, fault, &figures(cell)))));
         }
     }
-    page.push_str(&format!("\n## Against theory\n\n{}", theory(facts)));
-    page.push_str("\n## Every figure\n");
+    page.push_str(&format!("\n## Comparison with theory\n\n{}", theory(facts)));
+    page.push_str("\n## Full results\n");
     for fault in &facts.faults {
         page.push_str(&format!("\n### {}\n\n{}", escape(&fault.title), rows(facts, fault).markdown()));
     }
-    page.push_str(&format!("\n## How to make it again\n\n```sh\n{}\n```\n", facts.command.replace('`', "")));
+    page.push_str(&format!("\n## How to reproduce\n\n```sh\n{}\n```\n", facts.command.replace('`', "")));
     page
 }
 
@@ -51,7 +50,7 @@ fn theory(facts: &CapFacts) -> String {
         }
     }
     match against.cells().len() {
-        0 => format!("{demands} demands of theory, none contradicted.\n"),
-        number => format!("{number} of {demands} demands of theory are contradicted:\n\n{}", against.markdown()),
+        0 => format!("{demands} theoretical predictions, none contradicted.\n"),
+        number => format!("{number} of {demands} theoretical predictions are contradicted:\n\n{}", against.markdown()),
     }
 }

@@ -20,7 +20,7 @@ use crate::tables::{Column, Rows};
 /// Renders the CAP report as an HTML page.
 pub fn cap_page(facts: &CapFacts) -> String {
     let body = html! {
-        h1 { "CAP report: what each quorum gives, and what it costs" }
+        h1 { "CAP report: guarantees and costs of each quorum" }
         p.lead { (opening(facts)) }
         (headline(facts))
         @for picture in Picture::ALL {
@@ -28,12 +28,12 @@ pub fn cap_page(facts: &CapFacts) -> String {
         }
         @let kinds = kinds(facts);
         @if !kinds.cells().is_empty() {
-            (section("Keys of other kinds", true, &html! { p { (KINDS) } (table(&kinds)) }))
+            (section("Other keyspace kinds", true, &html! { p { (KINDS) } (table(&kinds)) }))
         }
-        (section("In sentences", true, &sentences(facts)))
-        (section("How old the news is, against the closed form", true, &ages(facts)))
-        (section("Against theory", true, &theory(facts)))
-        (section("Every figure", true, &tables(facts)))
+        (section("Summary by fault", true, &sentences(facts)))
+        (section("Staleness compared with the closed-form bound", true, &ages(facts)))
+        (section("Comparison with theory", true, &theory(facts)))
+        (section("Full results", true, &tables(facts)))
         (section("How it was measured", true, &method(facts)))
     };
     page("CAP report", &body, None)
@@ -44,8 +44,8 @@ pub(super) fn opening(facts: &CapFacts) -> String {
     let runs: usize = facts.cells.iter().map(|cell| cell.runs.len()).sum();
     let asked: u64 = facts.cells.iter().flat_map(|cell| &cell.runs).map(asked).sum();
     format!(
-        "{} runs of {} virtual seconds in {} cells, {} operations while faults were in force: every choice of R and W \
-         under {} of fault.",
+        "{} runs of {} virtual seconds in {} cells, {} operations during faults: every combination of R and W under \
+         {} of fault.",
         count(runs as u64),
         seconds_to_tenths(facts.duration_micros).trim_end_matches(".0"),
         count(facts.cells.len() as u64),
@@ -65,8 +65,8 @@ pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
     let examined: u64 = meet().flat_map(|cell| &cell.runs).map(|run| run.examined_whole).sum();
     let stale: u64 = meet().flat_map(|cell| &cell.runs).map(|run| run.stale_whole).sum();
     if examined > 0 {
-        let seen = if stale == 0 { "not one was stale".to_string() } else { format!("{} were stale", count(stale)) };
-        told.push(format!("Where R + W > N and clocks are in step: of {} reads, {seen}.", count(examined)));
+        let seen = if stale == 0 { "none was stale".to_string() } else { format!("{} were stale", count(stale)) };
+        told.push(format!("With R + W > N and synchronized clocks: of {} reads, {seen}.", count(examined)));
     }
     let worst =
         facts.cells.iter().filter(|cell| !cell.quorums_meet()).filter_map(|cell| Some((cell, figures(cell).stale?)));
@@ -94,8 +94,9 @@ pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
         );
     if lost.iter().any(|(cell, _)| in_step(cell)) {
         told.push(match in_step_lost {
-            0 => "With clocks in step, no acknowledged write was lost, at any level, under any fault.".to_string(),
-            lost => format!("Acknowledged writes lost with clocks in step: {}.", count(lost)),
+            0 => "With synchronized clocks, no acknowledged write was lost at any consistency level under any fault."
+                .to_string(),
+            lost => format!("Acknowledged writes lost with synchronized clocks: {}.", count(lost)),
         });
     }
     if lost.iter().any(|(cell, _)| !in_step(cell)) {
@@ -105,8 +106,8 @@ pub(super) fn findings(facts: &CapFacts) -> Vec<String> {
                 let of_meeting = lost.iter().filter(|(cell, _)| !in_step(cell) && cell.quorums_meet());
                 let meeting: u64 = of_meeting.map(|(_, lost)| lost).sum();
                 format!(
-                    "Acknowledged writes lost with skewed clocks, where the last stamp wins and is not the last write's: \
-                     {}, of which {} with R + W > N.",
+                    "Acknowledged writes lost with skewed clocks, where an earlier write can have the highest \
+                     timestamp: {}, of which {} with R + W > N.",
                     count(all),
                     count(meeting)
                 )
@@ -135,7 +136,8 @@ fn headline(facts: &CapFacts) -> Markup {
     html! {
         @if contradictions.is_empty() {
             p { span.verdict.holds { "agrees with theory" } " "
-                (count(facts.cells.iter().map(|cell| cell.theory.len() as u64).sum())) " demands of theory, none contradicted." }
+                (count(facts.cells.iter().map(|cell| cell.theory.len() as u64).sum()))
+                " theoretical predictions, none contradicted." }
         } @else {
             p { span.verdict.fails { "contradicts theory" } " " (contradictions.len()) " cells do; see below." }
         }
@@ -173,7 +175,7 @@ pub(super) fn is_typical(cell: &CapCell) -> bool {
 
 fn ages(facts: &CapFacts) -> Markup {
     let cells = facts.cells.iter().filter(|cell| cell.fault == "none" && !cell.quorums_meet());
-    let mut columns = vec![Column::Number("N"), Column::Words("R, W"), Column::Number("bound at once")];
+    let mut columns = vec![Column::Number("N"), Column::Words("R, W"), Column::Number("bound at age 0")];
     columns.extend(AGE_NAMES.map(Column::Number));
     let mut rows = Rows::new(columns);
     for cell in cells {
@@ -185,10 +187,10 @@ fn ages(facts: &CapFacts) -> Markup {
         rows.push(row);
     }
     html! {
-        p { "Without faults, the share of stale reads by how long before them the newest write of their key had been \
-            acknowledged. Probabilistically Bounded Staleness (Bailis et al. 2012, equation 1) bounds it by the chance that R \
-            replicas chosen at random miss the W that have the write, C(N - W, R) / C(N, R); since writes go on to all \
-            replicas, the share falls from there to nothing within the time that a message takes." }
+        p { "Share of stale reads without faults, by the time since the key's newest write was acknowledged. \
+            Probabilistically Bounded Staleness (Bailis et al. 2012, equation 1) bounds it by the probability that \
+            R random replicas miss the W that have the write, C(N - W, R) / C(N, R). Writes propagate to all \
+            replicas, so the share falls to zero within one message delay." }
         (table(&rows))
     }
 }
@@ -219,7 +221,7 @@ fn theory(facts: &CapFacts) -> Markup {
         }
     }
     html! {
-        @if against.cells().is_empty() { p { "No cell contradicts what theory demands of it." } }
+        @if against.cells().is_empty() { p { "No cell contradicts its theoretical predictions." } }
         @else { p.failure { "These cells contradict theory:" } (table(&against)) }
         details { summary { "All " (all.cells().len()) " demands" } (table(&all)) }
     }
@@ -233,16 +235,16 @@ fn tables(facts: &CapFacts) -> Markup {
                 (table(&rows(facts, fault)))
             }
         }
-        p.note { "Shares in percent with their 95% intervals; cap.csv has all of it." }
+        p.note { "Percentages with 95% confidence intervals; cap.csv has the full data." }
     }
 }
 
 /// The text that introduces the table of [`kinds`].
-pub(super) const KINDS: &str = "Beside rows of which the newest wins (quorum): siblings are sets to which clients add, where values \
-    written at the same time are kept side by side; registers are keys with compare-and-set, whose writes are agreed on key by key; group is \
-    settings of the Raft group, which agrees on every read and write. No clock decides in any of them. All four need most of the nodes. \
-    Registers and group refuse nothing while they cannot agree: clients wait, and what they ask for in the last second of a fault is \
-    answered after it, and not counted.";
+pub(super) const KINDS: &str = "Compared with last-write-wins rows (quorum): siblings are sets that clients add to, \
+    with concurrent versions retained; registers are linearizable compare-and-set keys, with consensus per key; \
+    group is settings in the metadata Raft group, with consensus on every read and write. None of these three \
+    depends on clocks. All four need a majority of nodes. Registers and group do not reject requests without a \
+    quorum: clients wait, and requests from the last second of a fault are answered after it and are not counted.";
 
 /// Rows at quorum, keys with siblings or compare-and-set, and settings of the Raft group, side by side under each fault.
 pub(super) fn kinds(facts: &CapFacts) -> Rows {
@@ -278,7 +280,8 @@ pub(super) fn kinds(facts: &CapFacts) -> Rows {
 pub(super) fn rows(facts: &CapFacts, fault: &CapFault) -> Rows {
     let names = ["N", "R", "W"].map(Column::Words);
     let mut columns: Vec<Column> = names.into_iter().collect();
-    columns.extend(["reads answered", "struck", "others", "writes answered", "struck", "others"].map(Column::Number));
+    columns
+        .extend(["reads answered", "affected", "others", "writes answered", "affected", "others"].map(Column::Number));
     columns.extend(["stale", "of reads", "typical age", "greatest age", "lost", "of writes"].map(Column::Number));
     columns.extend(["read p50", "read p99", "write p50", "write p99"].map(Column::Number));
     let mut rows = Rows::new(columns);
@@ -332,16 +335,18 @@ fn median_words(median: &Median) -> String {
 
 fn method(facts: &CapFacts) -> Markup {
     html! {
-        p { (facts.setting) " Faults are in force from " (seconds_to_tenths(facts.fault_from_micros)) " s to "
-            (seconds_to_tenths(facts.fault_until_micros)) " s; operations count where they were invoked then, but for the \
-            first and last tenth of a second. An operation without an answer was refused or timed out. A side is told \
-            by the node that was asked, and each node weighs the same." }
-        p { "Runs are independent, operations within a run are not: a partition fails a hundred of them at once. So intervals \
-            of shares are Wilson's for as many independent draws as would vary as much as runs do (Korn and Graubard 1998); \
-            where no run shows any, or every run shows all, each run counts as one draw, which is the widest that the data \
-            allow. Percentiles are those of the median run, between two order statistics. All intervals are of 95%." }
-        p { "Stale, lost and age are judged by true time, from what clients saw; no stamp of the database is believed." }
-        p.note { "The same command gives the same figures, on every machine:" }
+        p { (facts.setting) " Faults are active from " (seconds_to_tenths(facts.fault_from_micros)) " s to "
+            (seconds_to_tenths(facts.fault_until_micros)) " s; operations invoked in that window are counted, \
+            except in its first and last 0.1 s. An unavailable operation was rejected or timed out. An operation's \
+            side is that of the node it was sent to, and all nodes have equal weight." }
+        p { "Runs are independent, but operations within a run are not: a partition fails a hundred at once. \
+            Intervals for shares are therefore Wilson intervals with an effective sample size derived from the \
+            variance between runs (Korn and Graubard 1998). If the share is 0% or 100% in every run, each run \
+            counts as one sample, which gives the widest interval that the data allow. Percentiles are those of the \
+            median run, bounded by two order statistics. All intervals are 95%." }
+        p { "Staleness, loss and age are computed from client observations in true time, not from database \
+             timestamps." }
+        p.note { "The same command gives the same results on every machine:" }
         pre { (facts.command) }
         details {
             summary { "How to replay one run of each cell" }

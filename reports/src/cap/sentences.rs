@@ -54,7 +54,7 @@ fn unavailability(fault: &CapFault, figures: &CellFigures) -> String {
             (Some(reads), Some(writes)) => {
                 format!("reads were unavailable {reads} of the time, writes {writes}")
             }
-            _ => "hardly anything was asked".to_string(),
+            _ => "there were too few requests".to_string(),
         },
     }
 }

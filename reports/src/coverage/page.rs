@@ -20,18 +20,19 @@ const PARTS_MOST: usize = 200;
 pub fn coverage_page(facts: &CoverageFacts) -> String {
     let parts = || facts.functions.iter().filter(|function| !function.is_unreached());
     let body = html! {
-        h1 { "What no simulated run reached" }
+        h1 { "Code not reached in simulation" }
         p.lead { (opening(facts)) }
         (table(&crates(facts)))
         @if !facts.stale.is_empty() {
-            h2 { "Reasons that are out of date" }
+            h2 { "Outdated exemptions" }
             ul.sentences { @for stale in &facts.stale { li { code { (plain(&stale.code)) } ": " (plain(&stale.why)) } } }
         }
         (section("Not reached", facts.unexplained().next().is_some(), &html! {
-            p { "Each of these wants a workload, a fault or an option that reaches it, or a reason in sim/coverage.yaml." }
+            p { "Each of these needs a workload, fault or option that reaches it, or an exemption in \
+                sim/coverage.yaml." }
             (functions(facts.unexplained()))
         }))
-        (section("Not reached, for a reason", !explained(facts).is_empty(), &html! {
+        (section("Not reached, exempt", !explained(facts).is_empty(), &html! {
             @for (reason, of) in explained(facts) {
                 details {
                     summary { (plain(reason)) " (" (count(of.len() as u64)) ")" }
@@ -39,22 +40,22 @@ pub fn coverage_page(facts: &CoverageFacts) -> String {
                 }
             }
         }))
-        (section("Reached in part", parts().next().is_some(), &html! {
-            p { "Lines that did not run, of functions that did: often what is returned when something fails." }
+        (section("Partly reached", parts().next().is_some(), &html! {
+            p { "Unexecuted lines in functions that ran: often error paths." }
             (functions(parts().take(PARTS_MOST)))
             @if parts().count() > PARTS_MOST { p.note { "And " (count((parts().count() - PARTS_MOST) as u64)) " more with fewer such lines." } }
         }))
         (section("Files", !facts.files.is_empty(), &table(&files(facts))))
         (section("How it was measured", true, &html! {
-            p { (count(facts.runs)) " runs of a build that counts what it executes. Code that only tests or programs hold is not in it." }
+            p { (count(facts.runs)) " runs of an instrumented build. Code used only by tests or binaries is excluded." }
             pre { (plain(&facts.command)) }
             @if !facts.not_held.is_empty() {
-                p { "These did not hold:" }
+                p { "These runs did not pass:" }
                 pre { @for command in &facts.not_held { (plain(command)) "\n" } }
             }
         }))
     };
-    page("What no simulated run reached", &body, None)
+    page("Code not reached in simulation", &body, None)
 }
 
 /// One row per function. Name and location share a cell, so that a narrow screen can wrap between them.
@@ -114,7 +115,7 @@ mod tests {
         let text = coverage_text(&facts());
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
         assert!(text.contains("75") && text.contains("Db::small") && !text.contains("Db::part"), "{text}");
-        assert!(text.contains("1 of the first have 10") && text.contains("out of date: engine/src/b.rs"), "{text}");
+        assert!(text.contains("1 of the unreached have 10") && text.contains("out of date: engine/src/b.rs"), "{text}");
     }
 
     #[test]

@@ -42,7 +42,7 @@ pub fn coverage_text(facts: &CoverageFacts) -> String {
     for stale in &facts.stale {
         lines.push(format!("out of date: {}: {}", plain(&stale.code), plain(&stale.why)));
     }
-    lines.extend(facts.not_held.iter().map(|command| format!("did not hold: {}", plain(command))));
+    lines.extend(facts.not_held.iter().map(|command| format!("did not pass: {}", plain(command))));
     lines.join("\n")
 }
 
@@ -53,7 +53,7 @@ pub(super) fn opening(facts: &CoverageFacts) -> String {
     let functions =
         |number: u64| if number == 1 { "1 function".to_string() } else { format!("{} functions", count(number)) };
     let mut told = format!(
-        "{} that no run reached; {} more have a reason. {} of the first have {} lines or more.",
+        "{} not reached by any run; {} more are exempt. {} of the unreached have {} lines or more.",
         functions(all),
         count(explained),
         count(facts.too_large().count() as u64),
@@ -61,7 +61,7 @@ pub(super) fn opening(facts: &CoverageFacts) -> String {
     );
     if facts.left_out > 0 {
         told += &format!(
-            " There was no time for {} of {} runs.",
+            " {} of {} runs were skipped for lack of time.",
             count(facts.left_out),
             count(facts.left_out + facts.runs)
         );

@@ -20,6 +20,6 @@ pub fn deviations_svg(facts: &EvidenceFacts, screen: Screen) -> Result<String, R
             colour: colours[usize::from(case.off_most() > OFF_MOST)],
         })
         .collect();
-    let title = "How far the simulator is off the engine, in %: the worse of bytes written and bytes kept";
+    let title = "Simulator error relative to the engine, in %: the larger of write and space error";
     bar_chart("deviations.svg", title, &bars, screen)
 }

@@ -16,9 +16,9 @@ pub fn evidence_page(facts: &EvidenceFacts) -> Result<String, ReportError> {
     let body = html! {
         h1 { (TITLE) }
         p { strong { (evidence_summary(facts)) } }
-        p.lead { "A database that merges sorted tables writes every byte several times. storm amplify foretells how often, \
-            without data; this page holds what it says against the engine and against theory, and tells what the structures beside \
-            the data cost and save." }
+        p.lead { "An LSM tree writes every byte several times. storm amplify predicts this write amplification \
+            without real data. This page compares its predictions with the engine and with theory, and shows the \
+            costs and savings of the auxiliary structures." }
         @for (place, Part { heading, says, rows }) in parts(facts).iter().enumerate() {
             (section(heading, true, &html! {
                 p { (says) }
@@ -26,7 +26,7 @@ pub fn evidence_page(facts: &EvidenceFacts) -> Result<String, ReportError> {
                 (table(rows))
             }))
         }
-        (section("How to make this page again", true, &html! { pre { (facts.command) } }))
+        (section("How to reproduce", true, &html! { pre { (facts.command) } }))
     };
     Ok(page(TITLE, &body, None))
 }

@@ -22,8 +22,9 @@ pub fn evidence_summary(facts: &EvidenceFacts) -> String {
     let flagged = facts.cases.iter().filter(|case| case.off_most() > OFF_MOST).count();
     let met = facts.growths.iter().filter(|growth| (growth.simulated / growth.expected - 1.0).abs() <= GROWTH_OFF_MOST);
     format!(
-        "Over {} workloads half of the simulator's figures are within {:.1}% of what the real engine wrote and kept, and the worst \
-         is {:.1}% off; {flagged} of them are more than {:.0}% off. It meets {} of {} formulas for growing trees.",
+        "Over {} workloads, half of the predictions are within {:.1}% of the real engine's bytes written and \
+         stored, and the worst is {:.1}% off; {flagged} of them are more than {:.0}% off. The simulator matches {} \
+         of {} formulas for growing trees.",
         facts.cases.len(),
         median * 100.0,
         worst * 100.0,
@@ -53,7 +54,7 @@ pub fn evidence_csv(facts: &EvidenceFacts) -> String {
     text
 }
 
-pub(super) const TITLE: &str = "Where the bytes go: simulator, engine and theory";
+pub(super) const TITLE: &str = "Amplification: simulator, engine and theory";
 
 /// The parts, in their order.
 pub(super) fn parts(facts: &EvidenceFacts) -> [Part; 5] {
@@ -61,33 +62,30 @@ pub(super) fn parts(facts: &EvidenceFacts) -> [Part; 5] {
     [
         Part {
             heading: "Simulator and engine",
-            says: "The same workloads through the simulator and through the real engine in the sealed world. Written: bytes of \
-                   flushes and compactions for each byte that was put. Kept: bytes of tables at the end."
+            says: "The same workloads in the amplification simulator and in the real engine under deterministic \
+                   simulation. Written: write amplification from flushes and compactions. Kept: final size of all \
+                   tables."
                 .to_string(),
             rows: cases(&facts.cases),
         },
         Part {
             heading: "Simulator and theory",
-            says: "Trees of three levels that only grow, whose cost has a closed form (Dostoevsky, SIGMOD 2018; Lim, FAST 2016): \
-                   bytes written for each byte that is put."
+            says: "Insert-only trees of three levels, whose write amplification has a closed form (Dostoevsky, \
+                   SIGMOD 2018; Lim, FAST 2016)."
                 .to_string(),
             rows: growths(facts),
         },
         Part {
-            heading: "What filters save",
+            heading: "Filter savings",
             says: by_measure(&facts.filters.conclusion, &facts.filters.command),
             rows: filters(facts),
         },
         Part {
-            heading: "What a scan does to the cache, and what helps",
+            heading: "Cache scan resistance",
             says: by_measure(&facts.cache.conclusion, &facts.cache.command),
             rows: cache(facts),
         },
-        Part {
-            heading: "What everything beside the data costs",
-            says: facts.structures.workload.clone(),
-            rows: structures(facts),
-        },
+        Part { heading: "Metadata overhead", says: facts.structures.workload.clone(), rows: structures(facts) },
     ]
 }
 
@@ -138,7 +136,7 @@ fn growths(facts: &EvidenceFacts) -> Rows {
             growth.spills.clone(),
             format!("{:.3}", growth.simulated),
             format!("{:.3}", growth.expected),
-            if is_met { "meets it" } else { "DIFFERS" }.to_string(),
+            if is_met { "matches" } else { "DIFFERS" }.to_string(),
         ]);
     }
     rows
@@ -147,10 +145,10 @@ fn growths(facts: &EvidenceFacts) -> Rows {
 fn filters(facts: &EvidenceFacts) -> Rows {
     let mut rows = Rows::new(vec![
         Column::Words("filters"),
-        Column::Number("bits a key"),
-        Column::Number("blocks a read"),
-        Column::Number("wrongly let through"),
-        Column::Number("disk reads a read"),
+        Column::Number("bits per key"),
+        Column::Number("blocks per read"),
+        Column::Number("false positives"),
+        Column::Number("disk reads per read"),
         Column::Number("saved"),
     ]);
     let without = facts.filters.rows.first().map_or(0.0, |row| row.disk_reads);
@@ -185,9 +183,9 @@ fn cache(facts: &EvidenceFacts) -> Rows {
 fn structures(facts: &EvidenceFacts) -> Rows {
     let mut rows = Rows::new(vec![
         Column::Words("structure"),
-        Column::Words("what it is for"),
-        Column::Number("on the disk"),
-        Column::Number("bytes a key"),
+        Column::Words("purpose"),
+        Column::Number("on disk"),
+        Column::Number("bytes per key"),
         Column::Number("written"),
         Column::Number("in memory"),
     ]);
@@ -260,7 +258,7 @@ mod tests {
         let [engine, theory, filters, ..] = parts(&facts);
         let last = |rows: &Rows| rows.cells().iter().map(|row| row[row.len() - 1].clone()).collect::<Vec<_>>();
         assert_eq!(last(&engine.rows), ["", "over 5%"]);
-        assert_eq!(last(&theory.rows), ["meets it", "DIFFERS"]);
+        assert_eq!(last(&theory.rows), ["matches", "DIFFERS"]);
         assert_eq!(last(&filters.rows), ["0%", "75%"]);
     }
 

@@ -63,7 +63,7 @@ pub(super) fn anomalies(facts: &RunFacts, detail: &RunDetail) -> Markup {
                     }
                 }
                 @if all > TOLD_MOST + SENTENCES_MOST {
-                    p.note { (count((all - TOLD_MOST - SENTENCES_MOST) as u64)) " are left out here: report.json has them all." }
+                    p.note { (count((all - TOLD_MOST - SENTENCES_MOST) as u64)) " are omitted here; report.json has them all." }
                 }
             }
         }
@@ -77,7 +77,7 @@ fn sub_history(anomaly: &AnomalyFact, known: &BTreeMap<u64, &OperationFact>) -> 
     let mut operations: Vec<&OperationFact> = named.take(OPERATIONS_MOST).collect();
     operations.sort_by_key(|operation| (operation.invoked_micros, operation.id));
     if operations.is_empty() {
-        return html! { p.note { "No operation of the history is to blame." } };
+        return html! { p.note { "No operation in the history is implicated." } };
     }
     html! {
         (picture(&operations, wrong))
@@ -141,7 +141,7 @@ fn told(operation: &OperationFact, wrong: Option<u64>) -> Markup {
             }
             @match &operation.report {
                 Some(report) => (consistency(report)),
-                None => p.note { "The coordinator told nothing of this operation: the client had given up." },
+                None => p.note { "The coordinator reported nothing for this operation: the client had given up." },
             }
         }
     }

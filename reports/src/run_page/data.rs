@@ -90,7 +90,7 @@ pub(super) fn page_data(facts: &RunFacts, detail: &RunDetail, lanes: &Lanes<'_>)
     operations.sort_by_key(|row| row.0);
     let faults = fault_lanes(&facts.faults).into_iter().take(FAULT_LANES_MOST).enumerate();
     let faults = faults.flat_map(|(place, lane)| {
-        let label = words.place(&format!("{}, met {}", lane.label, lane.met));
+        let label = words.place(&format!("{}, hit {}", lane.label, lane.met));
         lane.spans.into_iter().map(move |(from, until)| (place, from, until, label))
     });
     let faults = faults.collect();

@@ -37,8 +37,8 @@ pub fn run_page(facts: &RunFacts, detail: &RunDetail) -> Result<String, ReportEr
     let lanes = Lanes::of(facts, detail);
     let body = html! {
         (opening(facts))
-        (section("What was expected", true, &expectations(facts)))
-        (section("What happened", true, &timeline::timeline(facts, detail, &lanes)))
+        (section("Expectations", true, &expectations(facts)))
+        (section("Timeline", true, &timeline::timeline(facts, detail, &lanes)))
         (section("Anomalies", !facts.anomalies.is_empty(), &anomalies::anomalies(facts, detail)))
         (section("Operations", true, &operations(facts)))
         (section("Faults", !facts.faults.is_empty(), &faults(facts)))
@@ -62,7 +62,7 @@ fn opening(facts: &RunFacts) -> Markup {
             dt { "trace" } dd { code { (plain(&facts.trace)) } }
             dt { "speed" } dd { (speed(facts)) }
         }
-        p.note { "The same file and seed give the same run, and print the same trace:" }
+        p.note { "The same file and seed reproduce the run and its trace hash:" }
         pre { (replay(facts)) }
     }
 }
@@ -71,7 +71,7 @@ fn expectations(facts: &RunFacts) -> Markup {
     html! {
         div.scroll { table {
             thead { tr {
-                th { "held" } th { "expectation" } th { "demanded" } th { "observed" } th.number { "examined" } th { "note" }
+                th { "passed" } th { "expectation" } th { "expected" } th { "observed" } th.number { "examined" } th { "note" }
             } }
             tbody {
                 @for fact in &facts.expectations {
@@ -99,13 +99,13 @@ fn operations(facts: &RunFacts) -> Markup {
 
 fn faults(facts: &RunFacts) -> Markup {
     let columns = [Column::Words("fault"), Column::Words("targets"), Column::Number("from"), Column::Number("until")];
-    let mut rows = Rows::new(columns.into_iter().chain([Column::Number("met")]).collect());
+    let mut rows = Rows::new(columns.into_iter().chain([Column::Number("hits")]).collect());
     for fault in &facts.faults {
         let until = fault.until_micros.map_or("-".to_string(), moment);
         rows.push(vec![fault.name.clone(), fault.targets.clone(), moment(fault.at_micros), until, count(fault.met)]);
     }
     html! {
-        p.note { "Met: the messages or operations that a fault hit. One that met nothing proves nothing." }
+        p.note { "Hits: the messages or operations that a fault affected. A fault with no hits proves nothing." }
         (table(&rows))
     }
 }

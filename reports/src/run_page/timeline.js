@@ -1,9 +1,9 @@
-// The timeline under the pointer: zoom, pan, and what lies there. Without it the page is a still picture.
+// Zoom, pan and tooltips for the timeline. Without this script the page is static.
 //
-//   view {from, until}  ──▶  viewBox of every picture, marks of the axis, elements with data-from and data-until
-//   pointer             ──▶  time = from + x / width; lane = y / lane height  ──▶  words of what is there
+//   view {from, until}  ──▶  viewBox of every picture, axis ticks, elements with data-from and data-until
+//   pointer             ──▶  time = from + x / width; lane = y / lane height  ──▶  tooltip text
 //
-// Every text is put in as text, never as markup.
+// All strings are inserted as text, never as markup.
 (function () {
   'use strict';
   var facts = JSON.parse(document.getElementById('facts').textContent);
@@ -170,7 +170,7 @@
     if (at.key === 'nodes') {
       var message = messageAt(at);
       if (!message) { return null; }
-      var end = message[4] === null ? 'still under way at the end' : seconds(message[4]);
+      var end = message[4] === null ? 'still in flight at the end' : seconds(message[4]);
       return word(message[2]) + '\n' + word(facts.nodes[message[0]]) + ' to ' + word(facts.nodes[message[1]]) + '\nsent ' +
         seconds(message[3]) + (message[5] === null ? ', arrived ' + end : '\nlost: ' + word(message[5]));
     }
@@ -249,7 +249,7 @@
     add(panel, 'p', operationWords(row).split('\n').slice(1).join(' · '));
     var report = row[12];
     if (!report) {
-      add(panel, 'p', 'The coordinator told nothing of this operation: the client had given up.');
+      add(panel, 'p', 'The coordinator reported nothing for this operation: the client had given up.');
     } else {
       add(panel, 'p', report[0] + ' of ' + report[2].length + ' replicas had to answer; decided ' + lasting(report[1]) +
         ' after the request arrived.');
@@ -264,7 +264,7 @@
     panel.style.display = 'block';
   }
 
-  // Zooms to an operation and tells of it; the page may be opened at one: report.html#op-209.
+  // Zooms to an operation and shows its details; a URL can link to one: report.html#op-209.
   function visit(id) {
     var row = byId[id];
     open(row);

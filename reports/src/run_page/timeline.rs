@@ -72,8 +72,9 @@ pub(super) fn timeline(facts: &RunFacts, detail: &RunDetail, lanes: &Lanes<'_>) 
             button type="button" data-do="left" title="earlier (←)" { "←" }
             button type="button" data-do="right" title="later (→)" { "→" }
             button type="button" data-do="all" title="the whole run (0)" { "whole run" }
-            input type="number" min="0" placeholder="operation #" aria-label="number of an operation";
-            span.note { "Drag to zoom into a time, Ctrl and the wheel to zoom, Shift and the wheel to move; click an operation for its consistency report." }
+            input type="number" min="0" placeholder="operation #" aria-label="operation number";
+            span.note { "Drag to zoom into a time range, Ctrl+wheel to zoom, Shift+wheel to pan; click an operation \
+                for its consistency report." }
         }
         div.timeline #timeline {
             (axis_track(axis))
@@ -83,7 +84,7 @@ pub(super) fn timeline(facts: &RunFacts, detail: &RunDetail, lanes: &Lanes<'_>) 
         p.note { (left_out(detail, lanes, faults.len())) }
         div.tip #tip {}
         div.panel #panel {}
-        noscript { p.note { "This is a still picture: with scripts it can be zoomed, and tells what lies under the pointer." } }
+        noscript { p.note { "This is a static image; enable JavaScript for zooming and tooltips." } }
     }
 }
 
@@ -105,7 +106,7 @@ fn legend() -> Markup {
 fn left_out(detail: &RunDetail, lanes: &Lanes<'_>, faults: usize) -> String {
     let operations = detail.operations.len() as u64;
     let mut told = match (operations, lanes.left_out) {
-        (0, _) => "The facts of this page hold no operations.".to_string(),
+        (0, _) => "This report contains no operations.".to_string(),
         (_, 0) => format!("All {} operations are drawn.", count(operations)),
         (_, out) => format!("{} of {} operations are drawn.", count(operations - out), count(operations)),
     };
@@ -115,7 +116,7 @@ fn left_out(detail: &RunDetail, lanes: &Lanes<'_>, faults: usize) -> String {
         let _ = write!(told, " Of {} messages between nodes, {} are drawn: {chosen}.", count(total), count(shown));
     }
     if faults > FAULT_LANES_MOST {
-        let _ = write!(told, " {} kinds of fault are left to the table below.", faults - FAULT_LANES_MOST);
+        let _ = write!(told, " {} more fault types are listed only in the table below.", faults - FAULT_LANES_MOST);
     }
     told
 }

@@ -54,11 +54,8 @@ pub(crate) fn scatter_chart(scatter: &Scatter<'_>, spots: &[Spot]) -> Result<Str
     let top = below_title + legend_height;
     render_for(scatter.picture, (screen, HEIGHT), |canvas| {
         title(canvas, scatter.title, screen)?;
-        let entries = [
-            (Mark::Line(0), BEST, "nothing tried is better at all of them"),
-            (Mark::Area, OTHER, "others"),
-            (Mark::Diamond, HERE, "as it is"),
-        ];
+        let entries =
+            [(Mark::Line(0), BEST, "Pareto-optimal"), (Mark::Area, OTHER, "others"), (Mark::Diamond, HERE, "current")];
         let entries = entries.map(|(mark, colour, text)| (mark, colour, text.to_string()));
         legend::draw_between(canvas, &entries, edges, below_title)?;
         let all = || spots.iter().map(|spot| spot.at).chain([scatter.here]);

@@ -54,7 +54,7 @@ pub(super) fn height(facts: &RunFacts) -> u32 {
 pub(super) fn draw(canvas: &Canvas<'_>, facts: &RunFacts) -> Drawing {
     let (axis, lanes) = (axis_micros(facts), lanes(&facts.faults));
     let rows = rows(facts, &lanes);
-    heading(canvas, facts, "operations over virtual time, and the faults that they met")?;
+    heading(canvas, facts, "operations over virtual time, with the active faults")?;
     let entries = [
         (Mark::Area, OK, "ok"),
         (Mark::Area, UNKNOWN, "unknown"),

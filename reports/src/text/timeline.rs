@@ -34,7 +34,7 @@ pub(super) fn lines(facts: &RunFacts, style: Style) -> Vec<String> {
     let lanes = lanes(&facts.faults);
     for lane in lanes.iter().take(LANES_SHOWN) {
         let band: String = cells(lane, axis, CELLS).into_iter().map(symbol).collect();
-        lines.extend(row(&lane.label, &band, &format!("met {}", count_short(lane.met)), style));
+        lines.extend(row(&lane.label, &band, &format!("hit {}", count_short(lane.met)), style));
     }
     let hidden = lanes.len().saturating_sub(LANES_SHOWN);
     if hidden > 0 {

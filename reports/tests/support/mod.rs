@@ -1,4 +1,4 @@
-//! Runs to report on: one like the standard scenario's, one where nothing happened, one with too much of everything.
+//! Test runs: one like the standard scenario, an empty one, and an oversized one.
 
 use reports::RunFacts;
 use reports::campaign::{CampaignFacts, ResultLine};
@@ -11,7 +11,7 @@ use reports::facts::{
 
 const SECOND: u64 = 1_000_000;
 
-/// A run of 60 virtual seconds with a crash, a partition and a clock step, three stale reads, and a broken demand.
+/// A run of 60 virtual seconds with a crash, a partition, a clock step, three stale reads and a failed expectation.
 pub(crate) fn stormy_run() -> RunFacts {
     RunFacts {
         scenario: "one returns stale reads while two nodes of five are cut off".to_string(),
@@ -164,7 +164,7 @@ pub(crate) fn empty_run() -> RunFacts {
     }
 }
 
-/// A run whose facts are long, many, huge and full of characters that mean something to a terminal, to Markdown or to XML.
+/// A run with oversized fields, full of characters that are special to terminals, Markdown or XML.
 pub(crate) fn hostile_run() -> RunFacts {
     let nasty = "a <b> & \"c\" | `d` \u{1b}[31m\u{0}\nnext *line* ]]> ".repeat(6);
     let mut facts = stormy_run();
@@ -195,7 +195,7 @@ pub(crate) fn hostile_run() -> RunFacts {
     facts
 }
 
-/// Six operations of the stormy run with what their coordinator told, and some messages.
+/// Six operations of the stormy run with their coordinator reports, and some messages.
 pub(crate) fn stormy_detail() -> RunDetail {
     let operation =
         |id: u64, session: u64, node: &str, kind: &str, effect: Result<&str, OutcomeFact>, at: u64, lasts| {
@@ -268,7 +268,7 @@ fn consistency(id: u64) -> ConsistencyFact {
     }
 }
 
-/// The hostile run's detail: the same characters where a page shows words, and more of everything than it draws.
+/// The hostile run's detail: special characters in every text, and more items than the page draws.
 pub(crate) fn hostile_detail() -> RunDetail {
     let nasty = "</script><script>alert(1)</script><!-- <b> \" ' & \u{1b}[31m\u{0}".to_string();
     let mut detail = stormy_detail();
@@ -402,7 +402,7 @@ fn cap_cell(fault: &str, (read, read_replicas): (&str, u64), (write, write_repli
         theory: vec![TheoryFact {
             claim: "the cluster comes to rest".to_string(),
             seen: "0 of 20 runs did not".to_string(),
-            // One cell is made to contradict theory, so that a page of that can be seen.
+            // One cell contradicts theory, to exercise that part of the page.
             holds: !(cut_off && read == "quorum" && write == "one"),
         }],
         runs: (0..20).map(run).collect(),
