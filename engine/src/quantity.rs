@@ -1,4 +1,4 @@
-//! Parses sizes and counts with unit suffixes, for configuration files and command lines.
+//! Parses sizes and counts with unit suffixes, for configuration files and command lines, and formats sizes for display.
 //!
 //! ```text
 //!   KiB MiB GiB TiB    powers of 1,024     256MiB  1.5 GiB            kB MB GB TB    powers of 1,000     64MB  500MB/s
@@ -34,6 +34,24 @@ pub fn count(text: &str) -> Result<u64, String> {
     // Callers add and multiply counts; this limit leaves headroom against overflow.
     let count = parse(text, KILO).and_then(|count| if count < 9_000 * KILO.pow(4) { Ok(count) } else { Err(TOO_MUCH) });
     count.map_err(|wrong| format!("`{text}` {wrong}: expected a quantity such as 300M, 64MiB or 1000"))
+}
+
+/// Formats a size for display, in binary units rounded to one decimal: `512 B`, `1.5 KiB`, `3.0 MiB`.
+///
+/// The largest unit is TiB.
+#[must_use]
+pub fn format_bytes(bytes: u64) -> String {
+    if bytes < KIBI {
+        return format!("{bytes} B");
+    }
+    let tenths_of = |unit: u128| (u128::from(bytes) * 10 + unit / 2) / unit;
+    // Choose the unit after rounding, so that 1,048,575 is `1.0 MiB` and not `1024.0 KiB`.
+    let (tenths, name) = [(1 << 10, "KiB"), (1 << 20, "MiB"), (1 << 30, "GiB")]
+        .into_iter()
+        .map(|(unit, name)| (tenths_of(unit), name))
+        .find(|(tenths, _)| *tenths < 10_240)
+        .unwrap_or_else(|| (tenths_of(1 << 40), "TiB"));
+    format!("{}.{} {name}", tenths / 10, tenths % 10)
 }
 
 fn parse(text: &str, letter: u64) -> Result<u64, &'static str> {
@@ -108,6 +126,27 @@ mod tests {
         let read = [300_000_000, 64 << 20, 1_000, 1_500, 2 << 30, 7, 500_000_000, 20_000, 200 << 20];
         assert_eq!(counts.map(count), read.map(Ok));
         assert_eq!(bytes(&u64::MAX.to_string()), Ok(u64::MAX));
+    }
+
+    #[test]
+    fn sizes_are_formatted_in_binary_units_with_one_decimal() {
+        let cases = [
+            (0, "0 B"),
+            (512, "512 B"),
+            (1023, "1023 B"),
+            (1024, "1.0 KiB"),
+            (1536, "1.5 KiB"),
+            (2047, "2.0 KiB"),
+            ((1 << 20) - 52, "1023.9 KiB"),
+            ((1 << 20) - 1, "1.0 MiB"),
+            (3 << 20, "3.0 MiB"),
+            (5 << 29, "2.5 GiB"),
+            (1 << 40, "1.0 TiB"),
+            (u64::MAX, "16777216.0 TiB"),
+        ];
+        for (size, text) in cases {
+            assert_eq!(format_bytes(size), text);
+        }
     }
 
     #[test]

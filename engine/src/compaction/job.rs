@@ -10,6 +10,7 @@ use std::fmt;
 
 use bytes::Bytes;
 
+use crate::quantity::format_bytes;
 use crate::shape::{Place, TableFacts};
 
 /// Tables of one run.
@@ -123,16 +124,26 @@ impl fmt::Display for Reason {
                 write!(formatter, "intra-level-0 compaction of {runs} runs, next level is busy")
             }
             Self::LevelBytes { level, bytes, target_bytes } => {
-                write!(formatter, "level {level} has {}, target is {}", Size(*bytes), Size(*target_bytes))
+                write!(
+                    formatter,
+                    "level {level} has {}, target is {}",
+                    format_bytes(*bytes),
+                    format_bytes(*target_bytes)
+                )
             }
             Self::AboveBase { level, bytes, base } => {
-                write!(formatter, "level {level} has {}, but the base level is {base}", Size(*bytes))
+                write!(formatter, "level {level} has {}, but the base level is {base}", format_bytes(*bytes))
             }
             Self::LevelRuns { level, runs, runs_most } => {
                 write!(formatter, "level {level} has {runs} runs, limit is {runs_most}")
             }
             Self::LastLevelBytes { level, bytes, most_bytes } => {
-                write!(formatter, "last level {level} has {}, limit is {}", Size(*bytes), Size(*most_bytes))
+                write!(
+                    formatter,
+                    "last level {level} has {}, limit is {}",
+                    format_bytes(*bytes),
+                    format_bytes(*most_bytes)
+                )
             }
             Self::Tombstones { table, tombstones, entries } => {
                 write!(formatter, "{tombstones} of {entries} entries of table {table} are tombstones")
@@ -142,30 +153,14 @@ impl fmt::Display for Reason {
                 write!(
                     formatter,
                     "total size is {}, dropping the oldest tables beyond {}",
-                    Size(*bytes),
-                    Size(*most_bytes)
+                    format_bytes(*bytes),
+                    format_bytes(*most_bytes)
                 )
             }
             Self::Asked => formatter.write_str("full compaction requested"),
             Self::FifoAge { most_micros } => {
                 write!(formatter, "dropping tables older than {} s", most_micros / 1_000_000)
             }
-        }
-    }
-}
-
-struct Size(u64);
-
-impl fmt::Display for Size {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let units = [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
-        match units.iter().find(|(bytes, _)| self.0 >= *bytes) {
-            Some((bytes, unit)) if self.0.is_multiple_of(*bytes) => write!(formatter, "{} {unit}", self.0 / bytes),
-            Some((bytes, unit)) => {
-                let tenths = u128::from(self.0) * 10 / *bytes as u128;
-                write!(formatter, "{}.{} {unit}", tenths / 10, tenths % 10)
-            }
-            None => write!(formatter, "{} bytes", self.0),
         }
     }
 }

@@ -5,7 +5,7 @@
 //!       0     2       2         61440        1200          14           48120
 //!       1     1       3         96240        3000           0               0
 //!   leveled compaction debt: 0 B, 0 excess runs in level 0, 3 runs in total
-//!   live: 2900 keys, 90123 bytes; also 1286 old versions, 14 tombstones      (read from the tables, on request)
+//!   live: 2900 keys, 88.0 KiB; also 1286 old versions, 14 tombstones      (read from the tables, on request)
 //! ```
 //!
 //! Only the manifest is read, unless live data is counted, which reads every table. Writes that are only in the WAL are not included.
@@ -24,6 +24,7 @@ use crate::error::Error;
 use crate::format::Sequence;
 use crate::limits::KEYSPACE_BYTES;
 use crate::merge::{Fragments, MergeCursor};
+use crate::quantity::format_bytes;
 use crate::shape::{Added, Edit, HasFacts, Run, Shape, TableFacts, applied};
 use crate::table::{CursorSettings, OpenFiles, Table, table_name};
 use crate::version::{OpenTable, RunCursor, TableRecord, VersionState, manifest_name, placing_all, read_current};
@@ -280,7 +281,8 @@ impl fmt::Display for TreeReport {
             writeln!(formatter, "      {keys}")?;
         }
         let Self { table_bytes, log_segments, log_bytes, debt, .. } = self;
-        writeln!(formatter, "{table_bytes} bytes in tables; log: {log_segments} segments, {log_bytes} bytes")?;
+        let (tables, log) = (format_bytes(*table_bytes), format_bytes(*log_bytes));
+        writeln!(formatter, "{tables} in tables; log: {log_segments} segments, {log}")?;
         let name = match self.strategy {
             Strategy::Leveled(_) => "leveled",
             Strategy::Tiered(_) => "tiered",
@@ -289,13 +291,16 @@ impl fmt::Display for TreeReport {
         };
         write!(
             formatter,
-            "{name} compaction debt: {} bytes, {} excess runs in level 0, {} runs in total",
-            debt.bytes, debt.level0_runs_over, debt.runs
+            "{name} compaction debt: {}, {} excess runs in level 0, {} runs in total",
+            format_bytes(debt.bytes),
+            debt.level0_runs_over,
+            debt.runs
         )?;
         if let Some(Living { keys, bytes, old_versions, tombstones }) = self.living {
             write!(
                 formatter,
-                "\nlive: {keys} keys, {bytes} bytes; also {old_versions} old versions, {tombstones} tombstones"
+                "\nlive: {keys} keys, {}; also {old_versions} old versions, {tombstones} tombstones",
+                format_bytes(bytes)
             )?;
             if let Some(hundredths) = (table_bytes.saturating_mul(100)).checked_div(bytes) {
                 write!(formatter, "\nspace amplification: {}.{:02}", hundredths / 100, hundredths % 100)?;

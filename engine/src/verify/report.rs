@@ -4,7 +4,7 @@
 //!   CORRUPT in data/table-00000000000000000003.sst at offset 4120, 4088 bytes: bad checksum: ...
 //!     restore this file from a backup ...
 //!   harmless: data/table-00000000000000000009.sst: no part of the database: opening removes it
-//!   3 tables in 2 runs: 96240 bytes, 14 blocks, 4200 entries; manifest ...; log ...
+//!   3 tables in 2 runs: 94.0 KiB, 14 blocks, 4200 entries; manifest ...; log ...
 //!   SOUND
 //! ```
 
@@ -15,6 +15,7 @@ use serde::Serialize;
 
 use crate::error::Error;
 use crate::format::Fault;
+use crate::quantity::format_bytes;
 
 /// A corrupt byte range.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -122,11 +123,13 @@ impl fmt::Display for Report {
             writeln!(formatter, "harmless: {}: {what}", file.display())?;
         }
         let Self { tables, runs, table_bytes, blocks, entries, .. } = self;
-        writeln!(formatter, "{tables} tables in {runs} runs: {table_bytes} bytes, {blocks} blocks, {entries} entries")?;
+        let size = format_bytes(*table_bytes);
+        writeln!(formatter, "{tables} tables in {runs} runs: {size}, {blocks} blocks, {entries} entries")?;
         let Self { edits, manifest_bytes, log_segments, log_bytes, log_writes, .. } = self;
+        let (manifest, log) = (format_bytes(*manifest_bytes), format_bytes(*log_bytes));
         writeln!(
             formatter,
-            "manifest: {edits} edits, {manifest_bytes} bytes; log: {log_segments} segments, {log_bytes} bytes, {log_writes} writes"
+            "manifest: {edits} edits, {manifest}; log: {log_segments} segments, {log}, {log_writes} writes"
         )?;
         match self.problems.len() {
             0 => formatter.write_str("sound"),

@@ -220,8 +220,7 @@ fn duration(nanos: f64) -> String {
 }
 
 fn bytes(number: f64) -> String {
-    const KIB: f64 = 1024.0;
-    scaled(number, &[(KIB * KIB * KIB, " GiB"), (KIB * KIB, " MiB"), (KIB, " KiB"), (1.0, " B")])
+    engine::quantity::format_bytes(number as u64)
 }
 
 /// Three or four digits in the largest unit that leaves something before the point.
@@ -267,7 +266,7 @@ mod tests {
         assert_eq!(count(1_234_567.0), "1.23 M");
         assert_eq!(count(999.0), "999");
         assert_eq!(duration(12_345.0), "12.3 µs");
-        assert_eq!(bytes(4096.0), "4.00 KiB");
+        assert_eq!(bytes(4096.0), "4.0 KiB");
     }
 
     #[test]
