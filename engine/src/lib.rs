@@ -35,7 +35,7 @@
 //! share no lock or queue with writers, and await only for disk I/O.
 //!
 //! The path of one crash: `db::directory` locks the directory, `version` reads the manifest named by `CURRENT`, and every table is
-//! opened and validated against it. `wal::recovery` replays the unflushed part of the WAL into a memtable, and `wal::judge` decides
+//! opened and validated against it. `wal::recovery` replays the unflushed part of the WAL into a memtable, and `wal::classify` decides
 //! whether its tail is torn or corrupt. Up to here nothing is modified. `db::open` then sets the torn tail aside, starts a new segment
 //! and a new manifest, and removes unreferenced files.
 

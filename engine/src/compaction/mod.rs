@@ -18,7 +18,7 @@ mod job;
 mod pick;
 mod rewrite;
 mod strategy;
-mod survivors;
+mod undeleted;
 
 pub use crate::shape::{Added, Edit, HasFacts, LEVELS_MOST, Misfit, Place, Run, Shape, TableFacts, applied, apply};
 pub use filters::{false_positive_rate, filter_millibits};
@@ -26,4 +26,4 @@ pub use job::{Claim, Input as JobInput, Job, Kind, Reason};
 pub use pick::{Context, Cursors, Debt, debt, pick};
 pub(crate) use rewrite::{Books, Input, Output, OutputPlan, Surroundings, rewrite};
 pub use strategy::{Fifo, LazyLeveled, Leveled, Strategy, StrategyError, Tiered};
-pub(crate) use survivors::Survivors;
+pub(crate) use undeleted::Survivors;

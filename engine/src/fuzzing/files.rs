@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
+use super::fixup;
 use super::memory::{Memory, now};
-use super::mend;
 use super::parts::state_comes_back;
 use crate::error::Error;
 use crate::format::Fault;
@@ -34,7 +34,7 @@ fn path(name: &str) -> PathBuf {
 
 /// Fuzzes a WAL segment: standalone, as the first segment, and as one with a successor.
 pub fn log(bytes: &[u8]) -> bool {
-    segment(&mend::framed(WAL_MAGIC, NUMBER, bytes));
+    segment(&fixup::framed(WAL_MAGIC, NUMBER, bytes));
     segment(&Bytes::copy_from_slice(bytes))
 }
 
@@ -87,7 +87,7 @@ fn walked(disk: &Memory, file_bytes: u64, mut chain: Chain, has_successor: bool)
 
 /// Fuzzes a manifest and the state that its edits produce.
 pub fn manifest(bytes: &[u8]) -> bool {
-    edits(&mend::framed(MANIFEST_MAGIC, NUMBER, bytes));
+    edits(&fixup::framed(MANIFEST_MAGIC, NUMBER, bytes));
     edits(&Bytes::copy_from_slice(bytes))
 }
 
@@ -182,7 +182,7 @@ pub fn marker(bytes: &[u8]) -> bool {
 
 /// Fuzzes a backup's metadata file.
 pub fn backup(bytes: &[u8]) -> bool {
-    listed(mend::framed(BACKUP_MAGIC, NUMBER, bytes));
+    listed(fixup::framed(BACKUP_MAGIC, NUMBER, bytes));
     listed(Bytes::copy_from_slice(bytes))
 }
 

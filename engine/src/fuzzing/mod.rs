@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   bytes ──┬────────────────────────▶ decoder ──▶ rejected: fine.  accepted: the value round-trips,
-//!           └─▶ mend: fix up the                                    entries are ordered, `get` agrees with the cursor
+//!           └─▶ fixup: repair the                                   entries are ordered, `get` agrees with the cursor
 //!               checksums ───────────▶ decoder ──▶ the same checks
 //!
 //!   parts    decoders of a slice: varint, record, operations, edit, block, index, partition, ...
@@ -15,8 +15,8 @@
 //! the unmodified input was accepted.
 
 mod files;
+mod fixup;
 mod memory;
-mod mend;
 mod parts;
 mod samples;
 mod tables;

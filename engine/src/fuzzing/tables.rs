@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use super::fixup;
 use super::memory::{Content, Memory, now};
-use super::mend;
 use super::parts::{Owned, is_ordered};
 use crate::cache::{BlockCache, CachePolicy};
 use crate::cost::ReadCost;
@@ -31,12 +31,12 @@ const LOOKUPS_MAX: usize = 64;
 
 /// Fuzzes a table file.
 pub fn table(bytes: &[u8]) -> bool {
-    driven(mend::table(bytes));
+    driven(fixup::table(bytes));
     driven(Bytes::copy_from_slice(bytes))
 }
 
 fn driven(bytes: Bytes) -> bool {
-    let number = mend::table_number(&bytes);
+    let number = fixup::table_number(&bytes);
     let name = table_name(number);
     let path = Path::new(&name);
     let mut surveyed = Vec::new();

@@ -10,7 +10,7 @@
 //!   names      file names, and segment numbers that are never reused
 //!   writer     appends records, syncs, rotates
 //!   reader     reads records in bounded memory, and diagnoses the first unreadable one
-//!   judge      classifies unreadable bytes as a torn tail or as corruption; pure
+//!   classify   classifies unreadable bytes as a torn tail or as corruption; pure
 //!   walk       validates one segment against the preceding log; shared by recovery and `inspect`
 //!   recovery   reads the whole log, and only then sets the torn tail aside
 //! ```
@@ -18,14 +18,14 @@
 //! Each record states how much of its file was synced, and each segment proves that its predecessor was (`format`). Past the last such
 //! proof, damage is indistinguishable from a torn write: recovery saves a copy of that tail, truncates it and reports it.
 
-mod judge;
+mod classify;
 mod names;
 mod reader;
 mod recovery;
 mod walk;
 mod writer;
 
-pub(crate) use judge::{ADVICE, Damage, Ending};
+pub(crate) use classify::{ADVICE, Damage, Ending};
 pub(crate) use names::{segment_name, segment_number};
 pub(crate) use reader::{Reader, Record, Step};
 pub(crate) use recovery::{Log, LogStart, Repaired, read_log, repair, replace_last};

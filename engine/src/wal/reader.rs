@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::{Bytes, BytesMut};
 
-use super::judge::Evidence;
+use super::classify::Evidence;
 use super::names::segment_name;
 use crate::error::Error;
 use crate::format::Fault;

@@ -25,7 +25,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 
-use super::judge::{ADVICE, Damage, Ending};
+use super::classify::{ADVICE, Damage, Ending};
 use super::names::{
     copied_number, copy_name, is_temporary, next_number, segment_name, segment_number, tail_name, temporary_path,
 };

@@ -10,7 +10,7 @@
 //! Checksums detect changed bytes. The chain detects what checksums cannot: a file that is missing, truncated at a record boundary
 //! or restored from a backup, and skipped or duplicated records.
 
-use super::judge::{Damage, Ending, judge};
+use super::classify::{Damage, Ending, judge};
 use super::reader::{Reader, Record, Step};
 use crate::error::Error;
 use crate::format::record::Body;

@@ -14,7 +14,7 @@ use engine::compaction::{Leveled, Strategy};
 use engine::world::DiskErrorKind;
 use engine::{Compression, Db, Error, Options};
 
-use crate::support::told::Told;
+use crate::support::outcomes::Told;
 use crate::support::{DIRECTORY, MemoryDisk, MemoryWorld, Trouble, run, settle};
 
 fn inside(name: &str) -> PathBuf {

@@ -15,7 +15,7 @@ use engine::compaction::{Leveled, Strategy};
 use engine::world::DiskErrorKind;
 use engine::{Db, Error, Options, Outcome};
 
-use crate::support::told::Told;
+use crate::support::outcomes::Told;
 use crate::support::{DIRECTORY, Keep, MemoryDisk, MemoryWorld, Trouble, run, settle};
 
 /// Small tables and memtables, so that a short run flushes, compacts and rotates manifests.

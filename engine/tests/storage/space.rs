@@ -7,7 +7,7 @@ use std::time::Duration;
 use engine::world::DiskErrorKind;
 use engine::{Compression, Db, Durability, Error, Options, Outcome};
 
-use crate::support::told::Told;
+use crate::support::outcomes::Told;
 use crate::support::{DIRECTORY, MemoryWorld, Trouble, run, settle, with};
 
 /// Memtables small enough that a few fit in the tests' free space.

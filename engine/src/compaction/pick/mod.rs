@@ -2,13 +2,14 @@
 //!
 //! ```text
 //!   leveled.rs       level scores, highest first                   fifo.rs        the oldest tables
-//!   tiered.rs        full levels, tiered and lazy leveled          upkeep.rs      tombstones and expired tables
+//!   tiered.rs        full levels, tiered and lazy leveled          cleanup.rs     tombstones and expired tables
 //!   selection.rs     expands the inputs, builds the job            debt.rs        pending compaction work
 //! ```
 //!
 //! A pick costs O(levels x runs) plus O(log tables) per table of the job; it never scans a level. Ages and expiry times are compared
 //! with the caller's clock, so a forward jump expires data early, as it does for reads.
 
+mod cleanup;
 mod debt;
 mod fifo;
 mod leveled;
@@ -16,7 +17,6 @@ mod selection;
 #[cfg(test)]
 mod tests;
 mod tiered;
-mod upkeep;
 
 use bytes::Bytes;
 
@@ -91,13 +91,13 @@ impl Context {
 pub fn pick<T: HasFacts + Clone>(shape: &Shape<T>, strategy: &Strategy, context: &Context) -> Option<Job> {
     match strategy {
         Strategy::Leveled(options) => {
-            leveled::pick(shape, options, context).or_else(|| upkeep::pick(shape, options.table_bytes, context))
+            leveled::pick(shape, options, context).or_else(|| cleanup::pick(shape, options.table_bytes, context))
         }
         Strategy::Tiered(options) => {
-            tiered::pick(shape, options, context).or_else(|| upkeep::pick(shape, options.table_bytes, context))
+            tiered::pick(shape, options, context).or_else(|| cleanup::pick(shape, options.table_bytes, context))
         }
         Strategy::LazyLeveled(options) => {
-            tiered::pick_lazy(shape, options, context).or_else(|| upkeep::pick(shape, options.table_bytes, context))
+            tiered::pick_lazy(shape, options, context).or_else(|| cleanup::pick(shape, options.table_bytes, context))
         }
         Strategy::Fifo(options) => fifo::pick(shape, options, context),
     }

@@ -10,7 +10,7 @@
 //! This is not the simulator: it has one node, the runtime's own schedule, and only explicitly injected faults.
 
 pub(crate) mod disk;
-pub(crate) mod told;
+pub(crate) mod outcomes;
 
 use std::future::{Future, poll_fn};
 use std::path::{Path, PathBuf};
