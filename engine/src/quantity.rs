@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_size_is_refused_with_what_to_write() {
+    fn an_invalid_size_is_rejected_with_the_expected_format() {
         for text in ["", "MiB", "-1", "much", "5 apples", "1.2.3", "99999999999999999999", "99999999999GiB", "1e3"] {
             let refused = bytes(text).expect_err(text);
             assert!(refused.contains("64MiB"), "{refused}");

@@ -105,14 +105,14 @@ fn a_page_is_well_formed_as_far_as_a_reader_of_xml_can_tell() {
 }
 
 #[test]
-fn what_is_too_much_to_draw_is_left_out_and_told() {
+fn excess_items_are_omitted_with_a_note() {
     let page = run_page(&hostile_run(), &hostile_detail()).expect("it can be made");
     assert!(page.len() < 12_000_000, "{} bytes", page.len());
     assert!(page.contains("of 30,000 operations are drawn"), "the page does not mention the omitted operations");
 }
 
 #[test]
-fn every_operation_of_an_anomaly_is_told_with_what_each_replica_said() {
+fn every_operation_of_an_anomaly_is_shown_with_each_replica_response() {
     let page = run_page(&stormy_run(), &stormy_detail()).expect("it can be made");
     for words in ["#1 read k07 = v100", "#0 write k07 v140", "has none", "nothing by then", "1790000000.000100+0@n2"] {
         assert!(page.contains(words), "{words} is missing");

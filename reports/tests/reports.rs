@@ -43,7 +43,7 @@ fn the_verdict_comes_first_and_the_trace_and_the_speed_come_last() {
 }
 
 #[test]
-fn ten_anomalies_are_told_and_the_rest_are_counted() {
+fn ten_anomalies_are_listed_and_the_rest_are_counted() {
     let report = text(&stormy_run(), Style::default());
     assert_eq!(report.matches("stale read: c2 read").count(), 10, "{report}");
     assert!(report.contains("\n  and 37 more\n"), "{report}");

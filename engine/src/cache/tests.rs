@@ -150,7 +150,7 @@ fn a_cache_of_64_kib_works() {
 }
 
 #[test]
-fn a_block_larger_than_a_shard_is_not_kept_and_nothing_goes_for_it() {
+fn a_block_larger_than_a_shard_is_not_cached_and_evicts_nothing() {
     for policy in POLICIES {
         let cache = BlockCache::new(policy, 64 * 1024);
         (0..10).for_each(|number| _ = read(&cache, number));

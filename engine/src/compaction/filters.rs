@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn with_little_memory_the_largest_level_goes_without() {
+    fn with_little_memory_the_largest_level_gets_no_filter() {
         let divided = filter_millibits(&[100, 1_000, 1_000_000], 10);
         assert!(divided[2] == 0 && divided[0] > divided[1] && divided[1] > 5_000, "{divided:?}");
     }

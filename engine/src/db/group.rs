@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_nobody_remembers_counts_as_changed_since_before_the_oldest_snapshot() {
+    fn an_untracked_key_counts_as_changed_since_before_the_oldest_snapshot() {
         let before = StateBefore { remembered_from: Sequence(7), ..StateBefore::default() };
         let range = || (std::ops::Bound::Included(Bytes::from("o")), std::ops::Bound::Excluded(Bytes::from("p")));
         let decide = |batch: Batch| admit([batch].iter(), Sequence(10), &before)[0].clone();

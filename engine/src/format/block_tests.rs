@@ -83,7 +83,7 @@ proptest! {
     }
 
     #[test]
-    fn bytes_that_nobody_wrote_never_panic(mut bytes in proptest::collection::vec(any::<u8>(), 0..80), entries in entries(), at in any::<prop::sample::Index>(), flip in 1..=255_u8, key in proptest::collection::vec(b'a'..=b'c', 0..4)) {
+    fn arbitrary_bytes_never_panic(mut bytes in proptest::collection::vec(any::<u8>(), 0..80), entries in entries(), at in any::<prop::sample::Index>(), flip in 1..=255_u8, key in proptest::collection::vec(b'a'..=b'c', 0..4)) {
         let mut damaged = block(&entries);
         let place = at.index(damaged.len());
         damaged[place] ^= flip;
@@ -112,7 +112,7 @@ proptest! {
 }
 
 #[test]
-fn a_block_cut_anywhere_is_refused_or_says_less() {
+fn a_truncated_block_is_rejected_or_has_fewer_entries() {
     let entries: Vec<Owned> = (0..40).map(|n| (format!("key {n:02}").into_bytes(), 1, Some(vec![n; 9]), 0)).collect();
     let bytes = block(&entries);
     for length in 0..bytes.len() {

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn no_filter_says_perhaps_and_an_invented_one_never_panics() {
+    fn an_absent_filter_matches_everything_and_an_arbitrary_one_never_panics() {
         assert!(may_contain(&[], 5));
         assert!(filter(9, 0).is_empty());
         for length in 1..300 {

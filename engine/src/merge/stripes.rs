@@ -81,7 +81,7 @@ mod tests {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn every_reader_finds_of_what_is_kept_what_it_found_of_all(
+        fn dropping_unneeded_tombstones_changes_no_read(
             ranges in vec((0..20_u8, 0..20_u8), 0..30), snapshots in btree_set(0..32_u64, 0..5),
         ) {
             let bound = |byte: u8| Bytes::copy_from_slice(&[byte]);

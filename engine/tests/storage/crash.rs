@@ -79,7 +79,7 @@ async fn calls_of_a_whole_life() -> u64 {
 }
 
 #[test]
-fn power_lost_at_any_call_of_a_life_and_of_its_recovery_loses_no_acknowledged_write() {
+fn power_loss_at_any_call_of_a_run_or_its_recovery_loses_no_acknowledged_write() {
     run(async {
         let mut recoveries = 0;
         for call in 0..calls_of_a_whole_life().await {

@@ -275,7 +275,7 @@ fn without_its_pointer_or_manifest_a_directory_with_tables_is_refused() {
 }
 
 #[test]
-fn what_nothing_names_is_removed_when_opening_and_foreign_files_are_left_alone() {
+fn orphans_are_removed_on_open_and_foreign_files_are_left_alone() {
     run(async {
         let (disk, told) = two_tables().await;
         let ours = ["table-00000000000000000077.sst", "manifest-00000000000000000099.log", "CURRENT.tmp"];

@@ -161,7 +161,7 @@ fn without_space_for_tables_writes_are_refused_once_two_memtables_wait_and_go_on
 }
 
 #[test]
-fn a_flush_without_space_is_told_although_only_one_memtable_waits() {
+fn a_flush_without_space_is_reported_although_only_one_memtable_waits() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(Options::default()).await.expect("an engine");
@@ -194,7 +194,7 @@ fn a_failure_of_the_past_fails_no_flush_of_today() {
 }
 
 #[test]
-fn a_failed_merge_is_told_at_once_to_who_asked_and_its_outputs_are_removed() {
+fn a_failed_manual_compaction_is_reported_at_once_and_its_outputs_are_removed() {
     run(async {
         let world = MemoryWorld::new();
         let options = Options { compaction_jobs: 0, ..small() };

@@ -188,7 +188,7 @@ fn damage_in_an_early_edit_does_not_hide_the_edits_behind_it() {
 }
 
 #[test]
-fn the_tree_says_what_lies_where_and_on_request_what_lives() {
+fn the_tree_dump_shows_levels_and_on_request_live_data() {
     run(async {
         let disk = sample().await;
         let tree = inspect::tree(&disk, Path::new(DIRECTORY), &Strategy::default(), true, escaped_key).await;
@@ -274,7 +274,7 @@ async fn report_or_refusal(disk: &MemoryDisk) -> Result<Report, String> {
 }
 
 #[test]
-fn verify_misses_what_is_missing() {
+fn verify_reports_missing_files() {
     run(async {
         let disk = sample().await;
         for (path, content) in disk.everything() {

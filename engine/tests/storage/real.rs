@@ -68,7 +68,7 @@ fn what_was_written_is_there_after_closing_and_after_a_torn_write() {
 }
 
 #[test]
-fn who_stops_waiting_for_a_new_keyspace_leaves_a_database_that_works() {
+fn cancelling_keyspace_creation_leaves_a_working_database() {
     run(async {
         let folder = tempfile::tempdir().expect("a folder");
         let opened = Db::open(RealWorld::new(), &folder.path().join("node"), Options::default()).await;

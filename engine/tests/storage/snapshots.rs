@@ -80,7 +80,7 @@ fn a_snapshot_sees_the_same_whatever_is_flushed_and_merged_meanwhile() {
 }
 
 #[test]
-fn an_iteration_goes_on_in_what_it_began_with_although_its_tables_are_gone() {
+fn an_iterator_keeps_its_view_after_its_tables_are_removed() {
     run(async {
         let [leveled, ..] = strategies();
         let world = MemoryWorld::new();
@@ -142,7 +142,7 @@ fn old_versions_are_kept_for_a_snapshot_and_gone_when_it_was_released() {
 }
 
 #[test]
-fn a_snapshot_beyond_its_age_is_told_so_and_keeps_nothing() {
+fn an_expired_snapshot_returns_an_error_and_retains_nothing() {
     run(async {
         let [leveled, ..] = strategies();
         let world = MemoryWorld::new();

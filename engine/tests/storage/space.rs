@@ -174,7 +174,7 @@ async fn live(room: u64) {
 }
 
 #[test]
-fn wherever_the_room_ends_nothing_acknowledged_is_lost_and_nothing_refused_is_found() {
+fn a_full_disk_loses_no_acknowledged_write_and_applies_no_rejected_one() {
     run(async {
         for room in (0..9_000).step_by(37) {
             live(room).await;
@@ -183,7 +183,7 @@ fn wherever_the_room_ends_nothing_acknowledged_is_lost_and_nothing_refused_is_fo
 }
 
 #[test]
-fn a_sync_without_space_poisons_for_nobody_knows_what_it_wrote() {
+fn a_sync_without_space_poisons_the_engine_because_its_outcome_is_unknown() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(with(Durability::Always)).await.expect("an engine");
@@ -197,7 +197,7 @@ fn a_sync_without_space_poisons_for_nobody_knows_what_it_wrote() {
 }
 
 #[test]
-fn an_opening_that_finds_no_room_at_all_says_so_and_harms_nothing() {
+fn opening_without_any_free_space_fails_and_harms_nothing() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(Options::default()).await.expect("an engine");
@@ -218,7 +218,7 @@ fn an_opening_that_finds_no_room_at_all_says_so_and_harms_nothing() {
 }
 
 #[test]
-fn an_opening_takes_the_room_of_tables_that_were_never_finished() {
+fn opening_reclaims_the_space_of_unfinished_tables() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(Options::default()).await.expect("an engine");

@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_last_line_that_was_cut_short_is_left_out_and_told() {
+    fn a_truncated_last_line_is_skipped_and_reported() {
         let facts = read("{\"seed\":1}\n{\"seed\":2,\"verd").expect("one run");
         assert_eq!((facts.runs.len(), facts.torn), (1, true));
     }

@@ -34,7 +34,7 @@ async fn the_real_world_keeps_the_contract_on_one_thread() {
 }
 
 #[tokio::test]
-async fn a_panic_is_reported_to_who_joins() {
+async fn join_reports_a_panic() {
     contract::sides::a_panic_is_reported(RealWorld::new().tasks()).await;
 }
 

@@ -45,7 +45,7 @@ fn random_steps(strategy: &Strategy, workload: Workload, seeds: u64) -> World {
 }
 
 #[test]
-fn leveled_keeps_the_order_of_versions_and_comes_to_rest() {
+fn leveled_keeps_the_order_of_versions_and_quiesces() {
     let world = random_steps(&leveled(), WORKLOAD, 20);
     for level in 1..world.shape.depth() {
         assert!(world.shape.runs(level).len() <= 1);
@@ -54,13 +54,13 @@ fn leveled_keeps_the_order_of_versions_and_comes_to_rest() {
 }
 
 #[test]
-fn tiered_keeps_the_order_of_versions_and_comes_to_rest() {
+fn tiered_keeps_the_order_of_versions_and_quiesces() {
     let world = random_steps(&tiered(), WORKLOAD, 20);
     assert!((0..world.shape.depth()).all(|level| world.shape.runs(level).len() < 3));
 }
 
 #[test]
-fn lazy_leveled_keeps_the_order_of_versions_and_comes_to_rest_with_one_last_run() {
+fn lazy_leveled_keeps_the_order_of_versions_and_quiesces_with_one_last_run() {
     let world = random_steps(&lazy(), WORKLOAD, 20);
     assert_eq!(world.shape.runs(world.shape.depth() - 1).len(), 1);
 }
