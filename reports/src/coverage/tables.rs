@@ -53,7 +53,7 @@ pub(super) fn opening(facts: &CoverageFacts) -> String {
     let functions =
         |number: u64| if number == 1 { "1 function".to_string() } else { format!("{} functions", count(number)) };
     let mut told = format!(
-        "{} not reached by any run; {} more are exempt. {} of the unreached have {} lines or more.",
+        "{} never reached; {} more are exempt. {} of the unreached have {} lines or more.",
         functions(all),
         count(explained),
         count(facts.too_large().count() as u64),
