@@ -7,7 +7,7 @@
 //!
 //!   parts    decoders of a slice: varint, record, operations, edit, block, index, partition, ...
 //!   files    decoders of whole files: log, manifest, CURRENT, markers, backup      tables   table files
-//!   mend     fixes checksums so that mutations reach the code after them           memory   in-memory files
+//!   fixup    fixes checksums so that mutations reach the code after them           memory   in-memory files
 //!   samples  the seed corpus
 //! ```
 //!
