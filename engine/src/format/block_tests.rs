@@ -1,4 +1,4 @@
-//! Blocks against a sorted list of the same entries, and against bytes that nobody wrote.
+//! Tests blocks against a sorted list of the same entries, and against arbitrary bytes.
 
 use proptest::prelude::*;
 
@@ -50,7 +50,7 @@ proptest! {
                 let found = lookup.entry.map(|raw| (raw.sequence.0, raw.has_value.then(|| bytes[raw.value_begin..raw.end].to_vec()), raw.expires_micros));
                 prop_assert_eq!(found, wanted.map(|(_, sequence, value, expires)| (*sequence, value.clone(), *expires)));
                 let all_before = entries.iter().all(|(found, sequence, ..)| *found < key || (*found == key && *sequence > at));
-                // What is not in the block at all need not be told from what lies behind it.
+                // A key absent from the block need not be distinguished from one past its end.
                 let is_here = entries.iter().any(|(found, ..)| *found == key);
                 prop_assert!(lookup.ended == all_before || (!is_here && !lookup.ended));
             }
@@ -83,11 +83,11 @@ proptest! {
     }
 
     #[test]
-    fn bytes_that_nobody_wrote_never_panic(mut bytes in proptest::collection::vec(any::<u8>(), 0..80), entries in entries(), at in any::<prop::sample::Index>(), flip in 1..=255_u8, key in proptest::collection::vec(b'a'..=b'c', 0..4)) {
+    fn arbitrary_bytes_never_panic(mut bytes in proptest::collection::vec(any::<u8>(), 0..80), entries in entries(), at in any::<prop::sample::Index>(), flip in 1..=255_u8, key in proptest::collection::vec(b'a'..=b'c', 0..4)) {
         let mut damaged = block(&entries);
         let place = at.index(damaged.len());
         damaged[place] ^= flip;
-        // Half of the invented blocks get a plausible count.
+        // Half of the random blocks get a plausible count.
         if let Some(count) = bytes.last_chunk_mut::<4>() {
             *count = u32::from(flip % 5).to_le_bytes();
         }
@@ -112,7 +112,7 @@ proptest! {
 }
 
 #[test]
-fn a_block_cut_anywhere_is_refused_or_says_less() {
+fn a_truncated_block_is_rejected_or_has_fewer_entries() {
     let entries: Vec<Owned> = (0..40).map(|n| (format!("key {n:02}").into_bytes(), 1, Some(vec![n; 9]), 0)).collect();
     let bytes = block(&entries);
     for length in 0..bytes.len() {

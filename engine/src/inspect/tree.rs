@@ -4,8 +4,8 @@
 //!   level  runs  tables         bytes     entries  tombstones   overlaps below
 //!       0     2       2         61440        1200          14           48120
 //!       1     1       3         96240        3000           0               0
-//!   debt of leveled compaction: 0 bytes, 0 runs too many in level 0
-//!   alive: 2900 keys of 90123 bytes; 1286 old versions, 14 tombstones      (read from the tables, on request)
+//!   leveled compaction debt: 0 B, 0 excess runs in level 0, 3 runs in total
+//!   live: 2900 keys, 88.0 KiB; also 1286 old versions, 14 tombstones      (read from the tables, on request)
 //! ```
 //!
 //! Only the manifest is read, unless live data is counted, which reads every table. Writes that are only in the WAL are not included.
@@ -24,6 +24,7 @@ use crate::error::Error;
 use crate::format::Sequence;
 use crate::limits::KEYSPACE_BYTES;
 use crate::merge::{Fragments, MergeCursor};
+use crate::quantity::format_bytes;
 use crate::shape::{Added, Edit, HasFacts, Run, Shape, TableFacts, applied};
 use crate::table::{CursorSettings, OpenFiles, Table, table_name};
 use crate::version::{OpenTable, RunCursor, TableRecord, VersionState, manifest_name, placing_all, read_current};
@@ -124,7 +125,7 @@ pub async fn tree<D: Disk>(
     name_key: fn(&[u8]) -> String,
 ) -> Result<TreeReport, Error> {
     let entries = disk.list(directory).await?;
-    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a folder with a manifest" };
+    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
     let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
     let manifest = directory.join(manifest_name(content.number));
     let state = VersionState::of(&content, &manifest)?;
@@ -151,14 +152,14 @@ pub async fn tree<D: Disk>(
 ///
 /// Those of [`tree`].
 pub async fn shape<D: Disk>(disk: &D, directory: &Path) -> Result<Shape<TableFacts>, Error> {
-    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a folder with a manifest" };
+    let nothing = || Error::NotThis { path: directory.to_path_buf(), what: "a directory with a manifest" };
     let content = read_current(disk, directory).await?.ok_or_else(nothing)?;
     let state = VersionState::of(&content, &directory.join(manifest_name(content.number)))?;
     let Edit { added, .. } = placing_all(&state.shape);
     let facts = |tables: Vec<TableRecord>| tables.into_iter().map(|table| table.facts).collect();
     let added = added.into_iter().map(|Added { level, place, tables }| Added { level, place, tables: facts(tables) });
     let edit = Edit { removed: Vec::new(), added: added.collect() };
-    Ok(applied(Shape::new(), &edit).expect("tables fit where they fitted before"))
+    Ok(applied(Shape::new(), &edit).expect("tables from the manifest form a valid tree"))
 }
 
 fn describe(shape: &Shape<TableRecord>, level: usize, name_key: fn(&[u8]) -> String) -> TreeLevel {
@@ -280,25 +281,29 @@ impl fmt::Display for TreeReport {
             writeln!(formatter, "      {keys}")?;
         }
         let Self { table_bytes, log_segments, log_bytes, debt, .. } = self;
-        writeln!(formatter, "{table_bytes} bytes in tables; log: {log_segments} segments, {log_bytes} bytes")?;
+        let (tables, log) = (format_bytes(*table_bytes), format_bytes(*log_bytes));
+        writeln!(formatter, "{tables} in tables; log: {log_segments} segments, {log}")?;
         let name = match self.strategy {
             Strategy::Leveled(_) => "leveled",
             Strategy::Tiered(_) => "tiered",
             Strategy::LazyLeveled(_) => "lazy leveled",
-            Strategy::Fifo(_) => "first in, first out",
+            Strategy::Fifo(_) => "FIFO",
         };
         write!(
             formatter,
-            "debt if {name}: {} bytes to rewrite, {} runs too many in level 0, {} runs in all",
-            debt.bytes, debt.level0_runs_over, debt.runs
+            "{name} compaction debt: {}, {} excess runs in level 0, {} runs in total",
+            format_bytes(debt.bytes),
+            debt.level0_runs_over,
+            debt.runs
         )?;
         if let Some(Living { keys, bytes, old_versions, tombstones }) = self.living {
             write!(
                 formatter,
-                "\nalive: {keys} keys of {bytes} bytes; beside them {old_versions} old versions, {tombstones} tombstones"
+                "\nlive: {keys} keys, {}; also {old_versions} old versions, {tombstones} tombstones",
+                format_bytes(bytes)
             )?;
             if let Some(hundredths) = (table_bytes.saturating_mul(100)).checked_div(bytes) {
-                write!(formatter, "\nspace: {}.{:02} bytes in tables a live byte", hundredths / 100, hundredths % 100)?;
+                write!(formatter, "\nspace amplification: {}.{:02}", hundredths / 100, hundredths % 100)?;
             }
         }
         Ok(())

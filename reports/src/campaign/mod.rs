@@ -114,7 +114,7 @@ pub enum ResultsError {
         source: io::Error,
     },
     /// The line is not a JSON object.
-    #[error("line {line} is no result of a run ({reason}): give a results.jsonl of `storm fuzz --out DIR`")]
+    #[error("line {line} is not a run result ({reason}); expected a results.jsonl from `storm fuzz --out DIR`")]
     Line {
         /// The line, counted from 1.
         line: u64,
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_last_line_that_was_cut_short_is_left_out_and_told() {
+    fn a_truncated_last_line_is_skipped_and_reported() {
         let facts = read("{\"seed\":1}\n{\"seed\":2,\"verd").expect("one run");
         assert_eq!((facts.runs.len(), facts.torn), (1, true));
     }
