@@ -146,7 +146,7 @@ impl Cell {
     /// R and W.
     pub fn replicas(&self) -> (usize, usize) {
         let nodes = usize::from(self.nodes);
-        let of = |level: Level| level.required(nodes).expect("one, quorum and all are levels of every cluster");
+        let of = |level: Level| level.required(nodes).expect("one, quorum and all are valid levels in every cluster");
         (of(self.read), of(self.write))
     }
 

@@ -27,9 +27,10 @@ pub fn facts<C: Into<Surveyed> + Copy>(
         fault_from_micros: fault.start,
         fault_until_micros: fault.end,
         setting: format!(
-            "Each cluster of N nodes holds N replicas of each of {} keys, synced before they are acknowledged; messages take \
-             1 ms (99th percentile 10 ms), syncs 80 µs (2 ms); {} operations a second, half of them reads, through clients \
-             at every node; a coordinator gives up after 1 s, and nothing is retried.",
+            "Each cluster of N nodes holds N replicas of each of {} keys, and syncs writes before acknowledging them. \
+             Median latency is 1 ms for messages (p99 10 ms) and 80 µs for syncs (p99 2 ms). Clients at every node \
+             send {} operations a second in total, half of them reads. Coordinators time out after 1 s, and nothing \
+             is retried.",
             Settings::KEYS,
             Settings::RATE
         ),
@@ -60,58 +61,62 @@ fn cell_facts(surveyed: &Surveyed, runs: Vec<CapRun>, settings: &Settings, folde
 fn words(fault: Fault) -> CapFault {
     let minority = ["on the minority side", "on the majority side"];
     let (title, under, [struck, others], about) = match fault {
-        Fault::None => {
-            ("no fault", "Without faults", ["", ""], "Nothing goes wrong: what the levels cost by themselves.")
-        }
+        Fault::None => (
+            "no fault",
+            "Without faults",
+            ["", ""],
+            "The baseline cost of each consistency level, with no faults injected.",
+        ),
         Fault::MinorityCutOff => (
             "minority cut off",
             "With the minority cut off",
             minority,
-            "A minority (n1 of three, n1 and n2 of five) and the majority hear nothing of each other.",
+            "A minority (n1 of three, n1 and n2 of five) is partitioned from the majority in both directions.",
         ),
         Fault::MajoritySplit => (
             "majority split",
             "With no majority on any side",
             ["", ""],
-            "The network falls into three sides, none of which has a majority.",
+            "The network is partitioned into three groups, none of which is a majority.",
         ),
         Fault::OneWay => (
             "one-way",
-            "With the minority unheard",
+            "With a one-way partition",
             minority,
-            "Nobody hears the minority, while the minority hears everybody: its requests vanish, and so do its answers.",
+            "The minority receives all messages, but every request and response that it sends is dropped.",
         ),
         Fault::Flapping => (
             "flapping",
-            "With the minority cut off and back twice a second",
+            "With a partition that flaps twice a second",
             minority,
-            "The minority is cut off for 100 to 300 ms, again and again, every 400 to 600 ms.",
+            "The minority is partitioned for 100 to 300 ms every 400 to 600 ms.",
         ),
         Fault::SlowNode => (
             "slow node",
             "With one slow node",
             ["through the slow node", "through the others"],
-            "The disk of n1 is 50 times as slow, and messages from and to it take 50 ms (99th percentile 200 ms).",
+            "The disk of n1 is 50 times slower, and messages to and from n1 take 50 ms (p99 200 ms).",
         ),
         Fault::CrashLoop => (
             "crash loop",
             "With one node in a crash loop",
             ["through the crashing node", "through the others"],
-            "The power of n1 fails every second or so, comes back after 100 to 200 ms, and fails twice more within 60 ms of \
-             each restart.",
+            "n1 loses power about once a second, restarts after 100 to 200 ms, and crashes twice more, each time \
+             within 60 ms of restarting.",
         ),
         Fault::SkewedClocks => (
             "skewed clocks",
             "With clocks 400 ms apart",
             ["", ""],
-            "Clocks are 200 ms behind and ahead in turn, and the last one is right: within what the cluster tolerates, for \
-             the whole run.",
+            "Clocks are alternately 200 ms behind and ahead for the whole run, and the last node's is correct. This \
+             is within the maximum clock offset.",
         ),
         Fault::MovingData => (
             "moving data",
-            "While data moves",
+            "During a rebalance",
             ["", ""],
-            "There is one node more than replicas, and what one node holds moves to the others and back, a few partitions at a time.",
+            "The cluster has one more node than replicas. One node's data moves to the others and back, a few \
+             partitions at a time.",
         ),
     };
     let [title, under, struck, others, about] = [title, under, struck, others, about].map(str::to_string);

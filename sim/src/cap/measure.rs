@@ -29,7 +29,7 @@ const PATIENCE_MICROS: u64 = 1_000_000;
 /// # Panics
 /// If the cell's scenario text is invalid, which is a bug.
 pub fn measure(cell: &Cell, settings: &Settings, run: u64) -> CapRun {
-    let plan = cell.plan(settings, run).unwrap_or_else(|error| panic!("the cell {cell} is no scenario: {error}"));
+    let plan = cell.plan(settings, run).unwrap_or_else(|error| panic!("cell {cell} is not a valid scenario: {error}"));
     measure_plan(cell, settings, cell.seed(settings, run), &plan)
 }
 

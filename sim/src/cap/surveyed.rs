@@ -117,7 +117,7 @@ impl Surveyed {
             return measure(cell, settings, run);
         }
         let plan = scenario::parse(&format!("{self}.yaml"), &self.text(settings, run));
-        let plan = plan.unwrap_or_else(|error| panic!("the cell {self} is no scenario: {error}"));
+        let plan = plan.unwrap_or_else(|error| panic!("cell {self} is not a valid scenario: {error}"));
         measure_plan(self.cell(), settings, self.cell().seed(settings, run), &plan)
     }
 }

@@ -39,8 +39,8 @@ pub(super) fn theory(surveyed: &Surveyed, runs: &[CapRun]) -> Vec<TheoryFact> {
         let (stale, reads) = sum(runs, |run| (run.stale_whole, run.examined_whole));
         facts.push(TheoryFact {
             claim: match surveyed.believes_clocks() {
-                true => format!("no stale read: {read} + {write} > {nodes}, and clocks are in step"),
-                false => format!("no stale read: {read} + {write} > {nodes}, and no clock decides"),
+                true => format!("no stale read: {read} + {write} > {nodes}, and clocks are synchronized"),
+                false => format!("no stale read: {read} + {write} > {nodes}, and ordering does not depend on clocks"),
             },
             seen: format!("{stale} of {reads} reads"),
             holds: stale == 0,
@@ -50,8 +50,13 @@ pub(super) fn theory(surveyed: &Surveyed, runs: &[CapRun]) -> Vec<TheoryFact> {
         let (lost, kept) = sum(runs, |run| (run.lost, run.kept));
         facts.push(TheoryFact {
             claim: match surveyed.believes_clocks() {
-                true => "no acknowledged write is lost: it is durable before, and clocks are in step".to_string(),
-                false => "no acknowledged write is lost: it is durable before, and no clock decides".to_string(),
+                true => {
+                    "no acknowledged write is lost: writes are synced first, and clocks are synchronized".to_string()
+                }
+                false => {
+                    "no acknowledged write is lost: writes are synced first, and ordering does not depend on clocks"
+                        .to_string()
+                }
             },
             seen: format!("{lost} of {kept} writes"),
             holds: lost == 0,
@@ -71,7 +76,7 @@ fn rest(runs: &[CapRun]) -> TheoryFact {
     let first = runs.iter().find_map(|run| run.unsettled.as_deref());
     let why = first.map_or(String::new(), |reason| format!(": {reason}"));
     TheoryFact {
-        claim: "the cluster comes to rest when all has healed".to_string(),
+        claim: "the cluster converges after all faults heal".to_string(),
         seen: format!("{restless} of {} runs did not{why}", runs.len()),
         holds: restless == 0,
     }
@@ -119,10 +124,10 @@ fn answer(side: &[usize], hears: usize, kind: &str, required: usize, (ok, all): 
     let names: Vec<String> = side.iter().map(|place| format!("n{}", place + 1)).collect();
     let names = names.join(", ");
     let (claim, holds) = if required > hears {
-        (format!("no {kind} is answered through {names}: it hears {hears} replicas of {required}"), ok == 0)
+        (format!("no {kind} is answered through {names}: it reaches {hears} replicas and needs {required}"), ok == 0)
     } else {
         let holds = ok * 1_000 >= all * ALWAYS_OF_THOUSAND;
-        (format!("every {kind} is answered through {names}: it hears {hears} replicas and needs {required}"), holds)
+        (format!("every {kind} is answered through {names}: it reaches {hears} replicas and needs {required}"), holds)
     };
     TheoryFact { claim, seen: format!("{ok} of {all}"), holds }
 }
@@ -146,8 +151,11 @@ fn bounded_staleness(cell: &Cell, runs: &[CapRun]) -> Vec<TheoryFact> {
     let (_, value, low) = worst.unwrap_or((0, 0.0, 0.0));
     vec![
         TheoryFact {
-            claim: format!("at no age are more than {:.1}% of reads stale: C(N - W, R) / C(N, R)", bound * 100.0),
-            seen: format!("{:.1}% at the worst age (at least {:.1}% with 95% confidence)", value * 100.0, low * 100.0),
+            claim: format!(
+                "at most {:.1}% of reads are stale at any time after a write: C(N - W, R) / C(N, R)",
+                bound * 100.0
+            ),
+            seen: format!("{:.1}% at the peak (at least {:.1}% with 95% confidence)", value * 100.0, low * 100.0),
             holds: low <= bound,
         },
         TheoryFact {
@@ -204,7 +212,7 @@ mod tests {
             (CapRun { lost: 1, ..run() }, "no acknowledged write is lost"),
             (CapRun { reads: vec![(1, 50), (50, 50), (50, 50)], ..run() }, "no read is answered through n1"),
             (CapRun { writes: vec![(0, 50), (50, 50), (40, 50)], ..run() }, "every write is answered through n2, n3"),
-            (CapRun { unsettled: Some("n1 does not start".to_string()), ..run() }, "comes to rest"),
+            (CapRun { unsettled: Some("n1 does not start".to_string()), ..run() }, "converges"),
         ] {
             let found = contradicted(&quorum, broken);
             assert!(found.len() == 1 && found[0].contains(words), "{words}: {found:?}");

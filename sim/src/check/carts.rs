@@ -55,7 +55,8 @@ pub fn check(history: &History, rewrites: &Rewrites, last: &FinalValues, read_mi
         for add in added.iter().filter(before) {
             carts.stale.examined += 1;
             if is_missing(add, &items, removals, interval) {
-                let explanation = format!("a read of {} lacks what had been added before: {}", read.key, mutation(add));
+                let explanation =
+                    format!("a read of {} is missing items that were added earlier: {}", read.key, mutation(add));
                 let behind_micros = add.completed_micros.map(|at| read.invoked_micros - at);
                 let operations = vec![read.id, add.id];
                 let (kind, key) = (AnomalyKind::StaleRead, read.key.clone());
@@ -105,7 +106,8 @@ fn judge_risen(
     risen.examined += removals.gone_count(from_micros);
     for item in items {
         let Some(removal) = removals.gone(item, from_micros) else { continue };
-        let place = read.map_or_else(|| format!("in the end {key} holds"), |read| format!("{} returned", asked(read)));
+        let place =
+            read.map_or_else(|| format!("after the run, {key} holds"), |read| format!("{} returned", asked(read)));
         let since = removal.completed_micros.unwrap_or_default();
         risen.anomalies.push(Anomaly {
             kind: AnomalyKind::Resurrection,
@@ -114,7 +116,7 @@ fn judge_risen(
             at_micros,
             behind_micros: Some(from_micros - since),
             explanation: format!(
-                "{place} {item}, although its removal was acknowledged at {} and nobody put it back",
+                "{place} {item}, although its removal was acknowledged at {} and it was not added again",
                 seconds(since)
             ),
         });
@@ -132,7 +134,7 @@ fn unknown(
     let known = |add: &&&Operation| !matches!(add.outcome, Outcome::Fail { .. });
     let known: BTreeSet<&str> = added.iter().filter(known).filter_map(|add| add.written.as_deref()).collect();
     let item = items.difference(&known).next()?;
-    let explanation = format!("{key} holds {item}, which nobody has added, or whose adding was refused");
+    let explanation = format!("{key} holds {item}, which was never added, or whose add was rejected");
     let kind = AnomalyKind::PhantomRead;
     Some(Anomaly { kind, key: key.to_string(), operations, at_micros, behind_micros: None, explanation })
 }

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_sees_a_write_must_see_what_its_writer_wrote_before() {
+    fn a_reader_of_a_write_sees_the_writers_earlier_writes() {
         let mut draft = Draft::default();
         draft.write(9, "x", "x0", 0..5);
         draft.write(1, "x", "x1", 10..20);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_sees_a_write_must_see_what_its_writer_had_read_before() {
+    fn a_reader_of_a_write_sees_what_the_writer_had_read() {
         let mut draft = Draft::default();
         draft.write(9, "x", "x0", 0..5);
         draft.write(8, "x", "x1", 10..100);
@@ -215,7 +215,7 @@ mod tests {
             number[0] += expected.0.len();
             number[1] += expected.1.len();
         }
-        assert!(number.iter().all(|&number| number > 300), "too few of them to mean anything: {number:?}");
+        assert!(number.iter().all(|&number| number > 300), "too few anomalies for a meaningful test: {number:?}");
     }
 
     /// Three sessions, two keys, one operation after the other in each session; unique values.

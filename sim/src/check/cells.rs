@@ -118,21 +118,21 @@ impl Changes<'_> {
         for item in &read.found {
             let Some(write) = self.writes.iter().find(|write| write.written.as_deref() == Some(*item)) else {
                 let explanation =
-                    format!("{} holds {item}, which nobody has written, or whose write was refused", read.key);
+                    format!("{} holds {item}, which was never written, or whose write was rejected", read.key);
                 tell(phantom, AnomalyKind::PhantomRead, None, explanation);
                 continue;
             };
             let why = match () {
-                () if write.invoked_micros > before => "stands behind an older one",
+                () if write.invoked_micros > before => "is listed after an older cell",
                 () if self.is_deleted(write, read) => "had been deleted",
-                () if self.is_too_old(write, read) => "is too old",
-                () if self.is_pushed_out(write, read) => "had been pushed out by newer ones",
+                () if self.is_too_old(write, read) => "had expired",
+                () if self.is_pushed_out(write, read) => "had been evicted by newer versions",
                 () => {
                     before = write.invoked_micros;
                     continue;
                 }
             };
-            let explanation = format!("a read of {} returned what {why}: {}", read.key, mutation(write));
+            let explanation = format!("a read of {} returned a cell that {why}: {}", read.key, mutation(write));
             tell(findings, AnomalyKind::StaleRead, Some(write), explanation);
         }
         for write in self.writes.iter().filter(|write| ended(write) < read.from_micros) {
@@ -140,7 +140,8 @@ impl Changes<'_> {
             let is_there = read.found.iter().any(|item| write.written.as_deref() == Some(*item));
             if !is_there && !self.may_be_gone(write, read) {
                 let at = seconds(ended(write));
-                let explanation = format!("{} was acknowledged at {at}, and a later read lacks it", mutation(write));
+                let explanation =
+                    format!("{} was acknowledged at {at}, but is missing from a later read", mutation(write));
                 tell(findings, missing, Some(write), explanation);
             }
         }
@@ -170,7 +171,7 @@ impl Changes<'_> {
                     operations: [&gone.operations[..], &again.operations, &[write.id]].concat(),
                     at_micros: again.until_micros,
                     behind_micros: None,
-                    explanation: format!("{} had been found deleted at {at}, and is there again", mutation(write)),
+                    explanation: format!("{} was observed as deleted at {at}, but has reappeared", mutation(write)),
                 });
             }
         }
@@ -266,7 +267,7 @@ mod tests {
         for (found, wrong) in [("v4", 0), ("v4 v2", 1), ("", 1)] {
             assert_eq!(judged("k2", &changes, 100, found), (wrong, 0), "{found:?}");
         }
-        assert_eq!(judged("k2", &changes, 35, "v2 v1"), (0, 0), "the deletion is still going on");
+        assert_eq!(judged("k2", &changes, 35, "v2 v1"), (0, 0), "the delete is still in flight");
     }
 
     #[test]

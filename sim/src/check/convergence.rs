@@ -68,15 +68,15 @@ fn disagreement(key: &str, at_rest: &KeyAtRest) -> Option<String> {
         FinalRead::Value(_) | FinalRead::Absent => None,
     });
     if let Some((node, reason)) = failed {
-        return Some(format!("{key} could not be read at all through {node} after healing: {reason}"));
+        return Some(format!("{key} could not be read at level `all` through {node} after healing: {reason}"));
     }
     if !all_equal(reads.values()) {
-        return Some(format!("reads of {key} at all disagree: {}", list(reads, spell)));
+        return Some(format!("reads of {key} at level `all` disagree: {}", list(reads, spell)));
     }
     let no_rows = !rows.is_empty() && rows.values().all(Option::is_none);
     match reads.first_key_value() {
         Some((node, FinalRead::Value(value))) if no_rows => {
-            Some(format!("{key} was read as {value} through {node}, and no replica has a row of it"))
+            Some(format!("{key} was read as {value} through {node}, but no replica has a row for it"))
         }
         _ => None,
     }

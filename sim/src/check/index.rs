@@ -146,7 +146,7 @@ impl<'h> KeyIndex<'h> {
         for install in installs {
             let mut latest_completed = install.completed;
             if self.offsets.len() == install.value as usize + 1 {
-                let before = self.sources.last().expect("a value that has begun has a source");
+                let before = self.sources.last().expect("a value with an invocation time has a source write");
                 latest_completed = latest_completed.max(before.latest_completed);
             } else {
                 self.offsets.resize(install.value as usize + 1, self.sources.len() as u32);

@@ -71,7 +71,9 @@ fn phantom(key: &str, value: &str, read_micros: u64) -> Anomaly {
         operations: Vec::new(),
         at_micros: read_micros,
         behind_micros: None,
-        explanation: format!("in the end {key} holds {value}, which nobody wrote to it, or whose write was refused"),
+        explanation: format!(
+            "after the run, {key} holds {value}, which was never written to it, or whose write was rejected"
+        ),
     }
 }
 
@@ -84,10 +86,10 @@ fn lost(index: &Index<'_>, key: &KeyIndex<'_>, install: &Entry, last: u32) -> An
             let older = index.operation(source.id);
             match &older.written {
                 Some(value) => format!("{} holds {value}, which is older: {}", key.key, interval(older)),
-                None => format!("{} is absent, by an older {}", key.key, interval(older)),
+                None => format!("{} is absent because of an older {}", key.key, interval(older)),
             }
         }
-        None => format!("{} is absent, and nobody deleted it", key.key),
+        None => format!("{} is absent, but was never deleted", key.key),
     };
     Anomaly {
         kind: AnomalyKind::LostWrite,
@@ -96,7 +98,7 @@ fn lost(index: &Index<'_>, key: &KeyIndex<'_>, install: &Entry, last: u32) -> An
         at_micros: install.completed,
         behind_micros: None,
         explanation: format!(
-            "{} was acknowledged at {} and is lost: in the end {instead}",
+            "{} was acknowledged at {} and is lost: after the run, {instead}",
             mutation(operation),
             seconds(install.completed)
         ),

@@ -38,7 +38,8 @@ pub fn too_early(report: &ConsistencyReport, timeout_micros: u64) -> Option<Stri
     let is_early = has_time && refused > 0 && answered < required && asked - refused >= required;
     is_early.then(|| {
         format!(
-            "{refused} of {asked} replicas refused, so that {} could still answer, and {required} had to",
+            "{refused} of {asked} replicas rejected the request, so {} could still answer, and {required} were \
+             required",
             asked - refused
         )
     })
@@ -56,7 +57,7 @@ pub fn check(history: &History, early: &BTreeMap<u32, String>) -> Findings {
             operations: vec![operation.id],
             at_micros: operation.completed_micros.unwrap_or(operation.invoked_micros),
             behind_micros: None,
-            explanation: format!("a {kind} of {key} at {} failed before its time: {reason}", operation.consistency),
+            explanation: format!("a {kind} of {key} at {} failed prematurely: {reason}", operation.consistency),
         })
     });
     Findings { examined: failed.clone().count() as u64, anomalies: anomalies.collect() }.sorted()
@@ -83,7 +84,7 @@ mod tests {
         let one = report(1, [refused(), Said::Nothing, Said::Nothing]);
         let timeout = ROUNDING_MICROS + 1;
         assert!(too_early(&one, timeout).is_some());
-        assert_eq!(too_early(&one, ROUNDING_MICROS), None, "the time was up, but for what a drifting clock rounds");
+        assert_eq!(too_early(&one, ROUNDING_MICROS), None, "the deadline had passed, allowing for clock drift");
         assert!(too_early(&report(1, [refused(), refused(), Said::Nothing]), timeout).is_some());
         assert_eq!(too_early(&report(1, [refused(), refused(), refused()]), timeout), None);
         assert_eq!(too_early(&report(2, [refused(), refused(), Said::Nothing]), timeout), None);

@@ -195,7 +195,7 @@ mod tests {
         draft.read((15, 30), "milk tea");
         assert_eq!(draft.judge("tea"), (0, 0));
         assert_eq!(draft.judge("milk tea"), (1, 0));
-        assert_eq!(draft.judge(""), (0, 1), "nobody has taken out the tea");
+        assert_eq!(draft.judge(""), (0, 1), "the tea was never removed");
         draft.read((21, 30), "milk tea");
         assert_eq!(draft.judge("tea"), (1, 0));
     }
@@ -209,7 +209,7 @@ mod tests {
         // This one has read what the other wrote.
         draft.add((30, 35), "milk rum", "jam");
         assert_eq!(draft.judge("milk rum jam"), (0, 0));
-        assert_eq!(draft.judge("rum jam"), (0, 1), "the removal knew nothing of those who kept the milk");
+        assert_eq!(draft.judge("rum jam"), (0, 1), "the removal had not observed the writes that kept the milk");
         draft.take((40, 50), "milk rum jam", "milk");
         assert_eq!(draft.judge("milk rum jam"), (1, 0));
         assert_eq!(draft.judge("rum jam"), (0, 0));
@@ -237,8 +237,8 @@ mod tests {
         assert_eq!(draft.judge(""), (0, 0));
         assert_eq!(draft.judge("milk"), (0, 0));
         draft.add((40, 50), "milk", "rum");
-        assert_eq!(draft.judge("rum"), (0, 1), "whoever took out the milk had read nothing of what was written later");
+        assert_eq!(draft.judge("rum"), (0, 1), "the client that removed the milk had read none of the later writes");
         draft.rewrites.remove(&removal);
-        assert_eq!(draft.judge("rum"), (0, 0), "nobody knows what it had read");
+        assert_eq!(draft.judge("rum"), (0, 0), "its read is unknown");
     }
 }

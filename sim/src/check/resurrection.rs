@@ -43,7 +43,7 @@ pub fn check(index: &Index<'_>, last: &FinalValues, read_micros: u64) -> Finding
         findings.examined += 1;
         if is_risen(key, value, read_micros, &delete) {
             let anomaly = risen(index, key, value, read_micros, &delete);
-            let explanation = format!("in the end {} {}", key.key, anomaly.explanation);
+            let explanation = format!("after the run, {} {}", key.key, anomaly.explanation);
             findings.anomalies.push(Anomaly { explanation, ..anomaly });
         }
     }
@@ -58,7 +58,7 @@ fn is_risen(key: &KeyIndex<'_>, value: u32, seen: u64, delete: &Entry) -> bool {
 
 /// The anomaly without the read that shows it.
 fn risen(index: &Index<'_>, key: &KeyIndex<'_>, value: u32, seen: u64, delete: &Entry) -> Anomaly {
-    let source = key.sources_until(value, seen).last().expect("what has risen was written");
+    let source = key.sources_until(value, seen).last().expect("a resurrected value has a source write");
     let written = index.operation(source.id).written.as_deref().unwrap_or_default();
     Anomaly {
         kind: AnomalyKind::Resurrection,
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_deleted_and_is_read_again_has_risen_and_says_when_it_was_deleted() {
+    fn a_deleted_value_that_is_read_again_is_a_resurrection_with_its_delete_time() {
         let mut draft = Draft::default();
         draft.write(1, "k", "v1", 0..10).delete(1, "k", 20..30).read(2, "k", None, 40..50).read(
             3,
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_have_been_written_after_the_delete_has_not_risen() {
+    fn a_write_that_may_follow_the_delete_is_not_a_resurrection() {
         let mut draft = Draft::default();
         draft.write(1, "k", "v1", 0..25).delete(2, "k", 20..30).read(3, "k", Some("v1"), 40..50);
         assert_eq!(judge(&draft.finish(), Some("v1")).anomalies, [], "write and delete overlap");
@@ -124,11 +124,11 @@ mod tests {
         let mut draft = Draft::default();
         draft.write(1, "k", "v1", 0..10).delete(2, "k", 20..30).ended(UNKNOWN).read(3, "k", Some("v1"), 40..50);
         let findings = judge(&draft.finish(), None);
-        assert_eq!((findings.examined, findings.anomalies), (0, Vec::new()), "nobody knows whether it was deleted");
+        assert_eq!((findings.examined, findings.anomalies), (0, Vec::new()), "the outcome of the delete is unknown");
     }
 
     #[test]
-    fn risen_reads_are_those_of_the_definition() {
+    fn resurrections_match_the_definition() {
         let mut rng = Rng::from_seed(17);
         let mut found = 0;
         for _ in 0..20_000 {
@@ -158,6 +158,6 @@ mod tests {
             assert_eq!(risen, expected, "{history:?}");
             found += expected.len();
         }
-        assert!(found > 30, "too few of them to mean anything: {found}");
+        assert!(found > 30, "too few anomalies for a meaningful test: {found}");
     }
 }

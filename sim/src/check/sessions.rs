@@ -127,7 +127,7 @@ fn missed(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry, floor: Floor) -> 
     let operation = index.operation(read.id);
     let own = index.operation(floor.known_by);
     let explanation = format!(
-        "session {}: {} {}, which is older than {} that it had itself had acknowledged at {}",
+        "session {}: {} {}, which is older than {}, its own write, acknowledged at {}",
         read.session,
         asked(operation),
         seen(operation),

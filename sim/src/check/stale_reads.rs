@@ -82,9 +82,9 @@ fn phantom(index: &Index<'_>, key: &KeyIndex<'_>, read: &Entry) -> Anomaly {
         format!("which was first written at {}, after the read had returned", seconds(later.invoked))
     } else if let Some(failed) = failed_write(index, operation) {
         operations.push(failed.id);
-        format!("whose write at {} was refused as not applied", seconds(failed.invoked_micros))
+        format!("whose write at {} was rejected as not applied", seconds(failed.invoked_micros))
     } else {
-        "which nobody wrote to this key".into()
+        "which was never written to this key".into()
     };
     Anomaly {
         kind: AnomalyKind::PhantomRead,

@@ -1,5 +1,5 @@
-//! Histories that break one promise each, and every check's opinion of each of them; and the checks against their own
-//! definitions, spelled out naively, on small random histories.
+//! Runs every check on histories that violate one guarantee each, and compares the checks with naive implementations
+//! of their definitions on small random histories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -11,7 +11,7 @@ use super::{Anomaly, AnomalyKind, Index, linearizable, lost_writes, sessions, st
 use crate::history::specimen::Specimen;
 use crate::history::{History, Operation, OperationKind, Outcome};
 
-/// How an operation ends that is not acknowledged.
+/// The outcome of an unacknowledged operation.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Ending {
     Fail,
@@ -111,13 +111,13 @@ pub(super) fn operation(
     }
 }
 
-/// What to scribble.
+/// Parameters of a random history.
 #[derive(Debug, Clone)]
 pub(super) struct Scribble {
     pub(super) operations: Range<u64>,
-    /// Values to write; `None` for one of its own to every write.
+    /// Values to write; `None` gives every write a unique value.
     pub(super) values: Option<u64>,
-    /// Operations in a hundred whose outcome is unknown.
+    /// The percentage of operations whose outcome is unknown.
     pub(super) unknowns_percent: u64,
 }
 
@@ -229,7 +229,8 @@ fn an_acknowledged_write_that_left_no_trace_is_only_lost() {
     assert_eq!((anomalies[0].operations.as_slice(), anomalies[0].at_micros), ([1, 0].as_slice(), 30_000));
     assert_eq!(
         anomalies[0].explanation,
-        "v2 was acknowledged at 0.03 s and is lost: in the end k holds v1, which is older: write v1 (0.0 s to 0.00001 s)"
+        "v2 was acknowledged at 0.03 s and is lost: after the run, k holds v1, which is older: write v1 (0.0 s to \
+         0.00001 s)"
     );
     assert_eq!(kinds(&judge(&history, &last(&[("k", None)]))), [AnomalyKind::LostWrite]);
     assert_eq!(judge(&history, &last(&[("k", Some("v2"))])), []);
@@ -257,7 +258,7 @@ fn an_unknown_write_or_delete_explains_any_final_state_after_its_invocation() {
 }
 
 #[test]
-fn a_final_value_that_nobody_wrote_to_the_key_is_a_phantom() {
+fn a_final_value_never_written_to_the_key_is_a_phantom() {
     let mut draft = Draft::default();
     draft.write(1, "k", "v1", 0..10);
     draft.write(2, "k", "v2", 20..30).ended(FAIL);
@@ -316,7 +317,7 @@ fn an_absent_key_is_stale_unless_some_delete_may_be_newer() {
 }
 
 #[test]
-fn a_read_of_what_nobody_had_written_is_a_phantom() {
+fn a_read_of_an_unwritten_value_is_a_phantom() {
     let phantom = [AnomalyKind::NotLinearizable, AnomalyKind::PhantomRead];
     let mut thin_air = Draft::default();
     thin_air.write(1, "other", "v1", 0..10);
@@ -333,7 +334,7 @@ fn a_read_of_what_nobody_had_written_is_a_phantom() {
     refused.read(1, "k", Some("v1"), 20..30);
     let anomalies = judge(&refused.finish(), &FinalValues::new());
     assert_eq!(kinds(&anomalies), phantom);
-    let explanation = "read of k at 0.00002 s through n1 returned v1, whose write at 0.0 s was refused as not applied";
+    let explanation = "read of k at 0.00002 s through n1 returned v1, whose write at 0.0 s was rejected as not applied";
     assert!(anomalies.iter().any(|anomaly| anomaly.explanation == explanation), "{anomalies:?}");
 }
 
@@ -346,7 +347,10 @@ fn a_session_that_goes_back_in_time_while_nothing_newer_is_acknowledged_is_not_s
     draft.read(3, "k", Some("v1"), 50..60);
     let anomalies = judge(&draft.finish(), &FinalValues::new());
     assert_eq!(kinds(&anomalies), [AnomalyKind::NotLinearizable, AnomalyKind::NonMonotonicRead]);
-    let back = anomalies.iter().find(|anomaly| anomaly.kind == AnomalyKind::NonMonotonicRead).expect("it went back");
+    let back = anomalies
+        .iter()
+        .find(|anomaly| anomaly.kind == AnomalyKind::NonMonotonicRead)
+        .expect("the read is non-monotonic");
     assert_eq!(back.operations, [3, 2]);
 }
 
@@ -374,7 +378,7 @@ fn going_back_behind_a_delete_that_was_seen_is_not_monotonic() {
 }
 
 #[test]
-fn an_absent_key_that_may_be_as_in_the_beginning_is_newer_than_nothing() {
+fn an_absent_key_that_may_be_the_initial_state_is_not_newer_than_any_write() {
     let mut draft = Draft::default();
     draft.write(1, "k", "v1", 0..2);
     draft.read(3, "k", None, 0..5);
@@ -390,7 +394,7 @@ fn a_session_that_does_not_see_its_own_write_misses_it() {
     draft.write(2, "k", "v2", 20..30);
     draft.read(2, "k", Some("v1"), 30..40);
     let anomalies = judge(&draft.finish(), &FinalValues::new());
-    // The write ends in the microsecond in which the read begins: in true time they overlap, in the session they do not.
+    // The write ends in the microsecond in which the read begins: in real time they overlap, in the session they do not.
     assert_eq!(kinds(&anomalies), [AnomalyKind::MissedOwnWrite]);
     assert_eq!(anomalies[0].operations, [2, 1]);
 }
@@ -430,7 +434,7 @@ fn long_histories_of_a_register_pass_every_check_and_each_spoiled_read_is_found(
     }
 }
 
-/// When an operation completed: unknown ones never.
+/// When an operation completed: never, if its outcome is unknown.
 fn completed(operation: &Operation) -> u64 {
     if operation.outcome.is_ok() { operation.completed_micros.unwrap_or(u64::MAX) } else { u64::MAX }
 }
@@ -486,7 +490,7 @@ fn stale_and_phantom_reads_are_those_of_the_definition() {
         assert_eq!(ids(0, &findings.stale.anomalies), stale, "{history:?}");
         assert_eq!(ids(1, &findings.phantom.anomalies), phantom, "{history:?}");
     }
-    assert!(found.iter().all(|&found| found > 200), "too few of them to mean anything: {found:?}");
+    assert!(found.iter().all(|&found| found > 200), "too few anomalies for a meaningful test: {found:?}");
 }
 
 #[test]
@@ -515,7 +519,7 @@ fn lost_writes_are_those_of_the_definition() {
         assert_eq!(ids.into_iter().collect::<Vec<u32>>(), lost, "{history:?}");
         found += lost.len();
     }
-    assert!(found > 500, "too few of them to mean anything: {found}");
+    assert!(found > 500, "too few anomalies for a meaningful test: {found}");
 }
 
 #[test]
@@ -573,5 +577,5 @@ fn session_anomalies_are_those_of_the_definition() {
         found[0] += back.len();
         found[1] += missed.len();
     }
-    assert!(found.iter().all(|&found| found > 500), "too few of them to mean anything: {found:?}");
+    assert!(found.iter().all(|&found| found > 500), "too few anomalies for a meaningful test: {found:?}");
 }

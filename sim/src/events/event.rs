@@ -214,8 +214,7 @@ impl Scanner<'_> {
                 }
                 (_, b'"') => self.string()?.text(self.text),
                 _ => {
-                    return self
-                        .bad(Fault::Malformed { what: "the name of a field must stand here, or the end of the map" });
+                    return self.bad(Fault::Malformed { what: "expected a field name or the end of the map" });
                 }
             };
             self.skip_blanks()?;
@@ -292,7 +291,7 @@ impl Scanner<'_> {
     pub(super) fn who(&mut self) -> Scan<Who> {
         let form = self.form()?;
         let text = form.text(self.text);
-        let wanted = "a whole number, or the name of a client or of the nemesis";
+        let wanted = "an integer, or the name of a client or of the nemesis";
         Ok(match form.kind {
             FormKind::Small => Who::Process(i64::from(form.begin)),
             FormKind::Word(WordKind::Number) | FormKind::Decimal => match number(text, self.dialect).parse() {

@@ -31,18 +31,19 @@ pub enum Fault {
         most: usize,
     },
     /// An event exceeds the size limit.
-    #[error("an event begins here and does not end within {most_bytes} bytes")]
+    #[error("the event that starts here exceeds {most_bytes} bytes")]
     TooLong {
         /// The size limit in bytes.
         most_bytes: usize,
     },
     /// The file is truncated.
     #[error(
-        "the file ends in the middle of what begins here: it was cut off; write it again, or remove its last event"
+        "unexpected end of file: the input that starts here is truncated; write the file again, or remove its last \
+         event"
     )]
     Truncated,
     /// There are no events at all.
-    #[error("the file holds no events")]
+    #[error("the file contains no events")]
     Empty,
     /// A required field is missing.
     #[error("an event needs the field `{field}`")]
@@ -61,7 +62,7 @@ pub enum Fault {
         found: String,
     },
     /// The model does not support the function.
-    #[error("the model `{model}` has no function `{function}`; it has {}", functions(*model))]
+    #[error("the model `{model}` has no function `{function}`; expected one of: {}", functions(*model))]
     NoSuchFunction {
         /// The requested model.
         model: ModelName,
@@ -70,7 +71,8 @@ pub enum Fault {
     },
     /// A completion has no matching invocation.
     #[error(
-        "process {process} completes a call that it never began; every ok, fail and info needs an invoke before it"
+        "process {process} completes an operation that it never invoked; every ok, fail and info needs an invoke \
+         before it"
     )]
     CompletionWithoutInvocation {
         /// The process.
@@ -78,7 +80,8 @@ pub enum Fault {
     },
     /// A process invoked a call while its previous call was in flight.
     #[error(
-        "process {process} calls again while its call of line {line} is in flight; give every concurrent call its own process"
+        "process {process} invokes an operation while the one on line {line} is in flight; give every concurrent \
+         operation its own process"
     )]
     TwoInFlight {
         /// The process.
@@ -87,7 +90,7 @@ pub enum Fault {
         line: u32,
     },
     /// A completion that differs from its invocation.
-    #[error("process {process} completes `{completed}`, but its call of line {line} was `{invoked}`")]
+    #[error("process {process} completes `{completed}`, but its invocation on line {line} was `{invoked}`")]
     AnotherCall {
         /// The process.
         process: i64,
@@ -108,18 +111,21 @@ pub enum Fault {
     },
     /// The events are not in time order and cannot be sorted.
     #[error(
-        "this call ended, by its time, before the one of line {line} began, which stands before it: the file was put together \
-         from several. Give every event its `time`, or sort them"
+        "by its timestamp, this operation completed before the earlier one on line {line} was invoked, so the file \
+         appears to be concatenated; give every event a `time`, or sort the events"
     )]
     NotInOrder {
         /// The line of the other call.
         line: u32,
     },
     /// A queue drain has an unknown outcome.
-    #[error("the outcome of this drain is unknown, so any element may be gone: leave the calls from here on out")]
+    #[error(
+        "the outcome of this drain is unknown, so any element may have been removed; delete the operations from here \
+         on"
+    )]
     UnknownDrain,
     /// The model does not accept an initial value.
-    #[error("the model `{model}` begins {begins}, and has no other initial value")]
+    #[error("the model `{model}` starts {begins}, and accepts no other initial value")]
     NoInitialValue {
         /// The model.
         model: &'static str,

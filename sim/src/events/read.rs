@@ -111,10 +111,10 @@ fn dialect(head: &[u8]) -> Result<Dialect, Fault> {
         _ => false,
     };
     if is_utf_16 {
-        return Err(Fault::Malformed { what: "the file is in UTF-16: save it as UTF-8" });
+        return Err(Fault::Malformed { what: "the file is in UTF-16: convert it to UTF-8" });
     }
     if matches!(head, [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..]) {
-        return Err(Fault::Malformed { what: "the file is compressed: unpack it first, and pipe it in with `-`" });
+        return Err(Fault::Malformed { what: "the file is compressed: decompress it first, and pipe it in with `-`" });
     }
     let head = head.strip_prefix(MARK).unwrap_or(head);
     let text = || head.split(|&byte| byte == b'\n').filter(|line| !line.trim_ascii_start().starts_with(b";"));
@@ -182,7 +182,7 @@ impl<S: Sink> Assembly<S> {
             return Err(self.place.after(&text[..at]).fault(fault));
         }
         if self.opened > 1 || self.closed > self.opened {
-            let what = "there may be one pair of brackets around all events, and no more";
+            let what = "at most one pair of brackets may enclose the events";
             return Err(self.place.fault(Fault::Malformed { what }));
         }
         self.place = self.place.after(&text[..used]);

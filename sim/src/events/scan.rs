@@ -235,7 +235,7 @@ impl<'t> Scanner<'t> {
                 self.token()?;
                 Ok(self.word(WordKind::Name, begin, self.at))
             }
-            byte if self.ends_token(byte) => self.bad(Fault::Malformed { what: "a value must stand here" }),
+            byte if self.ends_token(byte) => self.bad(Fault::Malformed { what: "expected a value" }),
             _ => self.name(),
         }
     }
@@ -266,7 +266,7 @@ impl<'t> Scanner<'t> {
         }
         match token.iter().any(u8::is_ascii_digit) && token.iter().all(could_be) || token == b"-Infinity" {
             true => Ok(Form { kind: FormKind::Decimal, begin: begin as u32, end: self.at as u32, hash: 0 }),
-            false => Err(Stop::bad(begin, Fault::Malformed { what: "this is not a number" })),
+            false => Err(Stop::bad(begin, Fault::Malformed { what: "invalid number" })),
         }
     }
 
@@ -305,7 +305,8 @@ impl<'t> Scanner<'t> {
             _ if token.starts_with(b"'") || matches!(token, b"None" | b"True" | b"False") => Err(Stop::bad(
                 begin,
                 Fault::Malformed {
-                    what: "this is Python's notation, not JSON: write events with json.dumps, which has \"text\", null and true",
+                    what: "this is Python syntax, not JSON: write events with json.dumps, which produces \"text\", null \
+                         and true",
                 },
             )),
             _ if self.dialect == Dialect::Edn && token[0].is_ascii_graphic() => {
@@ -313,7 +314,7 @@ impl<'t> Scanner<'t> {
             }
             _ => Err(Stop::bad(
                 begin,
-                Fault::Malformed { what: "a value must stand here: a number, string, keyword, list or nil" },
+                Fault::Malformed { what: "expected a value: a number, string, keyword, list or nil" },
             )),
         }
     }
@@ -334,7 +335,7 @@ impl<'t> Scanner<'t> {
                 break;
             }
             if matches!(byte, b']' | b')' | b'}') {
-                return self.bad(Fault::Malformed { what: "this bracket closes none that is open" });
+                return self.bad(Fault::Malformed { what: "unmatched closing bracket" });
             }
             self.form()?;
         }

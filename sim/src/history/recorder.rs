@@ -49,7 +49,9 @@ pub enum HistoryFault {
         in_flight: u32,
     },
     /// A session's time went backwards.
-    #[error("process {session} is at {micros} microseconds after it was at {before_micros}; write true time")]
+    #[error(
+        "process {session} is at {micros} microseconds after it was at {before_micros}; timestamps must not decrease"
+    )]
     TimeWentBack {
         /// The session.
         session: u32,
@@ -59,7 +61,7 @@ pub enum HistoryFault {
         micros: u64,
     },
     /// A value that was written before.
-    #[error("value `{value}` was written before; values must be unique for a read to name the write it saw")]
+    #[error("value `{value}` was written before; values must be unique so that each read identifies its write")]
     ValueWrittenTwice {
         /// The value.
         value: String,
@@ -120,7 +122,7 @@ impl Recorder {
     /// # Panics
     /// If the invocation breaks a rule of [`HistoryFault`], which is a bug in the workload.
     pub fn invoke(&mut self, invocation: Invocation) -> OperationId {
-        self.try_invoke(invocation).unwrap_or_else(|fault| panic!("a workload broke the rules of histories: {fault}"))
+        self.try_invoke(invocation).unwrap_or_else(|fault| panic!("a workload recorded an invalid history: {fault}"))
     }
 
     /// Records that an operation ended.
@@ -129,7 +131,7 @@ impl Recorder {
     /// If the completion breaks a rule of [`HistoryFault`], which is a bug in the workload.
     pub fn complete(&mut self, id: OperationId, micros: u64, outcome: Outcome) {
         if let Err(fault) = self.try_complete(id, micros, outcome) {
-            panic!("a workload broke the rules of histories: {fault}");
+            panic!("a workload recorded an invalid history: {fault}");
         }
     }
 
@@ -154,8 +156,7 @@ impl Recorder {
             (kind, Some(_)) => return Err(HistoryFault::ValueNotWritten { kind }),
             (_, None) => {}
         }
-        let id =
-            u32::try_from(self.operations.len()).expect("a history of four thousand million operations fits nowhere");
+        let id = u32::try_from(self.operations.len()).expect("a history has fewer than 2^32 operations");
         self.sessions.insert(session, Session { at_micros: invoked_micros, in_flight: Some(id) });
         self.open += 1;
         self.operations.push(Operation {

@@ -44,7 +44,7 @@ impl Specimen {
     /// # Panics
     /// When there are no clients or no keys.
     pub fn draw(self) -> History {
-        assert!(self.clients > 0 && self.keys > 0, "a specimen needs clients and keys");
+        assert!(self.clients > 0 && self.keys > 0, "a generated history needs clients and keys");
         let mut rng = Rng::from_seed(self.seed);
         let mut drawn: Vec<(Operation, Option<u64>)> =
             (0..self.clients).flat_map(|c| self.client(&mut rng, c)).collect();

@@ -1,4 +1,4 @@
-//! Recording, writing and reading histories, and what is refused.
+//! Recording, writing and reading histories, and rejecting invalid ones.
 
 use super::specimen::Specimen;
 use super::*;
@@ -15,7 +15,7 @@ const LINES: &str = r#"{"type":"invoke","process":3,"f":"write","key":"k1","valu
 "#;
 
 fn read(lines: &str) -> History {
-    read_json_lines(lines.as_bytes()).expect("these lines are a history")
+    read_json_lines(lines.as_bytes()).expect("these lines are a valid history")
 }
 
 fn write(history: &History) -> String {
@@ -25,7 +25,7 @@ fn write(history: &History) -> String {
 }
 
 fn refusal(lines: &str) -> String {
-    read_json_lines(lines.as_bytes()).expect_err("these lines are no history").to_string()
+    read_json_lines(lines.as_bytes()).expect_err("these lines are not a valid history").to_string()
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn bad_lines_are_refused_with_their_number_and_what_is_wrong() {
     let cases = [
         (event("done", 3, "write", "\"v1\"", 200), "`type` must be invoke, ok, fail or info; found `done`"),
         (event("ok", 3, "cas", "\"v1\"", 200), "`f` must be read, write or delete; found cas"),
-        ("{\"type\":\"ok\"".to_string(), "not an event: the file ends in the middle"),
+        ("{\"type\":\"ok\"".to_string(), "not an event: unexpected end of file"),
         ("{\"type\":\"ok\",\"process\":3}".to_string(), "`f` must be"),
         (event("ok", 4, "write", "\"v1\"", 200), "process 4 completes an operation that it did not invoke"),
         (event("ok", 3, "write", "\"v2\"", 200), "process 3 invoked `write k v1` and completes `write k v2`"),
@@ -111,7 +111,7 @@ fn bad_lines_are_refused_with_their_number_and_what_is_wrong() {
 #[test]
 fn bytes_that_are_not_text_are_refused_with_their_line() {
     let lines: &[u8] = b"\n\xff\xfe\n";
-    let refusal = read_json_lines(lines).expect_err("this is no text").to_string();
+    let refusal = read_json_lines(lines).expect_err("this is not valid text").to_string();
     assert!(refusal.starts_with("line 2: "), "{refusal}");
 }
 

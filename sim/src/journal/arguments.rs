@@ -70,7 +70,7 @@ impl Joiner {
             Function::Write if payload.kind == FormKind::Nil => Ok((nothing, nothing)),
             _ if payload.is_nothing() => {
                 let found = show(text, &payload);
-                Err(Fault::WrongField { field: "value", what: "what the call is given", found })
+                Err(Fault::WrongField { field: "value", what: "the operation's argument", found })
             }
             _ => Ok((self.journal.values.of(text, &payload)?, nothing)),
         }
@@ -91,7 +91,7 @@ impl Joiner {
         let number = self.journal.integer(amount).filter(|number| number.unsigned_abs() < 1 << 40);
         let Some(number) = number else {
             let found = show(text, form);
-            return Err(Fault::WrongField { field: "value", what: "a whole number below 2^40", found });
+            return Err(Fault::WrongField { field: "value", what: "an integer below 2^40", found });
         };
         if sign >= 0 { Ok(amount) } else { self.journal.values.integer(-number) }
     }
@@ -106,7 +106,7 @@ impl Joiner {
                     Some(_) => Ok(value),
                     None => {
                         let found = show(text, &payload);
-                        Err(Fault::WrongField { field: "value", what: "a whole number", found })
+                        Err(Fault::WrongField { field: "value", what: "an integer", found })
                     }
                 }
             }
@@ -152,7 +152,7 @@ impl Joiner {
             None => {
                 text = format!("{written:?}").into_bytes();
                 let found = written.to_string();
-                let what = "a value as the history would write it";
+                let what = "a value in the history's syntax";
                 only_form(&mut text, dialect).ok_or(Fault::WrongField { field: "--initial", what, found })?
             }
         };
@@ -160,7 +160,7 @@ impl Joiner {
             let value = self.journal.values.of(&text, &form)?;
             if self.journal.model == ModelName::Counter && self.journal.integer(value).is_none() {
                 let found = show(&text, &form);
-                return Err(Fault::WrongField { field: "--initial", what: "a whole number", found });
+                return Err(Fault::WrongField { field: "--initial", what: "an integer", found });
             }
             return Ok(Initial::Value(value));
         }

@@ -302,7 +302,7 @@ impl Journal {
             format!("{function} {} {}", self.show(key), self.show_value(value))
         };
         let steps: Vec<String> = self.steps(transaction).map(step).collect();
-        if steps.is_empty() { "nothing known".to_string() } else { steps.join(", ") }
+        if steps.is_empty() { "no known operations".to_string() } else { steps.join(", ") }
     }
 
     /// Formats a list for display, abbreviating long ones.

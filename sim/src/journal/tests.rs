@@ -1,4 +1,4 @@
-//! Histories as others write them, and what is said of those that cannot be read.
+//! Reading histories from other tools, and the errors for unreadable ones.
 
 use std::io::Read;
 
@@ -13,7 +13,7 @@ fn parse(text: &str, model: ModelName) -> Result<Journal, ReadError> {
     read(text.as_bytes(), &options(model)).map(|reading| reading.journal)
 }
 
-/// The journal in short: key, process, call, ending.
+/// A summary of the history: key, process, call, outcome.
 fn told(journal: &Journal) -> Vec<String> {
     let tell = |call: &Call| {
         let process = journal.processes[call.process as usize];
@@ -22,11 +22,11 @@ fn told(journal: &Journal) -> Vec<String> {
     journal.calls.iter().map(tell).collect()
 }
 
-/// Line, column and complaint.
+/// Line, column and error message.
 fn refused(text: &str, model: ModelName) -> (u64, u64, String) {
     match parse(text, model) {
         Err(ReadError::At { line, column, fault }) => (line, column, fault.to_string()),
-        other => panic!("{text} should be refused: {other:?}"),
+        other => panic!("{text} should be rejected: {other:?}"),
     }
 }
 
@@ -81,7 +81,7 @@ fn independent_keys_are_taken_out_of_the_value() {
     let mixed = text.replace("[5 9]", "9");
     let (line, _, complaint) = refused(&mixed, ModelName::CasRegister);
     assert!(line == 4 && complaint.contains("[key value]"), "{line}: {complaint}");
-    // Without a second list, a pair is what cas is given.
+    // Without a second list, a pair is the argument of cas.
     let plain = "{:process 0, :type :invoke, :f :cas, :value [1 2]}";
     assert_eq!(told(&parse(plain, ModelName::CasRegister).unwrap()), ["the object 0 cas 1 to 2 Unknown"]);
 }
@@ -109,7 +109,7 @@ fn every_model_reads_its_own_functions_under_their_usual_names() {
     }
     let (line, column, complaint) = refused(&pair("enqueue", "1", "1"), ModelName::Register);
     assert_eq!((line, column), (1, 1));
-    assert_eq!(complaint, "the model `register` has no function `enqueue`; it has read, write, delete");
+    assert_eq!(complaint, "the model `register` has no function `enqueue`; expected one of: read, write, delete");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn different_kinds_of_values_are_different() {
                 "{{:process 0, :type :invoke, :f :write, :value {one}}}\n{{:process 1, :type :invoke, :f :write, :value {other}}}"
             );
             let calls = parse(&text, ModelName::Register).unwrap().calls;
-            // Keyword and symbol are one: clients mix them.
+            // Keywords and symbols are equivalent, because clients mix them.
             let same = number == other_number || [one, other].iter().all(|value| [":a", "a"].contains(*value));
             assert_eq!(calls[0].argument == calls[1].argument, same, "{one} and {other}");
         }
@@ -132,20 +132,25 @@ fn different_kinds_of_values_are_different() {
 fn what_could_not_have_happened_is_refused_with_its_line_and_column() {
     let invoke = "{:process 0, :type :invoke, :f :write, :value 1}\n";
     let cases = [
-        (format!("{invoke} {{:process 1, :type :ok, :f :write, :value 1}}"), 2, 2, "never began"),
-        (format!("{invoke}\n{invoke}"), 3, 1, "while its call of line 1 is in flight"),
-        (format!("{invoke}{{:process 0, :type :ok, :f :read, :value 1}}"), 2, 1, "but its call of line 1 was `write 1"),
+        (format!("{invoke} {{:process 1, :type :ok, :f :write, :value 1}}"), 2, 2, "never invoked"),
+        (format!("{invoke}\n{invoke}"), 3, 1, "while the one on line 1 is in flight"),
+        (
+            format!("{invoke}{{:process 0, :type :ok, :f :read, :value 1}}"),
+            2,
+            1,
+            "but its invocation on line 1 was `write 1",
+        ),
         (format!("{invoke}{{:process 0, :type :ok, :f :write, :value 2}}"), 2, 1, "completes `write 2`"),
         (format!("{invoke}{{:process 0, :type :maybe, :f :write}}"), 2, 0, "invoke, ok, fail or info"),
         (format!("{invoke}{{:type :ok, :f :write}}"), 2, 1, "needs the field `process`"),
         (format!("{invoke}{{:process 0, :f :write}}"), 2, 1, "needs the field `type`"),
         (format!("{invoke}{{:process 0, :type :ok}}"), 2, 1, "needs the field `f`"),
-        (format!("{invoke}{{:process [0], :type :ok}}"), 2, 0, "`process` must be a whole number"),
-        (format!("{invoke}{{:process 0, :type :ok, :f :wri"), 2, 1, "cut off"),
-        (format!("[{invoke}"), 3, 1, "cut off"),
+        (format!("{invoke}{{:process [0], :type :ok}}"), 2, 0, "`process` must be an integer"),
+        (format!("{invoke}{{:process 0, :type :ok, :f :wri"), 2, 1, "is truncated"),
+        (format!("[{invoke}"), 3, 1, "is truncated"),
         (format!("{invoke}]"), 1, 0, "one pair of brackets"),
         (format!("{invoke}garbage"), 2, 1, "expected an event"),
-        (format!("{invoke}{{:process 0 ]}}"), 2, 13, "the name of a field must stand here"),
+        (format!("{invoke}{{:process 0 ]}}"), 2, 13, "expected a field name"),
         (format!("{invoke}{{:value {}", "[".repeat(100)), 2, 0, "nested more than 64 deep"),
         (format!("{invoke}{}", "#_".repeat(100_000)), 2, 0, "nested more than 64 deep"),
         (String::new(), 1, 1, "no events"),
@@ -179,7 +184,7 @@ fn a_history_cut_off_at_any_byte_is_refused_or_read_but_never_panics() {
     }
 }
 
-/// So many bytes of something, without the memory for them.
+/// A stream of a given length that is never held in memory.
 struct Endless(u8, usize);
 
 impl Read for Endless {
@@ -216,7 +221,7 @@ fn a_file_read_by_many_threads_is_the_file_read_by_one() {
         generate(&Specification { operations: 40_000, keys: 2_000, format, ..usual }, &mut text).unwrap();
         assert!(text.len() > 3 << 20, "it should take several blocks");
         let alone = read(&text[..], &options(model)).unwrap();
-        // With the brackets of a list in lines of their own it is cut; all in one line, it cannot be.
+        // A list with its brackets on separate lines can be split into blocks; a single line cannot.
         let lists = [text.clone(), [b"[\n", &text[..], b"]\n"].concat(), [b"[", &text[..], b"]"].concat()];
         for (number, text) in lists.iter().enumerate() {
             let file = folder.path().join(format!("{number}"));
@@ -235,7 +240,7 @@ fn a_file_read_by_many_threads_is_the_file_read_by_one() {
         let file = folder.path().join("one line");
         std::fs::write(&file, one_line).unwrap();
         assert_eq!(told(&read_file(&file, &options(model)).unwrap().journal), told(&alone.journal));
-        // A fault far from the beginning has the line of the whole file, whoever finds it.
+        // An error late in the file has its absolute line number, whichever thread finds it.
         let mut spoiled = lines.clone();
         spoiled[50_000] = b"{:process 0, :type :maybe}";
         let file = folder.path().join("spoiled");
@@ -246,7 +251,7 @@ fn a_file_read_by_many_threads_is_the_file_read_by_one() {
 }
 
 #[test]
-fn the_laboratorys_own_histories_are_read_by_their_times() {
+fn simulator_histories_are_ordered_by_their_timestamps() {
     let history = crate::history::specimen::Specimen {
         unknowns_percent: 3,
         ..crate::history::specimen::Specimen::new(500, 8, 3)

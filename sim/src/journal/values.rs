@@ -57,7 +57,7 @@ impl Values {
 
     fn hashed(&mut self, kind: WordKind, hash: u32, text: &[u8]) -> Result<Value, Fault> {
         let number = self.words.intern(kind, hash, text);
-        number.map(Value::word).ok_or(Fault::TooMany { most: 1 << 31, what: "different values" })
+        number.map(Value::word).ok_or(Fault::TooMany { most: 1 << 31, what: "distinct values" })
     }
 
     /// Stores the elements returned by a set read.

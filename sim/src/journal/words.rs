@@ -107,6 +107,6 @@ mod tests {
             }
         }
         let name = words.intern(WordKind::Name, hash(WordKind::Name, b"v1"), b"v1");
-        assert_eq!(name, Some(10_000), "a name is not the string of the same letters");
+        assert_eq!(name, Some(10_000), "a name differs from a string with the same text");
     }
 }

@@ -104,7 +104,7 @@ impl Injector {
             Injection::ReplaceDisk { node, down_micros, .. } => return self.replace(*node, copy, *down_micros).await,
             Injection::Unmount { node } => return self.unmount(*node, end).await,
             Injection::Metadata(fault) => return self.metadata(*fault, end).await,
-            other => unreachable!("`feasible` leaves {other} out"),
+            other => unreachable!("`feasible` filters out {other}"),
         }
         Ok(true)
     }

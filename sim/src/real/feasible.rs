@@ -44,7 +44,7 @@ pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
     for (place, fault) in whole.faults.iter().enumerate() {
         let mut fault = fault.clone();
         let obstacle = match fault.times {
-            Times::When(_) => Some("only the laboratory sees the moment that it waits for"),
+            Times::When(_) => Some("only the simulator can observe its trigger"),
             _ => obstacle(&fault.action),
         };
         if let Some(obstacle) = obstacle {
@@ -54,12 +54,13 @@ pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
         match &mut fault.action {
             Action::Crash { power, .. } | Action::RollingRestart { power, .. } if *power == Power::Lost => {
                 *power = Power::Kept;
-                instead.push(format!("faults[{place}]: the process is killed, and the machine keeps its power"));
+                instead.push(format!("faults[{place}]: the process is killed, without a power loss"));
             }
             Action::Network { loss_ppm, duplicate_ppm, .. } if loss_ppm.is_some() || duplicate_ppm.is_some() => {
                 (*loss_ppm, *duplicate_ppm) = (None, None);
-                instead
-                    .push(format!("faults[{place}]: only the latency changes, since TCP loses and doubles no frame"));
+                instead.push(format!(
+                    "faults[{place}]: only the latency changes, since TCP does not drop or duplicate frames"
+                ));
             }
             _ => {}
         }
@@ -67,15 +68,15 @@ pub fn feasible(whole: &Plan) -> Result<Feasible, String> {
         plan.faults.push(fault);
     }
     if plan.faults.is_empty() && !left_out.is_empty() {
-        return Err(format!("nothing of it can be done to real processes: {}", left_out.join("; ")));
+        return Err(format!("none of its faults can be injected into real processes: {}", left_out.join("; ")));
     }
     let demand = plan.expect.iter().find(|expectation| demands_anomalies(expectation));
     if let Some(demand) = demand.filter(|_| !left_out.is_empty() || !instead.is_empty()) {
         let missing: Vec<String> = left_out.into_iter().chain(instead).collect();
-        return Err(format!("`{demand}` demands what this brings about: {}", missing.join("; ")));
+        return Err(format!("`{demand}` depends on unsupported parts of the scenario: {}", missing.join("; ")));
     }
     if !plan.expect.iter().any(is_examined_outside) {
-        return Err("only the laboratory sees what its expectations are about".to_string());
+        return Err("only the simulator can check its expectations".to_string());
     }
     Ok(Feasible { plan, left_out, instead, places, whole: whole.clone() })
 }
@@ -85,12 +86,12 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
     let mut left_out = Vec::new();
     if !plan.clocks.is_empty() {
         plan.clocks.clear();
-        left_out.push("clocks: all processes of a machine have the same".to_string());
+        left_out.push("clocks: all processes on a machine share one clock".to_string());
     }
     let loses = plan.network.links.iter().any(|link| link.loss_ppm.is_some() || link.duplicate_ppm.is_some());
     if plan.network.loss_ppm > 0 || plan.network.duplicate_ppm > 0 || loses {
         (plan.network.loss_ppm, plan.network.duplicate_ppm) = (0, 0);
-        left_out.push("network: TCP loses and doubles no frame".to_string());
+        left_out.push("network: TCP does not drop or duplicate frames".to_string());
     }
     if !plan.disk.nodes.is_empty() {
         plan.disk.nodes.clear();
@@ -98,19 +99,19 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
     }
     if plan.cluster.buggify {
         plan.cluster.buggify = false;
-        left_out.push("cluster.buggify: shipped programs do nothing unusual on purpose".to_string());
+        left_out.push("cluster.buggify: production binaries have no fault injection".to_string());
     }
     let Extras { gc_grace_micros, buggify_sites: _, keyspaces, operator } = plan.extras();
     let extras = [
         (gc_grace_micros.is_some(), "cluster.gc_grace: real nodes keep their default"),
-        (!keyspaces.is_empty(), "keyspaces: only the simulator's ledger checks them"),
+        (!keyspaces.is_empty(), "keyspaces: only the simulator's durability ledger checks them"),
         (operator != OperatorPlan::default(), "operator: only simulated runs have one"),
     ];
     left_out.extend(extras.into_iter().filter(|(is_given, _)| *is_given).map(|(_, reason)| reason.to_string()));
     plan.change_extras(|extras| *extras = Extras::default());
     if plan.at_least_recoveries != Recoveries::default() {
         plan.at_least_recoveries = Recoveries::default();
-        left_out.push("at_least: only the laboratory counts recoveries".to_string());
+        left_out.push("at_least: only the simulator counts recoveries".to_string());
     }
     left_out
 }
@@ -134,21 +135,21 @@ fn obstacle(action: &Action) -> Option<&'static str> {
         | Action::Unmount { .. }
         | Action::RestoreBackup { .. }
         | Action::Metadata(_) => None,
-        Action::Network { .. } => Some("TCP loses and doubles no frame"),
-        Action::Messages { .. } | Action::Way { .. } => Some("the proxy passes bytes on, and knows no messages"),
+        Action::Network { .. } => Some("TCP does not drop or duplicate frames"),
+        Action::Messages { .. } | Action::Way { .. } => Some("the proxy forwards bytes and does not parse messages"),
         Action::Disk { .. }
         | Action::FullDisk { .. }
         | Action::ThrottledDisk { .. }
         | Action::SlowDisk { .. }
         | Action::StalledDisk { .. }
         | Action::ReadOnlyDisk { .. }
-        | Action::BitRot { .. } => Some("no real disk can be made to fail or to lie"),
+        | Action::BitRot { .. } => Some("no real disk can be made to fail or to fake a sync"),
         Action::SlowNode { .. } => Some("no real node can be slowed by a factor"),
         Action::ClockStep { .. }
         | Action::ClockSkew { .. }
         | Action::ClockDrift { .. }
         | Action::ClockStrobe { .. }
-        | Action::Freeze { .. } => Some("all processes of a machine have the same clock"),
+        | Action::Freeze { .. } => Some("all processes on a machine share one clock"),
     }
 }
 
@@ -200,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_done_is_left_out_and_the_others_keep_their_times() {
+    fn unsupported_faults_are_skipped_and_the_others_keep_their_times() {
         let two = "expect: { lost_writes: 0 }\nfaults:\n  - { at: 1s, clock_step: { node: n1, by: 1s } }\n  - { every: 1s..2s, crash: { node: any } }\n";
         let found = of(two).unwrap();
         assert_eq!((found.plan.faults.len(), found.left_out.len(), found.instead.len()), (1, 1, 1));

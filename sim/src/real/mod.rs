@@ -45,7 +45,7 @@ pub enum Failure {
     #[error("{0}")]
     Environment(String),
     /// The run was interrupted by this signal.
-    #[error("{0}: the run was ended, and its nodes are gone")]
+    #[error("{0}: the run was interrupted, and its nodes were stopped")]
     Interrupted(&'static str),
 }
 
@@ -67,7 +67,7 @@ pub fn program(said: Option<&Path>) -> Result<PathBuf, Failure> {
         return Ok(program);
     }
     Err(Failure::Environment(format!(
-        "{} is not there: build it with `cargo build -p cluster`, or name it with --program",
+        "{} not found: build it with `cargo build -p cluster`, or give its path with --program",
         program.display()
     )))
 }
@@ -129,7 +129,7 @@ async fn observe(
     let mut done = Vec::new();
     while let Some(ended) = faults.join_next().await {
         let fault = ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
-        done.extend(fault.map_err(|error| Failure::Environment(format!("a fault cannot be done: {error}")))?);
+        done.extend(fault.map_err(|error| Failure::Environment(format!("cannot inject a fault: {error}")))?);
     }
     let rest = settle::settle(&nodes, &links, &plan).await;
     Ok(SeenOutside {

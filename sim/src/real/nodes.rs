@@ -93,7 +93,7 @@ impl Nodes {
         for node in plan.cluster.nodes() {
             nodes
                 .begin(node)
-                .map_err(|error| Failure::Environment(format!("{} does not run: {error}", nodes.program.display())))?;
+                .map_err(|error| Failure::Environment(format!("cannot run {}: {error}", nodes.program.display())))?;
         }
         let deadline = Instant::now() + START;
         nodes.found(plan, deadline).await?;
@@ -182,7 +182,9 @@ impl Nodes {
         };
         for node in self.all() {
             let founded = self.operator(node).metadata(&Request::Found(founding.clone()), ANSWER).await;
-            founded.map_err(|failure| Failure::Environment(format!("{node} founds no cluster: {}", failure.reason)))?;
+            founded.map_err(|failure| {
+                Failure::Environment(format!("{node} did not bootstrap a cluster: {}", failure.reason))
+            })?;
         }
         for node in self.all() {
             // A node knows its placement a moment after there is a leader.
@@ -201,7 +203,7 @@ impl Nodes {
         for change in crate::run::create_keyspace(plan).into_iter().chain(index) {
             let told = format!("{change:?}");
             if !self.operate(&Request::Change(change), deadline).await {
-                return Err(Failure::Environment(format!("the nodes do not agree to {told}")));
+                return Err(Failure::Environment(format!("the metadata group did not commit {told}")));
             }
         }
         Ok(())
@@ -270,14 +272,14 @@ impl Nodes {
             state.running.remove(node);
         }
         drop(state);
-        ended.into_iter().map(|(node, status)| format!("{node} ended ({status}): {}", self.last_words(node))).collect()
+        ended.into_iter().map(|(node, status)| format!("{node} exited ({status}): {}", self.last_words(node))).collect()
     }
 
     /// The last line of a node's log.
     pub(super) fn last_words(&self, node: NodeId) -> String {
         let log = fs::read(self.folder.join(format!("{node}.log"))).unwrap_or_default();
         let text = String::from_utf8_lossy(&log);
-        text.lines().last().unwrap_or("it has said nothing").to_string()
+        text.lines().last().unwrap_or("no output").to_string()
     }
 
     /// Kills every process and prevents restarts.

@@ -102,7 +102,7 @@ async fn send_drawn(shared: &Arc<Shared>, sessions: &mut Sessions, seed: u64, pr
     let members: Vec<NodeId> = plan.cluster.nodes().collect();
     let placement = Placement::new(1, &members, usize::from(plan.cluster.replication), plan.cluster.partition_count)
         .and_then(|placement| placement.in_zones(plan.workload.zones.clone()))
-        .expect("validation refuses impossible placements");
+        .expect("validation rejects impossible placements");
     let mut arrivals = Arrivals::new(laboratory_rng(seed).fork(ARRIVALS), plan);
     while let Some(at_micros) = arrivals.next_micros() {
         shared.clock.sleep_until(at_micros).await;

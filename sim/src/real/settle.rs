@@ -54,7 +54,7 @@ pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Plan>) 
     let mut rest = Rest { failures: nodes.ended(), ..Rest::default() };
     for node in nodes.all() {
         nodes.pause(node, false);
-        rest.failures.extend(nodes.begin(node).err().map(|error| format!("{node} does not start again: {error}")));
+        rest.failures.extend(nodes.begin(node).err().map(|error| format!("{node} does not restart: {error}")));
     }
     for node in nodes.all() {
         rest.failures.extend(wait_until_whole(nodes, node, deadline).await);
@@ -104,8 +104,8 @@ async fn wait_until_whole(nodes: &Nodes, node: NodeId, deadline: Instant) -> Opt
                 let fact =
                     |wanted: &str| facts.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str());
                 match (fact("filling"), fact("epoch")) {
-                    (Some(progress), _) => format!("the disk of {node} is not filled: {progress}"),
-                    (None, Some("0")) => format!("{node} was not taken back with its new disk"),
+                    (Some(progress), _) => format!("the rebuild of {node} did not finish: {progress}"),
+                    (None, Some("0")) => format!("{node} was not readmitted with its new disk"),
                     _ => return None,
                 }
             }
@@ -128,7 +128,7 @@ async fn write_through(nodes: &Nodes, node: NodeId, plan: &Plan, deadline: Insta
         match client.put(key.clone(), Bytes::from_static(value), Level::Quorum, ANSWER).await.result {
             Ok(_) => return None,
             Err(failure) if Instant::now() >= deadline => {
-                return Some(format!("answers no write after healing: {}", failure.reason));
+                return Some(format!("accepts no writes after healing: {}", failure.reason));
             }
             Err(_) => sleep(LOOK).await,
         }
@@ -163,7 +163,7 @@ async fn read_through_all(
                 // If two readers saw different versions on one replica, it is still changing.
                 let known = at_rest.rows.entry(replica.clone()).or_insert_with(|| row.clone());
                 if *known != row {
-                    at_rest.rows.insert(format!("{replica} as {node} was told"), row);
+                    at_rest.rows.insert(format!("{replica} as reported to {node}"), row);
                 }
             }
         }
@@ -218,7 +218,7 @@ async fn read_rows(client: &mut Client<RealClusterWorld>, key: u32, target: Targ
     let rows = answers.filter_map(|(replica, answer)| match answer.said {
         Said::Holds(version) => Some((replica.to_string(), version.map(|version| version.to_string()))),
         // A linearizable read may have had to complete a pending write first.
-        Said::Applied => Some((replica.to_string(), Some("what the read stored".to_string()))),
+        Said::Applied => Some((replica.to_string(), Some("the value stored by the read".to_string()))),
         _ => None,
     });
     let value = match target {
@@ -230,7 +230,7 @@ async fn read_rows(client: &mut Client<RealClusterWorld>, key: u32, target: Targ
         && by_index != value
     {
         let told = |value: Option<String>| value.unwrap_or_else(|| "nothing".to_string());
-        return Ok((Some(format!("{}, and by an index {}", told(value), told(by_index))), rows.collect()));
+        return Ok((Some(format!("{}, but an index query returned {}", told(value), told(by_index))), rows.collect()));
     }
     Ok((value, rows.collect()))
 }

@@ -71,14 +71,14 @@ impl Agreement {
             self.compared += 1;
             if leader != node {
                 let term = status.term;
-                self.broken.push((at_micros, format!("{leader} and {node} have both led the group in term {term}")));
+                self.broken.push((at_micros, format!("{leader} and {node} were both metadata leader in term {term}")));
             }
         }
         if status.last == status.committed && !status.voters.is_empty() {
             let known = self.voters.entry(status.last).or_insert_with(|| (status.voters.clone(), node));
             if known.0 != status.voters {
                 let (first, last) = (known.1, status.last);
-                self.broken.push((at_micros, format!("{first} and {node} know different voters after entry {last}")));
+                self.broken.push((at_micros, format!("{first} and {node} have different voters at log index {last}")));
             }
         }
         if status.applied > 0 {
@@ -86,7 +86,7 @@ impl Agreement {
             self.compared += u64::from(first != node);
             if hash != view.hash {
                 let applied = status.applied;
-                let sentence = format!("{first} and {node} have different metadata after entry {applied}");
+                let sentence = format!("{first} and {node} have different metadata at log index {applied}");
                 self.broken.push((at_micros, sentence));
             }
         }

@@ -109,7 +109,8 @@ impl<'l> Before<'l> {
                 let is_comparable = by.iter().all(is_same) && self.cluster.epoch() == epoch;
                 if is_comparable && version < Some(*stamp) {
                     let has = version.map_or("nothing".to_string(), |version| version.to_string());
-                    missing.push(format!("{node} has taken over {name} and has {has}, where most had {stamp} before"));
+                    missing
+                        .push(format!("{node} took over {name} and has {has}, but a majority previously had {stamp}"));
                 }
             }
         }

@@ -154,14 +154,14 @@ impl Keeper {
         let began_micros = self.laboratory.now_micros() - self.zero;
         let left_out: Vec<_> = without.iter().filter_map(|node| self.clients.remove_entry(node)).collect();
         let backup = async {
-            let first = self.clients.values_mut().next().expect("not all nodes are left out");
+            let first = self.clients.values_mut().next().expect("at least one node is included");
             let cluster = first.topology(TIMEOUT, true).await?.cluster();
             back_up_cluster(cluster, &mut self.clients, without, TIMEOUT, |_, _| ()).await
         };
         let made = tokio::select! {
             biased;
             made = backup => made.map_err(|failure| failure.reason),
-            () = self.laboratory.sleep_micros(MAKING_MICROS) => Err("the backup takes too long".to_string()),
+            () = self.laboratory.sleep_micros(MAKING_MICROS) => Err("the backup timed out".to_string()),
         };
         self.clients.extend(left_out);
         let made = made?;
@@ -187,26 +187,26 @@ impl Keeper {
         for (node, client) in &mut self.clients {
             match client.backup(number, TIMEOUT).await {
                 Ok(_) => drop(making.insert(*node)),
-                Err(failure) => failed = Some(format!("{node} begins no backup: {failure}")),
+                Err(failure) => failed = Some(format!("{node} did not start a backup: {failure}")),
             }
         }
         while let Some(node) = making.first().copied() {
             self.laboratory.sleep_micros(LOOK_MICROS).await;
-            let state = self.clients.get_mut(&node).expect("it was asked before").backup(0, TIMEOUT).await;
+            let state = self.clients.get_mut(&node).expect("the client was created earlier").backup(0, TIMEOUT).await;
             let trouble = match state {
                 Ok(state) if state.making == number => match self.laboratory.now_micros() < began + MAKING_MICROS {
                     true => continue,
-                    false => "takes too long".to_string(),
+                    false => "timed out".to_string(),
                 },
                 Ok(state) if !state.failure.is_empty() => state.failure,
                 // A node that restarted meanwhile has forgotten the backup.
-                Ok(state) if state.last < number => "has none".to_string(),
+                Ok(state) if state.last < number => "backup not found".to_string(),
                 Ok(_) => String::new(),
                 Err(failure) => failure.to_string(),
             };
             making.remove(&node);
             if !trouble.is_empty() {
-                failed = Some(format!("{node} makes no backup {number}: {trouble}"));
+                failed = Some(format!("backup {number} failed on {node}: {trouble}"));
             }
         }
         match failed {

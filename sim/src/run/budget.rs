@@ -42,22 +42,22 @@ pub(super) fn keep(
     let mut judge = |promised: bool, words: &'static str, anomaly: Option<String>| {
         if promised {
             promises.push(words);
-            broken.extend(anomaly.map(|anomaly| format!("{words} was promised: {anomaly}")));
+            broken.extend(anomaly.map(|anomaly| format!("guarantee `{words}` violated: {anomaly}")));
         }
     };
     let first = |findings: &Findings| findings.anomalies.first().map(|anomaly| anomaly.explanation.clone());
     let demands_losses = own(|expectation| matches!(expectation, Expectation::LostWrites(_)));
-    judge(budget.keeps() && in_step && !demands_losses, "nothing lost", first(lost));
+    judge(budget.keeps() && in_step && !demands_losses, "no lost writes", first(lost));
     let demands_stale = own(|expectation| matches!(expectation, Expectation::StaleReads(_)));
-    judge(budget.is_fresh() && in_step && !demands_stale, "nothing stale", first(stale));
+    judge(budget.is_fresh() && in_step && !demands_stale, "no stale reads", first(stale));
     // This guarantee does not depend on clocks.
-    judge(budget.keeps() && replaced.examined > 0, "nothing replaced returns", first(replaced));
-    judge(budget.serves(), "nothing refused for ever", refused_for_ever(observed));
+    judge(budget.keeps() && replaced.examined > 0, "no overwritten value returns", first(replaced));
+    judge(budget.serves(), "no permanent unavailability", refused_for_ever(observed));
     let held = if broken.is_empty() { Held::Yes } else { Held::No };
     let is_within = budget.keeps() && budget.serves();
     ExpectationFact {
         name: if is_within { "within the fault budget" } else { "beyond the fault budget" }.to_string(),
-        demanded: if promises.is_empty() { "clear errors only".to_string() } else { promises.join(", ") },
+        demanded: if promises.is_empty() { "explicit errors only".to_string() } else { promises.join(", ") },
         observed: told(&budget, &nodes),
         examined: observed.history.operations.len() as u64 + 1,
         held,
@@ -72,9 +72,9 @@ fn told(budget: &Budget, nodes: &BTreeMap<NodeId, Damage>) -> String {
     let named: Vec<String> = nodes
         .iter()
         .map(|(node, damage)| match damage {
-            Damage::Refuses => format!("{node} may refuse"),
-            Damage::Gone => format!("{node} was filled again"),
-            Damage::Forgets => format!("{node} may forget"),
+            Damage::Refuses => format!("{node} may refuse to serve"),
+            Damage::Gone => format!("{node} was rebuilt"),
+            Damage::Forgets => format!("{node} may lose data"),
         })
         .collect();
     format!("{} of {} copies damaged: {}", budget.damaged, budget.copies, named.join(", "))
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_write_is_a_bug_within_the_budget_and_none_of_its_business_beyond() {
+    fn a_lost_write_is_a_bug_within_the_budget_and_tolerated_beyond_it() {
         let plain = "expect: { converged: true }\n";
         let (name, verdict) = held(plain, &[(1, Damage::Forgets)]);
         assert_eq!((name.as_str(), verdict), ("within the fault budget", Held::No));
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_scenario_demands_itself_is_not_judged_again_and_wrong_clocks_promise_nothing() {
+    fn explicit_expectations_are_not_checked_twice_and_skewed_clocks_void_the_guarantees() {
         assert_eq!(held("expect: { lost_writes: '>= 1' }\n", &[]).1, Held::Yes);
         assert_eq!(held("expect: { converged: true }\nclocks: [{ node: n1, skew: 1s }]\n", &[]).1, Held::Yes);
         assert_eq!(held("expect: { converged: true }\n", &[]).1, Held::No);

@@ -110,7 +110,7 @@ pub(crate) async fn read<W: ClusterWorld>(
     loop {
         let left = Duration::from_micros(deadline.saturating_sub(now_micros()));
         if left.is_zero() {
-            return Err(Failure::not_applied(FailureKind::Timeout, "the scan had no time for another page"));
+            return Err(Failure::not_applied(FailureKind::Timeout, "the scan timed out before the next page"));
         }
         let page = next.take().into_iter().fold(selection.clone(), Selection::after);
         let page = client.cells(&page, level, left).await.result?;
@@ -131,7 +131,9 @@ pub(crate) async fn read<W: ClusterWorld>(
 /// The outcome of a failed read. No row here has more cells than fit on a page, so that error is a bug.
 fn refusal(failure: Failure) -> Outcome {
     if failure.reason.contains("has more cells than a page") {
-        return Outcome::Fail { reason: format!("{}it has a few cells: {}", registers::WRONGLY, failure.reason) };
+        return Outcome::Fail {
+            reason: format!("{}the row has only a few cells: {}", registers::WRONGLY, failure.reason),
+        };
     }
     outcome(failure)
 }

@@ -198,7 +198,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &P
         let mut client = guests.client(node, KEYSPACE);
         while let Err(why) = uses_present_levels(cluster, plan, &mut client).await {
             if laboratory.now_micros() >= end {
-                wrong.push(format!("{node} does not follow its keyspace's settings: {why}"));
+                wrong.push(format!("{node} does not apply its keyspace's settings: {why}"));
                 break;
             }
             laboratory.sleep_micros(LOOK_MICROS).await;
@@ -207,7 +207,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &P
     let end = laboratory.now_micros() + REST_MICROS;
     guests.end = end;
     let Some(name) = guests.create().await else {
-        wrong.push("no keyspace can be created".to_string());
+        wrong.push("cannot create a keyspace".to_string());
         return wrong;
     };
     for node in cluster.nodes() {
@@ -234,7 +234,7 @@ async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client
         return Err("the metadata group does not answer".to_string());
     };
     let settings = documents.remove(&document).and_then(|found| serde_json::from_value::<Keyspace>(found).ok());
-    let Keyspace { read, write, .. } = settings.ok_or("it is gone")?;
+    let Keyspace { read, write, .. } = settings.ok_or("the keyspace no longer exists")?;
     let key = Bytes::from_static(REST_KEY);
     let mut reported = vec![("reads", read, client.get(key.clone(), None, TIMEOUT).await.report)];
     let put = client.put(key, Bytes::from_static(b"rest"), None, TIMEOUT).await;
@@ -250,7 +250,7 @@ async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client
         }
         let level = report.ok_or_else(|| format!("no answer to {what}"))?.level.to_string();
         if level != wanted {
-            return Err(format!("{what} are done at {level} and not at {wanted}"));
+            return Err(format!("{what} use level {level} instead of {wanted}"));
         }
     }
     Ok(())

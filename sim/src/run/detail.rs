@@ -87,12 +87,12 @@ fn operation(operation: &Operation, report: Option<&ConsistencyReport>) -> Opera
 fn consistency(report: &ConsistencyReport) -> ConsistencyFact {
     let answers = report.answers.iter().map(|(node, answer)| {
         let (said, version) = match &answer.said {
-            Said::Nothing => ("nothing by then".to_string(), None),
+            Said::Nothing => ("no response yet".to_string(), None),
             Said::Holds(Some(version)) => ("holds".to_string(), Some(version.to_string())),
-            Said::Holds(None) => ("has none".to_string(), None),
+            Said::Holds(None) => ("has no row".to_string(), None),
             Said::Applied => ("stored".to_string(), None),
-            Said::Superseded(version) => ("holds something newer".to_string(), Some(version.to_string())),
-            Said::Refused(reason) => (format!("refused: {reason}"), None),
+            Said::Superseded(version) => ("holds a newer version".to_string(), Some(version.to_string())),
+            Said::Refused(reason) => (format!("rejected: {reason}"), None),
         };
         let (after_micros, repaired) = (answer.after_micros, answer.repaired);
         AnswerFact { node: node.to_string(), said, version, after_micros, repaired }
@@ -102,8 +102,8 @@ fn consistency(report: &ConsistencyReport) -> ConsistencyFact {
 
 fn chosen(run: &Run, log: &MessageLog, zero_micros: u64, choice: Choice) -> MessagesFact {
     let (windows, why) = match choice {
-        Choice::Nothing => (Vec::new(), "none were asked for".to_string()),
-        Choice::Sent(window) => (vec![window], format!("those sent in {window}, as asked")),
+        Choice::Nothing => (Vec::new(), "none requested".to_string()),
+        Choice::Sent(window) => (vec![window], format!("those sent in {window}, as requested")),
         Choice::Telling => telling(run),
     };
     let in_window = |sent_micros: u64| windows.iter().any(|window| window.contains(sent_micros));
@@ -118,7 +118,7 @@ fn chosen(run: &Run, log: &MessageLog, zero_micros: u64, choice: Choice) -> Mess
         chosen = format!("{chosen}, the first {MESSAGES_DRAWN_MAX} of {}", picked.len());
     }
     if log.messages.len() >= MESSAGES_KEPT_MAX {
-        chosen = format!("{chosen}; no more than {MESSAGES_KEPT_MAX} were kept");
+        chosen = format!("{chosen}; at most {MESSAGES_KEPT_MAX} were recorded");
     }
     MessagesFact { shown, total: log.total, chosen }
 }
@@ -140,7 +140,7 @@ fn telling(run: &Run) -> (Vec<Window>, String) {
     let faults = run.facts.faults.iter().take(PLACES_MAX);
     let windows: Vec<Window> = faults.map(|fault| around(fault.at_micros, fault.at_micros)).collect();
     if !windows.is_empty() {
-        return (windows, format!("those sent within {around_text} of the beginnings of the first faults"));
+        return (windows, format!("those sent within {around_text} of the start of the first faults"));
     }
     (vec![around(0, 0)], format!("those sent in the first {around_text}"))
 }

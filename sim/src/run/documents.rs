@@ -131,7 +131,7 @@ pub(super) async fn perform<W: ClusterWorld>(
             if let Outcome::Fail { reason } = &mut done.0
                 && reason.contains(MISFIT)
             {
-                *reason = format!("{}it matches: {reason}", registers::WRONGLY);
+                *reason = format!("{}the document is valid: {reason}", registers::WRONGLY);
             }
             (done, swap)
         }
@@ -175,7 +175,7 @@ async fn patch<W: ClusterWorld>(
         Ok(Patched::Made { .. }) => Outcome::acknowledged(),
         // A maximum-size value can make the document too large.
         Ok(Patched::Refused(error)) if error != nothing_to_change() && !matches!(error, DocumentError::TooLarge(_)) => {
-            Outcome::Fail { reason: format!("{}the patch can be made: {error}", registers::WRONGLY) }
+            Outcome::Fail { reason: format!("{}the patch is applicable: {error}", registers::WRONGLY) }
         }
         Ok(other) => Outcome::Fail { reason: format!("{other:?}") },
         Err(failure) => outcome(failure),
@@ -184,7 +184,7 @@ async fn patch<W: ClusterWorld>(
 
 /// The expected error for a JSON Patch on a missing or deleted document.
 fn nothing_to_change() -> DocumentError {
-    Patch::Operations(Bytes::from_static(b"[]")).apply(None).expect_err("only a merge patch makes a document")
+    Patch::Operations(Bytes::from_static(b"[]")).apply(None).expect_err("only a merge patch creates a document")
 }
 
 /// Reads a document through an index; `None` if the query is inconclusive.
@@ -209,18 +209,20 @@ pub(crate) async fn find<W: ClusterWorld>(
             Err(failure) if failure.unknown => return Some(outcome(failure)),
             Err(_) => return None,
         };
-        let wrong = |what: String| Some(Outcome::Ok { value: Some(format!("{what} in an answer of {}", wanted.on)) });
+        let wrong = |what: String| {
+            Some(Outcome::Ok { value: Some(format!("{what} in the result of a query on {}", wanted.on)) })
+        };
         let mut same = found.documents.iter().filter(|(found, _)| found == name.as_bytes());
         let document = same.next();
         if let Some((other, _)) =
             same.next().or_else(|| found.documents.iter().find(|(other, _)| by_key && other != name.as_bytes()))
         {
-            return wrong(format!("{} beside {name}", String::from_utf8_lossy(other)));
+            return wrong(format!("{} in addition to {name}", String::from_utf8_lossy(other)));
         }
         for (_, document) in found.documents.iter().filter(|_| !by_key) {
             let before = std::mem::replace(&mut place, place_of(document, on));
             if place < before {
-                return wrong(format!("{place} behind {before}"));
+                return wrong(format!("{place} listed after {before}"));
             }
         }
         match (document, found.next) {
@@ -424,7 +426,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
                 }
                 Some(Ok(None)) if laboratory.now_micros() < deadline => laboratory.sleep_micros(LOOK_MICROS).await,
                 Some(Ok(None)) => {
-                    wrong.push(format!("the indexes of {node}: they are not built"));
+                    wrong.push(format!("the indexes of {node}: the build did not finish"));
                     break;
                 }
                 // Other checks cover unreadable nodes.
@@ -448,7 +450,7 @@ pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster) -> Vec<S
         }
         wrong.extend(found_wrong.map(|fault| format!("through {node} {fault}")));
         if takes_misfits(&mut client, laboratory, deadline).await {
-            wrong.push(format!("{node} takes documents that do not match the schema"));
+            wrong.push(format!("{node} accepts documents that do not match the schema"));
         }
     }
     wrong
@@ -473,7 +475,7 @@ async fn misfound(client: &mut Client<ClientWorld>) -> Option<String> {
         }
         found.sort_unstable();
         if found != all {
-            return Some(format!("{on} finds {found:?}, and a scan {all:?}"));
+            return Some(format!("{on} finds {found:?}, but a scan finds {all:?}"));
         }
     }
     None
@@ -563,7 +565,7 @@ async fn rewritten(
         match () {
             () if states.is_empty() => return Ok(None),
             () if laboratory.now_micros() >= deadline => {
-                return Err(format!("documents are not rewritten: {states:?}"));
+                return Err(format!("the backfill did not finish: {states:?}"));
             }
             () => laboratory.sleep_micros(20 * LOOK_MICROS).await,
         }

@@ -37,7 +37,7 @@ impl Injections {
     /// Waits until every fault has healed and returns their records.
     pub(super) async fn finish(self) -> Vec<Injected> {
         for task in self.tasks {
-            task.join().await.expect("nobody cancels a fault");
+            task.join().await.expect("fault tasks are not cancelled");
         }
         let mut done = std::mem::take(&mut *self.done.lock().unwrap_or_else(PoisonError::into_inner));
         done.sort_by_key(|injected| (injected.at_micros, injected.fault));
@@ -161,7 +161,7 @@ impl Injector {
         }
         self.inject_machine(injection, end)
             .await
-            .expect("sim/src/run/inject/ carries out every fault: give this one an arm there")
+            .expect("unhandled fault: add a match arm for it in sim/src/run/inject/")
     }
 }
 

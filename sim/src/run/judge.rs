@@ -392,18 +392,25 @@ fn no_phantoms(found: &Found) -> ExpectationFact {
 fn sound(found: &Found) -> ExpectationFact {
     let number = found.soundness.anomalies.len();
     let held = if number == 0 { Held::Yes } else { Held::No };
-    let observed = if number == 0 { "yes".to_string() } else { format!("{number} nodes are not") };
-    fact("files are sound", "where undamaged".to_string(), observed, found.soundness.examined, held, &found.soundness)
+    let observed = if number == 0 { "yes".to_string() } else { format!("corrupt on {number} nodes") };
+    fact(
+        "files are sound",
+        "on undamaged disks".to_string(),
+        observed,
+        found.soundness.examined,
+        held,
+        &found.soundness,
+    )
 }
 
 fn patient(found: &Found) -> ExpectationFact {
     let number = found.refused.anomalies.len();
     let held = if number == 0 { Held::Yes } else { Held::No };
-    let demanded = "by too few replicas".to_string();
+    let demanded = "only without quorum".to_string();
     fact(
         "refused only if need be",
         demanded,
-        format!("{number} too early"),
+        format!("{number} premature"),
         found.refused.examined,
         held,
         &found.refused,
@@ -422,7 +429,7 @@ fn rest(observed: &Observed) -> ExpectationFact {
         }
         for (node, read) in &at_rest.reads {
             if let FinalRead::Failed(reason) = read {
-                restless.push(format!("{key} cannot be read at all through {node}: {reason}"));
+                restless.push(format!("{key} cannot be read at level `all` through {node}: {reason}"));
             }
         }
     }
@@ -431,7 +438,7 @@ fn rest(observed: &Observed) -> ExpectationFact {
     let rests = match (settled, refusing.is_empty()) {
         (false, _) => "no".to_string(),
         (true, true) => "yes".to_string(),
-        (true, false) => format!("yes, while {} refuses", refusing.join(" ")),
+        (true, false) => format!("yes, without {}", refusing.join(" ")),
     };
     let refusals = || observed.refusals.iter().map(told).collect();
     let note: Vec<String> = if settled { refusals() } else { restless };
@@ -458,23 +465,23 @@ fn enough(plan: &Plan, observed: &Observed) -> ExpectationFact {
     }
     let counters = &observed.counters;
     if plan.network.loss_ppm > 0 && counters.dropped_loss == 0 {
-        missing.push("network.loss lost nothing".to_string());
+        missing.push("network.loss dropped no messages".to_string());
     }
     if plan.network.duplicate_ppm > 0 && counters.messages_duplicated == 0 {
-        missing.push("network.duplicate doubled nothing".to_string());
+        missing.push("network.duplicate duplicated no messages".to_string());
     }
     let (recoveries, demanded) = (observed.recoveries, plan.at_least_recoveries);
     if recoveries.torn_tails < demanded.torn_tails {
-        missing.push(format!("{} torn tails of at least {}", recoveries.torn_tails, demanded.torn_tails));
+        missing.push(format!("{} torn tails, expected at least {}", recoveries.torn_tails, demanded.torn_tails));
     }
     if recoveries.interrupted < demanded.interrupted {
         let (number, least) = (recoveries.interrupted, demanded.interrupted);
-        missing.push(format!("{number} interrupted recoveries of at least {least}"));
+        missing.push(format!("{number} interrupted recoveries, expected at least {least}"));
     }
     for kind in OperationKind::ALL {
         let (demanded, ok) = (plan.at_least.of(kind), acknowledged(observed, kind));
         if ok < demanded {
-            missing.push(format!("{ok} ok {kind}s of at least {demanded}"));
+            missing.push(format!("{ok} ok {kind}s, expected at least {demanded}"));
         }
     }
     let all_met = missing.is_empty();

@@ -142,9 +142,9 @@ mod tests {
             changes.end(&laboratory, second);
             assert_eq!(network.default_link(), before);
             let way = network.set_link(n1, n2, before).unwrap();
-            assert_eq!(way.loss_ppm, 7, "the link's own change goes on");
+            assert_eq!(way.loss_ppm, 7, "the link's own change is still active");
             changes.end(&laboratory, third);
-            assert_eq!(network.set_link(n1, n2, before), None, "nothing is left of it");
+            assert_eq!(network.set_link(n1, n2, before), None, "no change remains");
         });
     }
 }

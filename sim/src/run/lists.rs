@@ -132,9 +132,11 @@ fn judge(document: &[u8], list: u64, before: &BTreeMap<u64, Entry>, now: &BTreeM
     }
     let of_list = list * ENTRIES_MOST..(list + 1) * ENTRIES_MOST;
     let wrong = |entry: &u64| match (times.get(entry), now.get(entry)) {
-        (Some(2..), _) => Some(format!("entry {entry} is there twice")),
-        (Some(_), Some(Entry::Refused)) => Some(format!("entry {entry} was refused, and is there")),
-        (None, _) if before.get(entry) == Some(&Entry::Made) => Some(format!("entry {entry} was added, and is gone")),
+        (Some(2..), _) => Some(format!("entry {entry} appears twice")),
+        (Some(_), Some(Entry::Refused)) => Some(format!("entry {entry} was rejected, but is present")),
+        (None, _) if before.get(entry) == Some(&Entry::Made) => {
+            Some(format!("entry {entry} was added, but is missing"))
+        }
         _ => None,
     };
     of_list.clone().find_map(|entry| wrong(&entry)).map(|wrong| format!("list {list}: {wrong}"))

@@ -151,7 +151,7 @@ impl Machine {
         match (&slot.failure, &slot.serving) {
             _ if slot.is_outside => None,
             (Some(failure), _) => Some(format!("{node} does not start: {failure}")),
-            (None, None) => Some(format!("{node} has not finished its start")),
+            (None, None) => Some(format!("{node} has not finished starting")),
             (None, Some(_)) => None,
         }
     }
@@ -164,7 +164,9 @@ impl Machine {
     /// What the node knows of the metadata group, for the report of a failure.
     pub(super) fn describe(&self, node: NodeId) -> String {
         let view = self.serving().and_then(|serving| Some(serving.group()?.view()));
-        let Some(view) = view else { return self.trouble(node).unwrap_or_else(|| format!("{node} has no group")) };
+        let Some(view) = view else {
+            return self.trouble(node).unwrap_or_else(|| format!("{node} has no metadata group"));
+        };
         let GroupStatus { role, term, applied, last, voters, learners, stopped, .. } = &view.status;
         let names = |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
         let state = stopped.as_ref().map_or(role.clone(), |reason| format!("stopped ({reason})"));

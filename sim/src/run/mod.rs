@@ -223,7 +223,8 @@ pub fn run_unjudged(plan: &Plan, seed: u64) -> Seen {
     let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
     // A compare-and-set whose condition failed still observed a value.
     let history = with_what_swaps_saw(&history, &swaps);
-    unsettled.extend(refusals.into_iter().map(|refusal| format!("{} refuses: {}", refusal.node, refusal.reason)));
+    unsettled
+        .extend(refusals.into_iter().map(|refusal| format!("{} is unavailable: {}", refusal.node, refusal.reason)));
     Seen { history, rewrites, final_values, settled_micros, unsettled, trace: sealed.trace }
 }
 

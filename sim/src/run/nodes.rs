@@ -93,7 +93,7 @@ impl Cluster {
         }
         let placement = config(plan, NodeId(1)).placement();
         let placement = placement.and_then(|placement| placement.in_zones(plan.workload.zones.clone()));
-        let first = Arc::new(placement.expect("validation refuses impossible placements"));
+        let first = Arc::new(placement.expect("validation rejects impossible placements"));
         let survival = match plan.disk.survival {
             scenario::Survival::Random => Survival::Random,
             scenario::Survival::Nothing => Survival::Nothing,
@@ -192,7 +192,7 @@ impl Cluster {
     /// A replica's local row for a key. With a short GC grace period, replicas purge tombstones at different times, so a tombstone counts
     /// as no row.
     pub(super) async fn row_on(&self, node: NodeId, keyspace: &str, key: &str) -> Result<Option<HeldRow>, String> {
-        let serving = self.member(node).serving().ok_or("it does not serve")?;
+        let serving = self.member(node).serving().ok_or("the node is not serving")?;
         if keyspace == CELLS {
             return Ok(cells::held(serving.local_cells(keyspace, &cells::latest_of(key)).await?));
         }

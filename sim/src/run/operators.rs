@@ -252,7 +252,8 @@ impl Shift<'_> {
 
     /// Gives a random node a random weight.
     async fn weigh(&mut self) {
-        let (node, percent) = (self.any_node(), *self.rng.pick(&[10, 50, 100, 300, 900]).expect("there are shares"));
+        let (node, percent) =
+            (self.any_node(), *self.rng.pick(&[10, 50, 100, 300, 900]).expect("the list of weights is not empty"));
         self.operator.ask(Command::Weigh { node, percent }, self.end).await;
     }
 

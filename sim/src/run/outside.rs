@@ -103,7 +103,7 @@ pub(crate) fn judged(
     let mut facts = facts::facts(plan, seed, &sealed, &phases, judged, started.elapsed());
     let without = if left_out.is_empty() { "" } else { ", without all of the scenario's faults" };
     facts.cluster = format!("real processes{without}: {}", facts.cluster);
-    facts.trace = "none, of real processes".to_string();
+    facts.trace = "none (real processes)".to_string();
     // These counters exist only in a simulation.
     facts.counters.clear();
     let Observed { history, replica_states, .. } = sealed.value;
@@ -135,7 +135,7 @@ fn carried_out(plan: &Plan, left_out: &[String]) -> ExpectationFact {
     ExpectationFact {
         name: "carried out".to_string(),
         demanded: "the whole scenario".to_string(),
-        observed: if is_whole { "yes".to_string() } else { format!("without {} of its parts", left_out.len()) },
+        observed: if is_whole { "yes".to_string() } else { format!("{} parts skipped", left_out.len()) },
         examined: plan.faults.len() as u64,
         held: if is_whole { Held::Yes } else { Held::Vacuous },
         note: left_out.join("; "),

@@ -32,7 +32,10 @@ impl PanicSlot {
     /// The recorded description, or else the message of the caught panic.
     pub(super) fn told(&self, caught: &(dyn Any + Send)) -> String {
         let told = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        format!("the code under test panicked {}", told.unwrap_or_else(|| format!("somewhere: {}", message(caught))))
+        format!(
+            "the code under test panicked {}",
+            told.unwrap_or_else(|| format!("at an unknown location: {}", message(caught)))
+        )
     }
 }
 
@@ -64,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_of_a_run_is_told_with_its_place_and_the_first_one_counts() {
+    fn the_first_panic_of_a_run_is_reported_with_its_location() {
         let slot = PanicSlot::default();
         let watched = slot.clone();
         let caught = std::thread::spawn(move || {

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_made_is_not_made() {
+    fn an_inapplicable_patch_is_not_applied() {
         for number in 0..12 {
             assert_eq!(patched(r#"{"value":"v1"}"#, in_vain(32 * number)), None, "{}", in_vain(32 * number));
         }

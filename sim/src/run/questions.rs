@@ -156,7 +156,7 @@ pub(super) fn begin(
 /// Makes the final queries if the cluster is undamaged and converged, and returns all results.
 pub(super) async fn finish(asking: Option<SimulatedTask<Questioner>>, is_whole: bool) -> Answers {
     let Some(asking) = asking else { return Answers::default() };
-    let mut operator = asking.join().await.expect("nobody cancels an operator");
+    let mut operator = asking.join().await.expect("operator tasks are not cancelled");
     if is_whole {
         operator.ask_at_rest().await;
     }
@@ -220,10 +220,10 @@ impl Questioner {
             return;
         }
         self.ask_health(node).await;
-        if let Some(hot) = self.answered(node, "what is hot", async |client| client.hot(TIMEOUT).await).await {
+        if let Some(hot) = self.answered(node, "its hot keys", async |client| client.hot(TIMEOUT).await).await {
             self.judge_hot(node, &hot);
         }
-        self.answered(node, "its comparisons", async |client| client.repair(false, TIMEOUT).await).await;
+        self.answered(node, "its repair status", async |client| client.repair(false, TIMEOUT).await).await;
         for (table, _) in TABLES {
             self.table(node, table).await;
         }
@@ -248,7 +248,7 @@ impl Questioner {
         let is_silent = matches!(&answer, Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout);
         let is_alive = serves && machine.is_running() && machine.starts() == starts;
         if is_silent && is_alive && self.is_calm(from, until) {
-            self.wrong(format!("{node} does not tell {what}, and nothing is in its way"));
+            self.wrong(format!("{node} does not report {what}, although no fault affects it"));
         }
         self.answers.examined += u64::from(answer.is_ok());
         answer.ok()
@@ -278,7 +278,7 @@ impl Questioner {
             return Some(false);
         }
         if let (Some(reason), Some(_)) = (stopped, serving.poisoned()) {
-            self.wrong(format!("{node} says that it can write, and its engine has stopped: {reason}"));
+            self.wrong(format!("{node} reports that it can write, but its engine has stopped: {reason}"));
         }
         let is_still_down = |(other, starts): (&NodeId, &u64)| {
             let machine = &self.cluster.member(*other).machine;
@@ -294,7 +294,7 @@ impl Questioner {
         if !placement.is_moving() && placement.epoch() > 0 && lacks_quorum(&placement, &able) {
             let able = able.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
             self.wrong(format!(
-                "{node} says that it can write, and reaches only {able}, which is no quorum everywhere"
+                "{node} reports that it can write, but reaches only {able}, which is not a quorum for every partition"
             ));
         }
         Some(true)
@@ -312,10 +312,10 @@ impl Questioner {
             let key = String::from_utf8_lossy(key);
             let partition = u32::from(self.cluster.explain(&count.keyspace, &key).partition.0);
             if count.partition != partition {
-                self.wrong(format!("{node} counts {key} for partition {}, and it is in {partition}", count.partition));
+                self.wrong(format!("{node} reports {key} in partition {}, but it is in {partition}", count.partition));
             }
             if count.reads + count.writes > hot.counted {
-                self.wrong(format!("{node} has counted {} requests, and more of {key}", hot.counted));
+                self.wrong(format!("{node} counted {} requests in total, but more for {key} alone", hot.counted));
             }
         }
     }
@@ -345,7 +345,7 @@ impl Questioner {
             "partitions" => {
                 let told: Vec<u64> = rows.iter().filter_map(|row| number(row, "partition")).collect();
                 if told.iter().zip(0..).any(|(told, partition)| *told != partition) {
-                    self.wrong(format!("{node} does not tell each partition once: {told:?}"));
+                    self.wrong(format!("{node} does not list each partition exactly once: {told:?}"));
                 }
             }
             _ => {}
@@ -363,7 +363,7 @@ impl Questioner {
         for (name, value) in now {
             let before = known.insert(name.clone(), value).unwrap_or(0);
             if value < before {
-                fallen.push(format!("`{name}` of {node} has gone back from {before} to {value}"));
+                fallen.push(format!("`{name}` of {node} decreased from {before} to {value}"));
             }
         }
         fallen.into_iter().for_each(|sentence| self.wrong(sentence));
@@ -380,7 +380,7 @@ impl Questioner {
         for node in self.cluster.nodes().collect::<Vec<_>>() {
             while let Some(trouble) = self.trouble(node).await {
                 if self.laboratory.now_micros() >= deadline {
-                    self.wrong(format!("when everything has healed, {node} still says: {trouble}"));
+                    self.wrong(format!("after all faults healed, {node} still reports: {trouble}"));
                     break;
                 }
                 self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
@@ -411,7 +411,7 @@ impl Questioner {
             .or_else(|| text("filling"))
             .or_else(|| list("away"))
             .or_else(|| list("hints"))
-            .or_else(|| behind.map(|behind| format!("{behind} partitions have missed too much")))
+            .or_else(|| behind.map(|behind| format!("{behind} partitions are behind and need repair")))
     }
 
     /// Checks a node's reported placement and read explanations.
@@ -426,7 +426,7 @@ impl Questioner {
                 let replicas: Vec<String> = of_all.replicas(partition).iter().map(ToString::to_string).collect();
                 if row["replicas"] != Value::from(replicas.clone()) {
                     let (number, told) = (partition.0, &row["replicas"]);
-                    self.wrong(format!("{node} says that partition {number} is at {told}, and it is at {replicas:?}"));
+                    self.wrong(format!("{node} reports partition {number} on {told}, but it is on {replicas:?}"));
                 }
             }
         }
@@ -443,12 +443,12 @@ impl Questioner {
             let before = held().await;
             let asked = Bytes::from(key.clone());
             let ask = async |client: &mut Client<ClientWorld>| client.system_table("explain", asked, TIMEOUT).await;
-            let Some(rows) = self.answered(node, "what a read costs", ask).await else { continue };
+            let Some(rows) = self.answered(node, "the cost of a read", ask).await else { continue };
             let told = rows.first().and_then(|row| row["value_bytes"].as_u64());
             if let Some(held) = held().await.filter(|held| before.as_ref() == Some(held)) {
                 let held = held.map(|held| held.len() as u64);
                 if told != held {
-                    self.wrong(format!("{node} explains {key} with {told:?} bytes, and holds {held:?}"));
+                    self.wrong(format!("{node} reports {told:?} bytes for {key} in `explain`, but holds {held:?}"));
                 }
             }
         }
@@ -489,6 +489,6 @@ fn miscounted(told: &Told) -> Option<String> {
     let found = machine.run(0, look).ok().filter(Report::is_sound)?;
     let (there, said) = ((found.tables, found.table_bytes), (told.tables, told.bytes));
     (there != said).then(|| {
-        format!("{node} tells of {} tables with {} bytes, and has {} with {}", said.0, said.1, there.0, there.1)
+        format!("{node} reports {} tables with {} bytes, but has {} with {}", said.0, said.1, there.0, there.1)
     })
 }

@@ -16,7 +16,7 @@ use crate::check::linearizable::Swap;
 use crate::history::{OperationKind, Outcome};
 
 /// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
-pub(super) const WRONGLY: &str = "refused although ";
+pub(super) const WRONGLY: &str = "rejected although ";
 
 /// An operation's outcome and the coordinator's consistency report.
 type Done = (Outcome, Option<ConsistencyReport>);
@@ -60,8 +60,11 @@ pub(super) async fn perform<W: ClusterWorld>(
         Ok(Changed::Differs(there)) => {
             let found = there.value.as_deref().map(value_text);
             let is_wrong = compared.is_some() && there.value == compared;
-            let reason =
-                format!("{}{} was there", if is_wrong { WRONGLY } else { "" }, found.as_deref().unwrap_or("nothing"));
+            let reason = format!(
+                "{}the key held {}",
+                if is_wrong { WRONGLY } else { "" },
+                found.as_deref().unwrap_or("nothing")
+            );
             ((Outcome::Fail { reason }, None), Some(Swap { expected, found: Some(found) }))
         }
         Err(failure) => ((outcome(failure), report), Some(Swap { expected, found: None })),

@@ -73,7 +73,7 @@ async fn compare_once(
     while !awaited.is_empty() && laboratory.now_micros() < deadline {
         laboratory.sleep_micros(10 * LOOK_MICROS).await;
         for (node, begun) in awaited.clone() {
-            let client = clients.get_mut(&node).expect("it was asked before");
+            let client = clients.get_mut(&node).expect("the client was created earlier");
             let Ok(state) = client.repair(false, TIMEOUT).await else { continue };
             if state.ended >= begun {
                 awaited.remove(&node);
@@ -103,7 +103,7 @@ async fn compare_once(
                 format!("{node} has {stamp}")
             };
             let told: Vec<String> = rows.iter().map(told).collect();
-            compared.false_claims.push(format!("{name} was said to be equal everywhere: {}", told.join(", ")));
+            compared.false_claims.push(format!("{name} was reported as equal on all replicas: {}", told.join(", ")));
         }
     }
     compared

@@ -167,7 +167,7 @@ async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sess
         let order = arrivals.order(|key| cluster.explain(keyspace_of(plan), key).replicas, session);
         // A session that was closed is never idle again, so its queue is never used again.
         let sent = sessions.orders[&session].send(order);
-        assert!(sent.is_ok(), "session {session} is idle, so it waits for orders");
+        assert!(sent.is_ok(), "session {session} is idle, so it is waiting for an operation");
     }
 }
 
@@ -389,7 +389,7 @@ impl Scan<'_> {
         loop {
             let left = Duration::from_micros(deadline.saturating_sub(now_micros())).min(timeout);
             if left.is_zero() {
-                return Outcome::Fail { reason: "the scan had no time for another page".to_string() };
+                return Outcome::Fail { reason: "the scan timed out before the next page".to_string() };
             }
             let page = match client.scan(from, Bytes::new(), self.rows_a_page, level, left).await.result {
                 Ok(page) => page,
@@ -416,7 +416,7 @@ pub(crate) fn value_name(number: u64) -> String {
 /// A value's bytes: its name, its length, and padding up to that length, so that truncation is detectable.
 pub(crate) fn stored_value(number: u64, length: usize, compressible: bool) -> Bytes {
     let mut value = format!("{}:{length}", value_name(number)).into_bytes();
-    assert!(value.len() <= length, "validation gives every value room for its name and length");
+    assert!(value.len() <= length, "validation makes every value large enough for its name and length");
     let padding = length - value.len();
     if compressible {
         value.resize(length, PADDING as u8);
@@ -497,7 +497,7 @@ mod tests {
             assert_eq!(value_text(&value), "v17");
             let spoilt = [&value[..99], b"!"].concat();
             for wrong in [&value[..99], &spoilt, &value[..3], b"", b"\xff\xfe", b"v17"] {
-                assert_ne!(value_text(wrong), "v17", "{} bytes were taken for the value", wrong.len());
+                assert_ne!(value_text(wrong), "v17", "{} bytes were mistaken for the value", wrong.len());
             }
         }
     }

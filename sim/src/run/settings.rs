@@ -62,12 +62,12 @@ async fn ask<W: ClusterWorld>(
 
 /// A possibly stale read of a setting, directly from one simulated node.
 pub(super) async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<String>, String> {
-    let serving = cluster.member(node).serving().ok_or("it does not serve")?;
-    let group = serving.group().ok_or("it has no metadata group")?;
+    let serving = cluster.member(node).serving().ok_or("the node is not serving")?;
+    let group = serving.group().ok_or("the node has no metadata group")?;
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale: true };
     let patience = Duration::from_secs(1);
     let answer = cluster.unless_it_dies(group.request(request, (0, 0), patience), patience).await;
-    let answer = answer.ok_or("it does not answer")?;
+    let answer = answer.ok_or("the node does not answer")?;
     answer.map(|answer| value_of(answer, name)).map_err(|failure| failure.reason)
 }
 

@@ -213,7 +213,7 @@ impl Readers {
         loop {
             reads += 1;
             if level == Level::Number(0) {
-                return (*node, FinalRead::Failed("every copy refuses".to_string()));
+                return (*node, FinalRead::Failed("every replica is unavailable".to_string()));
             }
             if self.target == Target::Cells {
                 let now = || self.laboratory.now_micros();
@@ -262,7 +262,7 @@ impl Readers {
                 match written.result {
                     Err(failure) if failure.unknown && failure.kind == FailureKind::Timeout => {
                         if self.laboratory.now_micros() >= deadline {
-                            let reason = format!("answers no write after healing: {}", failure.reason);
+                            let reason = format!("accepts no writes after healing: {}", failure.reason);
                             silent.push(Refusal { node: *node, reason });
                             break;
                         }
@@ -317,7 +317,9 @@ async fn settings_held(cluster: &Cluster, key: u32) -> (BTreeMap<String, Option<
     for node in cluster.nodes() {
         match settings::held(cluster, node, &key_name(key)).await {
             Ok(value) => drop(held.insert(node.to_string(), value)),
-            Err(reason) => unreadable.push(Refusal { node, reason: format!("cannot say {}: {reason}", key_name(key)) }),
+            Err(reason) => {
+                unreadable.push(Refusal { node, reason: format!("cannot read setting {}: {reason}", key_name(key)) })
+            }
         }
     }
     (held, unreadable)

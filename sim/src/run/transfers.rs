@@ -102,9 +102,9 @@ async fn wait(laboratory: &Laboratory, cluster: &Cluster, deadline_micros: u64) 
 fn unfinished(cluster: &Cluster) -> Vec<String> {
     let serving = cluster.machines().iter().filter_map(|(node, machine)| Some((node, machine.serving()?)));
     let filling = serving.filter_map(|(node, serving)| match (serving.filling(), serving.group()) {
-        (Some(progress), _) => Some(format!("the disk of {node} is not filled: {progress}")),
+        (Some(progress), _) => Some(format!("the rebuild of {node} did not finish: {progress}")),
         (None, Some(group)) if group.placement().epoch() == 0 => {
-            Some(format!("{node} was not taken back with its new disk"))
+            Some(format!("{node} was not readmitted with its new disk"))
         }
         _ => None,
     });

@@ -82,7 +82,7 @@ mod tests {
         // The 100th harmonic number is 5.1874: the first key has 1,000,000 / 5.1874 = 192,775 of a million draws.
         for (rank, expected) in [(1_usize, 192_775_u32), (2, 96_388), (4, 48_194), (10, 19_278), (100, 1_928)] {
             let count = counts[rank - 1];
-            assert!(count.abs_diff(expected) < expected / 10, "rank {rank}: {count} and not about {expected}");
+            assert!(count.abs_diff(expected) < expected / 10, "rank {rank}: {count}, expected about {expected}");
         }
     }
 

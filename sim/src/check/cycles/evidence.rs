@@ -90,7 +90,7 @@ impl Evidence<'_, '_> {
     /// The value was never written.
     pub(super) fn thin_air(&self, reader: u32) -> Anomaly {
         let (key, value) = self.names();
-        let explanation = format!("T{reader} read {value} in key {key}, and nobody wrote that");
+        let explanation = format!("T{reader} read {value} in key {key}, which no transaction wrote");
         self.anomaly(Phenomenon::ThinAir, vec![reader], explanation)
     }
 
@@ -113,7 +113,8 @@ impl Evidence<'_, '_> {
     pub(super) fn intermediate_read(&self, reader: u32, writer: u32) -> Anomaly {
         let (key, value) = self.names();
         let explanation = format!(
-            "T{reader} read key {key} as T{writer} had it when it wrote {value}, and T{writer} wrote that key again before it ended"
+            "T{reader} read an intermediate state of key {key}: T{writer} wrote {value}, then wrote the key again \
+             before it ended"
         );
         self.anomaly(Phenomenon::G1b, vec![reader, writer], explanation)
     }

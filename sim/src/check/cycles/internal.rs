@@ -77,7 +77,7 @@ impl<'h> Known<'h> {
             return Ok(());
         }
         let expected = [before.unwrap_or_default(), &appended].concat();
-        let anything = if before.is_none() { "a list that ends like " } else { "" };
+        let anything = if before.is_none() { "a list that ends with " } else { "" };
         Err(format!("{anything}{}", words::list(history, &expected)))
     }
 
@@ -98,7 +98,7 @@ fn without(history: &TransactionHistory, value: u32) -> String {
 
 fn tell(history: &TransactionHistory, number: u32, key: u32, expected: &str) -> Anomaly {
     let explanation = format!(
-        "T{number} read key {} otherwise than it had read and written it itself: it should have been {expected}",
+        "T{number}'s read of key {} contradicts its own earlier reads and writes: expected {expected}",
         history.key_name(key)
     );
     Anomaly::new(history, AnomalyKind::plain(Phenomenon::Internal), vec![number], explanation)
@@ -139,8 +139,8 @@ pub(super) fn lost_updates(ledger: &Ledger<'_>, found: &mut Found) {
             let history = ledger.history;
             let value = if *last == NOTHING { "nothing" } else { history.value_name(*last) };
             let explanation = format!(
-                "T{first} and T{second} both read key {} when {value} was the last written to it, and both wrote over that: one \
-                 did not see the other's update",
+                "T{first} and T{second} both read key {} when its latest write was {value}, and both then updated it: \
+                 one did not see the other's update",
                 history.key_name(*key)
             );
             let kind = AnomalyKind::plain(Phenomenon::LostUpdate);

@@ -88,7 +88,7 @@ impl Appenders {
     }
 
     fn at(&self, place: usize) -> u32 {
-        self.by_place[place].expect("only places with a known appender are asked about")
+        self.by_place[place].expect("only positions with a known appender are queried")
     }
 }
 

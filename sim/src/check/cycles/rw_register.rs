@@ -247,7 +247,7 @@ impl Register<'_, '_> {
         let name = |value: u32| if value == NOTHING { "nothing" } else { history.value_name(value) };
         let steps: Vec<String> = circle.iter().map(|follows| self.shown(follows, name)).collect();
         let key = history.key_name(self.key);
-        let explanation = format!("the values of key {key} can be put in no order: {}", steps.join("; "));
+        let explanation = format!("the versions of key {key} have no consistent order: {}", steps.join("; "));
         let transactions = circle.iter().flat_map(|follows| [follows.shown_by.0, follows.shown_by.1]).collect();
         let mut anomaly = Anomaly::new(history, kind, transactions, explanation);
         anomaly.steps = steps;
@@ -258,9 +258,9 @@ impl Register<'_, '_> {
         let Follows { before, after, shown_by: (one, other) } = *follows;
         let (before, after) = (name(before), name(after));
         if one == other {
-            return format!("T{one} wrote {after} over {before}");
+            return format!("T{one} overwrote {before} with {after}");
         }
-        format!("T{one} ended with {before} before T{other} began, which met {after}")
+        format!("T{one} ended with {before} before T{other} began, which read or wrote {after}")
     }
 }
 

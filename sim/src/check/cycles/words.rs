@@ -74,7 +74,7 @@ pub(super) fn circle(history: &TransactionHistory, graph: &Graph, cycle: &Cycle)
             EdgeKind::Ended => ended = Some(edge.from),
             EdgeKind::Began if !is_transaction(edge.to) => {}
             EdgeKind::Began => {
-                let from = ended.take().expect("a way through moments begins with an end");
+                let from = ended.take().expect("a real-time path starts at a transaction's completion");
                 steps.push(format!("T{from} ended before T{} began", edge.to));
             }
             _ => steps.push(step(history, edge)),
@@ -105,7 +105,7 @@ fn step(history: &TransactionHistory, edge: &Edge) -> String {
         EdgeKind::WriteRead => format!("T{to} saw T{from}'s {noun} of {before_name} to key {key}"),
         _ => {
             let held = match (before == NOTHING, is_list) {
-                (true, _) => "while nothing was in it".to_string(),
+                (true, _) => "while it was empty".to_string(),
                 (false, true) => format!("when it ended with {before_name}"),
                 (false, false) => format!("when it was {before_name}"),
             };
@@ -125,20 +125,21 @@ fn lead(kind: AnomalyKind, circle: &[u32]) -> String {
     let first = circle.first().copied().unwrap_or_default();
     let despite = match kind.order {
         Order::Any => "",
-        Order::Session => ", in the order of their processes",
-        Order::RealTime => ", in the order of time",
+        Order::Session => ", given process order",
+        Order::RealTime => ", given real-time order",
     };
     match kind.phenomenon {
-        Phenomenon::G0 => format!("the writes of {names} are interleaved, each of them came first{despite}"),
-        Phenomenon::G1c => format!("information went round in a circle between {names}{despite}"),
+        Phenomenon::G0 => format!("the writes of {names} are interleaved and form a cycle{despite}"),
+        Phenomenon::G1c => format!("information flows in a cycle between {names}{despite}"),
         Phenomenon::GSingle => {
-            format!("T{first} saw the world as it was before another of {names} and also as it was after it{despite}")
+            format!("T{first} observed state from both before and after another of {names}{despite}")
         }
         Phenomenon::G2Item => {
             format!(
-                "{names} {all} committed, and each read what another of them then wrote over, so that none can be the first{despite}"
+                "{names} {all} committed, and each read a version that another of them overwrote, so none can be \
+                 first{despite}"
             )
         }
-        _ => format!("{names} can be put in no order{despite}"),
+        _ => format!("{names} have no valid serial order{despite}"),
     }
 }

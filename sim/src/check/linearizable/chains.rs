@@ -62,7 +62,7 @@ pub(super) fn judge(calls: &[Call]) -> Result<(), Broken> {
         let Some(found) = found else { continue };
         match installer.get(&found) {
             Some(before) => open.push(before),
-            None if found != Value::NIL => return broken(&[call], "nobody has written what it found"),
+            None if found != Value::NIL => return broken(&[call], "it observed a value that was never written"),
             None => {}
         }
         if brings.is_none() {
@@ -84,7 +84,10 @@ pub(super) fn judge(calls: &[Call]) -> Result<(), Broken> {
                 for call in group {
                     placed += 1;
                     if let Some(before) = before.filter(|before| call.completed < before.invoked) {
-                        return broken(&[call, before], "it ended before what it must follow had begun");
+                        return broken(
+                            &[call, before],
+                            "it completed before an operation that must precede it was invoked",
+                        );
                     }
                     let known = chain.unwrap_or(Chain { ends: call, begins: call });
                     chain = Some(Chain {
@@ -103,14 +106,14 @@ pub(super) fn judge(calls: &[Call]) -> Result<(), Broken> {
     }
     if placed < happened.len() {
         let all: Vec<&Call> = happened.values().copied().collect();
-        return broken(&all, "each replaced what another of them had put there");
+        return broken(&all, "each replaced a value written by another of them");
     }
     for (place, (one, is_first)) in chains.iter().enumerate() {
         for (other, is_other_first) in &chains[..place] {
             let before = |one: &Chain<'_>, other: &Chain<'_>| one.ends.completed < other.begins.invoked;
             let [one_before, other_before] = [*is_first || before(one, other), *is_other_first || before(other, one)];
             if one_before && other_before {
-                return broken(&[one.begins, other.ends, other.begins, one.ends], "neither can have come first");
+                return broken(&[one.begins, other.ends, other.begins, one.ends], "neither can be ordered first");
             }
         }
     }
@@ -182,6 +185,6 @@ mod tests {
             assert_eq!(judge(&calls).is_ok(), searched, "seed {seed}: {:?}\n{calls:#?}", judge(&calls));
             counts[usize::from(searched)] += 1;
         }
-        assert!(counts.iter().all(|count| *count > 2_000), "{counts:?} were broken, and were not");
+        assert!(counts.iter().all(|count| *count > 2_000), "violating and valid histories: {counts:?}");
     }
 }

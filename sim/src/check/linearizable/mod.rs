@@ -166,17 +166,19 @@ fn sentence(culprit: &Operation, micros: u64, last: Option<&Operation>, overlapp
         OperationKind::Write | OperationKind::Delete => format!("{}: {}", asked(culprit), interval(culprit)),
     };
     let before = match last {
-        Some(last) => format!("what had completed until then has an order, which ends with {}", interval(last)),
-        None => "nothing had to be placed before it".into(),
+        Some(last) => {
+            format!("the operations completed before then have a valid order, which ends with {}", interval(last))
+        }
+        None => "no operation must precede it".into(),
     };
     let around = if overlapping.is_empty() {
         "nothing overlaps it".to_string()
     } else {
         let named: Vec<String> = overlapping.iter().map(|operation| interval(operation)).collect();
-        format!("overlapping it: {}", named.join(", "))
+        format!("concurrent operations: {}", named.join(", "))
     };
     format!(
-        "{what}, and with its completion at {} no order explains the key any more; {before}; {around}",
+        "{what}, and after its completion at {} the key has no valid linearization; {before}; {around}",
         seconds(micros)
     )
 }

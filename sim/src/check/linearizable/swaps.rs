@@ -49,7 +49,7 @@ pub(super) fn explain(index: &Index<'_>, key: &KeyIndex<'_>, broken: &Broken) ->
         operations: broken.calls.clone(),
         at_micros: operations.iter().filter_map(|operation| operation.completed_micros).max().unwrap_or_default(),
         behind_micros: None,
-        explanation: format!("no order explains the key: {}: {}", broken.reason, named.join(", ")),
+        explanation: format!("the key has no valid linearization: {}: {}", broken.reason, named.join(", ")),
     }
 }
 
@@ -106,6 +106,6 @@ mod tests {
         assert!(is_linearizable(Outcome::acknowledged(), &in_turn));
         let saw = |value| BTreeMap::from([(1, swap("v0", None)), (2, swap("v0", Some(value)))]);
         assert!(is_linearizable(refused.clone(), &saw("v1")));
-        assert!(!is_linearizable(refused, &saw("v9")), "nobody wrote that");
+        assert!(!is_linearizable(refused, &saw("v9")), "that value was never written");
     }
 }

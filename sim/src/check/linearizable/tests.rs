@@ -1,4 +1,4 @@
-//! The search against the definition, tried out in every order, on small histories; and on long ones made to be slow.
+//! Compares the search with brute force on small histories, and runs it on long, adversarial ones.
 
 use engine::world::Rng;
 
@@ -9,7 +9,7 @@ use crate::history::specimen::Specimen;
 use crate::history::{History, Operation, OperationKind, Outcome};
 
 /// Whether some order of all acknowledged operations, and of any of the unknown ones, is that of a register and respects
-/// true time.
+/// real time.
 fn has_an_order(history: &History) -> bool {
     let relevant: Vec<&Operation> = history
         .operations
@@ -108,7 +108,7 @@ fn a_violation_is_dated_to_the_first_completion_that_has_no_order() {
 }
 
 #[test]
-fn an_explanation_names_the_misfit_what_came_before_and_what_overlaps() {
+fn an_explanation_names_the_failing_operation_its_predecessor_and_concurrent_ones() {
     let mut draft = Draft::default();
     draft.write(1, "k", "v1", 0..100_000);
     draft.write(2, "k", "v2", 200_000..300_000);
@@ -121,9 +121,9 @@ fn an_explanation_names_the_misfit_what_came_before_and_what_overlaps() {
     assert_eq!(found[0].operations, [3, 1, 2]);
     assert_eq!(
         found[0].explanation,
-        "read of k at 0.4 s through n3 returned v1, and with its completion at 0.45 s no order explains the key any more; \
-         what had completed until then has an order, which ends with write v2 (0.2 s to 0.3 s); overlapping it: write v3 \
-         (0.35 s to 0.5 s)"
+        "read of k at 0.4 s through n3 returned v1, and after its completion at 0.45 s the key has no valid \
+         linearization; the operations completed before then have a valid order, which ends with write v2 (0.2 s to \
+         0.3 s); concurrent operations: write v3 (0.35 s to 0.5 s)"
     );
 }
 
@@ -168,7 +168,7 @@ fn a_write_that_stays_in_flight_for_the_whole_history_does_not_slow_the_search()
 
 #[test]
 fn values_written_many_times_make_the_search_branch_and_it_says_when_that_was_too_much() {
-    // Two values written over and over by everybody, and at last a read that nothing explains: every order has to fail.
+    // Two values written repeatedly by all clients, then a read that nothing explains: every order has to fail.
     let mut draft = Draft::default();
     let mut rng = Rng::from_seed(24);
     for session in 0..14 {
@@ -183,7 +183,11 @@ fn values_written_many_times_make_the_search_branch_and_it_says_when_that_was_to
     let index = Index::of(&history);
     assert_eq!(check(&index, 10_000).undecided.len(), 1);
     let found = check(&index, DEFAULT_STEPS_PER_KEY);
-    assert_eq!((found.undecided.len(), found.findings.anomalies.len()), (0, 1), "memory makes it feasible");
+    assert_eq!(
+        (found.undecided.len(), found.findings.anomalies.len()),
+        (0, 1),
+        "memoization keeps the search feasible"
+    );
 }
 
 fn reads(history: &History) -> u64 {

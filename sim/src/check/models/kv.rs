@@ -222,7 +222,7 @@ impl Model for Kv {
             return "nothing".to_string();
         }
         if *state == Text::DEAD {
-            return "a text with which no read begins".to_string();
+            return "a string that is not a prefix of any read".to_string();
         }
         let shown = self.reads.iter().find(|(_, text)| text == state).map(|&(value, _)| value);
         let writes = |call: &&Call| call.function == Function::Write && text(journal, call.argument).0 == *state;

@@ -168,6 +168,6 @@ impl Model for Set {
                 return journal.show_list(list);
             }
         }
-        format!("{} elements that nobody read together", state.count)
+        format!("{} elements that no read returned together", state.count)
     }
 }

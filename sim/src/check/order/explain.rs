@@ -81,7 +81,8 @@ pub(crate) fn last_before(journal: &Journal, calls: &[Call], at: u32, budget: &B
 
 /// Explains a key's violation. `at` is the first completion that cannot be linearized.
 pub(super) fn explain(journal: &Journal, key: u32, calls: &[Call], at: u32, budget: &Budget<'_>) -> Violation {
-    let culprit = *calls.iter().find(|call| call.completed == at).expect("something completed where it failed");
+    let culprit =
+        *calls.iter().find(|call| call.completed == at).expect("an operation completed at the point of failure");
     let prefix = until(calls, at);
     let (states, more_states) = with_model!(journal, states_of(journal, &prefix, at));
     let needed = shrink::shrink(journal, prefix);
@@ -187,7 +188,7 @@ fn seconds(nanos: u64) -> String {
 
 fn sentence(journal: &Journal, calls: &[Call], culprit: &Call, states: &[String], more: bool) -> String {
     let what = format!(
-        "{} of {} by {} ({}) fits nowhere",
+        "{} of {} by {} ({}) cannot be linearized",
         journal.show_call(culprit),
         journal.show_key(culprit.key),
         journal.show_process(culprit.process),
@@ -196,9 +197,9 @@ fn sentence(journal: &Journal, calls: &[Call], culprit: &Call, states: &[String]
     let object = match journal.model {
         ModelName::Register if journal.spans_keys => "the registers can only have held",
         ModelName::Register | ModelName::CasRegister => "the register can only have held",
-        ModelName::Kv => "the text can only have been",
+        ModelName::Kv => "the string can only have been",
         ModelName::Set => "the set can only have held",
-        ModelName::Counter => "the counter can only have stood at",
+        ModelName::Counter => "the counter can only have been",
         ModelName::Queue => "the queue can only have held",
         ModelName::Lock => "the lock can only have been",
     };
@@ -206,13 +207,13 @@ fn sentence(journal: &Journal, calls: &[Call], culprit: &Call, states: &[String]
         ([], _) => None,
         ([only], false) => Some(format!("{object} {only}")),
         ([first @ .., last], false) => Some(format!("{object} {} or {last}", first.join(", "))),
-        (some, true) => Some(format!("{object} {}, or one of some others", some.join(", "))),
+        (some, true) => Some(format!("{object} {}, among others", some.join(", "))),
     };
     match (from_nowhere(journal, calls, culprit), held) {
         (Some(reason), Some(held)) => format!("{what}: {reason}, and {held}"),
         (Some(reason), None) => format!("{what}: {reason}"),
         (None, Some(held)) => format!("{what}: {held}"),
-        (None, None) => format!("{what}: no order of the calls explains it"),
+        (None, None) => format!("{what}: no order of the operations explains it"),
     }
 }
 
@@ -252,7 +253,7 @@ fn from_nowhere(journal: &Journal, calls: &[Call], culprit: &Call) -> Option<Str
     match bringing.first() {
         None => Some(format!("{shown} was never {done}")),
         Some(first) if bringing.iter().all(|call| call.ending == Ending::Fail) => {
-            Some(format!("{shown} was {done} only by a call that failed (line {})", first.completed_line))
+            Some(format!("{shown} was {done} only by an operation that failed (line {})", first.completed_line))
         }
         Some(first) if bringing.iter().all(|call| call.invoked > culprit.completed) => {
             Some(format!("{shown} was {done} only later (line {})", first.line))

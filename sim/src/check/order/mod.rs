@@ -185,10 +185,13 @@ fn tell(
                 let mib = budget.bytes >> 20;
                 let reason = match is_late {
                     true => {
-                        format!("the time was over after {configurations} configurations; give it more with --time")
+                        format!(
+                            "the time limit was reached after {configurations} configurations; raise it with --time"
+                        )
                     }
                     false => format!(
-                        "{configurations} configurations filled the {mib} MiB that a key may use; give it more with --memory"
+                        "{configurations} configurations filled the {mib} MiB allowed per key; raise the limit with \
+                         --memory"
                     ),
                 };
                 judgement.undecided.push(UndecidedKey { key, calls: calls.len(), reason });

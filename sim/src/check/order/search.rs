@@ -363,7 +363,7 @@ impl<'p, M: Model> Search<'p, M> {
         while self.placed.len() > placed {
             self.take_back();
         }
-        let (next, state) = self.untried.pop().expect("a choice with nothing left to try is not kept");
+        let (next, state) = self.untried.pop().expect("exhausted choices are removed");
         if self.untried.len() == untried {
             self.choices.pop();
         }
@@ -391,7 +391,7 @@ impl<'p, M: Model> Search<'p, M> {
     }
 
     fn take_back(&mut self) {
-        let last = self.placed.pop().expect("the caller saw that something is placed");
+        let last = self.placed.pop().expect("the caller checked that an operation is placed");
         self.hash ^= self.key(last);
         match last {
             Move::Step(number) => {

@@ -1,4 +1,4 @@
-//! Verdicts against trying every order of small histories, and on long ones that are known to be right or wrong.
+//! Compares verdicts with brute force on small histories, and checks long ones with known verdicts.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -26,7 +26,7 @@ fn drawn(specification: &Specification) -> (Journal, Option<u64>) {
     (parse(&text, specification.model), generated.planted_line)
 }
 
-/// An object, spelled out with what the standard library has.
+/// A reference model built on standard library types.
 #[derive(Debug, Clone)]
 enum Plain {
     Register(Value),
@@ -128,7 +128,7 @@ fn extend(journal: &Journal, calls: &[Call], placed: &mut Vec<bool>, object: &Pl
     false
 }
 
-/// A small history of a real object, or one that was spoiled in some way.
+/// A small history of a real object, or one that was corrupted in some way.
 fn scribble(rng: &mut Rng, model: ModelName) -> (Journal, Vec<Call>) {
     let specification = Specification {
         operations: rng.within(2..8),
@@ -141,7 +141,7 @@ fn scribble(rng: &mut Rng, model: ModelName) -> (Journal, Vec<Call>) {
         ..Specification::usual(model)
     };
     let mut journal = drawn(&specification).0;
-    // The referee takes nil for a value.
+    // The reference model treats nil as a value.
     journal.nil_is_unknown = false;
     let mut calls = journal.calls.clone();
     for _ in 0..rng.below(8) {
@@ -156,16 +156,16 @@ fn spoil(rng: &mut Rng, model: ModelName, calls: &mut [Call]) {
     let answers =
         |call: &Call| call.ending == Ending::Ok && matches!(call.function, Function::Read | Function::Dequeue);
     match rng.below(6) {
-        // Another's answer.
+        // Use another operation's result.
         0 | 1 if answers(&calls[one]) && answers(&calls[other]) => calls[one].second = calls[other].second,
         0 if answers(&calls[one]) && model != ModelName::Counter && model != ModelName::Set => {
             calls[one].second = Value::NIL;
         }
-        // Another's argument.
+        // Use another operation's argument.
         2 if calls[one].function == calls[other].function => calls[one].argument = calls[other].argument,
         2 if model == ModelName::Set && calls[one].function == Function::Add => calls[one].function = Function::Remove,
         2 if model == ModelName::Lock => calls[one].process = calls[other].process,
-        // What failed or is unknown happened.
+        // A failed or unknown operation takes effect.
         3 if calls[one].ending == Ending::Fail && !calls[one].function.returns() => calls[one].ending = Ending::Ok,
         3 if calls[one].ending == Ending::Ok => {
             (calls[one].ending, calls[one].completed) = (Ending::Unknown, NEVER);
@@ -252,7 +252,7 @@ fn a_violation_is_dated_to_the_first_completion_without_an_order_and_shown_with_
             assert!(has_an_order(&journal, &until(&calls, at - 1)), "{model}: {calls:#?}");
             let violation = explain::explain(&journal, 0, &calls, at, &BUDGET);
             assert!(!has_an_order(&journal, &violation.needed), "{model}: {calls:#?}\n{:#?}", violation.needed);
-            // A dequeue that completes may be the misfit only because it no longer took something else; and here a process may
+            // A dequeue that completes may be the failing operation only because it no longer took something else; and here a process may
             // hold a lock twice at a time, which no reader lets through.
             let has_culprit = violation.needed.iter().any(|call| call.invoked == violation.culprit.invoked);
             assert!(
@@ -260,15 +260,15 @@ fn a_violation_is_dated_to_the_first_completion_without_an_order_and_shown_with_
                 "{model}: {calls:#?}\n{:#?}",
                 violation.needed
             );
-            assert!(violation.sentence.contains("fits nowhere"), "{}", violation.sentence);
+            assert!(violation.sentence.contains("cannot be linearized"), "{}", violation.sentence);
             fewer += usize::from(violation.needed.len() < calls.len());
         }
-        assert!(fewer > 100, "{model}: hardly ever is anything left out: {fewer} of {violations}");
+        assert!(fewer > 100, "{model}: too few violations were shrunk: {fewer} of {violations}");
     }
 }
 
 #[test]
-fn failed_cas_say_something_only_on_demand() {
+fn a_failed_cas_constrains_the_state_only_on_request() {
     let text = b"{:process 0, :type :invoke, :f :write, :value 1}
 {:process 0, :type :ok, :f :write, :value 1}
 {:process 0, :type :invoke, :f :cas, :value [1 2]}
@@ -292,7 +292,7 @@ fn histories_of_real_objects_hold_and_what_is_planted_is_found_where_it_is() {
             let judged = judge(&journal, &bounds);
             assert_eq!((judged.failed_keys.len(), judged.undecided.len()), (1, 0), "{model}");
             let violation = &judged.violations[0];
-            // A wrong answer fits nowhere, unless what it contradicts completes later still.
+            // A wrong result cannot be linearized, unless what it contradicts completes later still.
             let planted = journal.calls.iter().find(|call| Some(u64::from(call.completed_line)) == planted).unwrap();
             assert!(violation.culprit.completed >= planted.completed, "{model}: {}", violation.sentence);
             assert!(violation.needed.contains(planted), "{model}: {planted:?}\n{:#?}", violation.needed);
@@ -316,7 +316,7 @@ fn a_stale_read_in_a_long_history_is_shown_with_three_calls_and_the_values_it_co
 
 #[test]
 fn a_search_that_needs_more_memory_than_it_may_use_is_undecided_and_says_why() {
-    // Many amounts at once, and at last a sum that no part of them gives: every subset is another configuration.
+    // Many concurrent adds, then a sum that no subset gives: every subset is another configuration.
     let mut text = String::new();
     for process in 0..24 {
         text += &format!("{{:process {process}, :type :invoke, :f :add, :value {}}}\n", 2 << process);

@@ -169,7 +169,7 @@ pub struct Transaction {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransactionFault {
     /// Lists and registers in one history.
-    #[error("`{found}` is an operation of {}, and those before it are of {}; a history has one model", .found_model.name(), .model.name())]
+    #[error("`{found}` is an operation of {}, but earlier operations are of {}; a history must use one model", .found_model.name(), .model.name())]
     TwoModels {
         /// The operation.
         found: &'static str,
@@ -180,8 +180,8 @@ pub enum TransactionFault {
     },
     /// A value that two operations write to one key.
     #[error(
-        "value {value} is written to key {key} twice, also by the transaction that begins on line {other_line}; values must \
-         be unique for a read to name the write it saw"
+        "value {value} is written to key {key} twice, also by the transaction that begins on line {other_line}; \
+         values must be unique so that each read identifies its write"
     )]
     WrittenTwice {
         /// The key.

@@ -40,7 +40,7 @@ impl Spellings {
         if let Some(number) = numbers.find(hash, |number| spelling(text, ends, *number) == name) {
             return *number;
         }
-        let number = u32::try_from(ends.len()).expect("four billion names do not fit into memory");
+        let number = u32::try_from(ends.len()).expect("a history has fewer than 2^32 names");
         text.push_str(name);
         ends.push(text.len());
         numbers.insert_unique(hash, number, |number| xxh3_64(spelling(text, ends, *number).as_bytes()));

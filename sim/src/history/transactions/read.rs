@@ -41,16 +41,16 @@ pub enum ReadFault {
     #[error(transparent)]
     Edn(#[from] EdnFault),
     /// It is not JSON.
-    #[error("not an event in JSON: {0}")]
+    #[error("invalid JSON event: {0}")]
     Json(#[from] serde_json::Error),
     /// The file could not be read.
     #[error(transparent)]
     Io(#[from] io::Error),
     /// A line is too long.
-    #[error("a line without an end: this is no history")]
+    #[error("the line is too long: the input is not a history")]
     TooLong,
     /// The event is not a map or an object.
-    #[error("not an event: a map of `type`, `f`, `value` and `process` is wanted")]
+    #[error("not an event: expected a map with `type`, `f`, `value` and `process`")]
     NotAnEvent,
     /// A field is missing or invalid.
     #[error("`{field}` {wanted}")]
@@ -70,8 +70,8 @@ pub enum ReadFault {
     },
     /// A process invoked a transaction while its previous one was in flight.
     #[error(
-        "process {process} begins a transaction while the one of line {line} is under way; give every concurrent transaction \
-         its own process"
+        "process {process} begins a transaction while the one on line {line} is in flight; give every concurrent \
+         transaction its own process"
     )]
     TwoInFlight {
         /// The process.
@@ -86,7 +86,7 @@ pub enum ReadFault {
         process: u64,
     },
     /// A completion that differs from its invocation.
-    #[error("process {process} completes other operations than it began on line {line}")]
+    #[error("process {process} completes operations that differ from those it invoked on line {line}")]
     AnotherTransaction {
         /// The process.
         process: u64,
@@ -108,19 +108,19 @@ pub enum EdnFault {
     #[error(transparent)]
     Io(#[from] io::Error),
     /// It ends within a form.
-    #[error("the history ends in the middle of an event; it is truncated: cut it off before that event")]
+    #[error("the history is truncated in the middle of an event; remove that event")]
     Truncated,
     /// An unexpected character.
-    #[error("`{}` does not belong here", char::from(*.0).escape_default())]
+    #[error("unexpected `{}`", char::from(*.0).escape_default())]
     Unexpected(u8),
     /// A map with a key and no value.
     #[error("a map has a key without a value")]
     OddMap,
     /// An event exceeds the size limit.
-    #[error("an event without an end: this is no history")]
+    #[error("the event is too long: the input is not a history")]
     TooLong,
     /// Brackets are nested too deeply.
-    #[error("brackets within brackets without an end: this is no history")]
+    #[error("brackets are nested too deeply: the input is not a history")]
     TooDeep,
     /// A name is not valid UTF-8.
     #[error("a name is not UTF-8")]
@@ -215,7 +215,7 @@ impl Joiner {
     fn process(&mut self, text: &[u8], event: &Event) -> Result<Option<u64>, ReadFault> {
         match event.who {
             Who::Process(process) => {
-                let wanted = "is a number from 0 on, or the name of a client or of the nemesis";
+                let wanted = "must be a non-negative integer, or the name of a client or of the nemesis";
                 u64::try_from(process).map(Some).map_err(|_| ReadFault::Field { field: "process", wanted })
             }
             Who::Missing => self.anonymous_process(text, event).map(Some),
@@ -314,7 +314,7 @@ impl Joiner {
     /// The reads and writes of an event. A nil read result means empty if the transaction committed, and unknown otherwise.
     fn steps(&mut self, text: &[u8], event: &Event, is_committed: bool) -> Result<Vec<Step>, ReadFault> {
         if event.value.kind != FormKind::Sequence {
-            let wanted = "is a list of operations, like [[:append 1 2] [:r 3 nil]]";
+            let wanted = "must be a list of operations, such as [[:append 1 2] [:r 3 nil]]";
             return Err(ReadFault::Field { field: "value", wanted });
         }
         let operations = items(text, event.value, self.dialect);
@@ -327,16 +327,20 @@ impl Joiner {
 
     fn step(&mut self, text: &[u8], operation: &Form, is_committed: bool) -> Result<Step, &'static str> {
         if operation.kind != FormKind::Sequence {
-            return Err("is no list of a function, a key and a value");
+            return Err("must be a list of a function, a key and a value");
         }
         let parts = items(text, *operation, self.dialect);
-        let &[function, key, value] = parts.as_slice() else { return Err("has not three parts: function, key, value") };
-        let key = self.name(text, &key).ok_or("has a key with parts; keys are numbers, keywords or strings")?;
+        let &[function, key, value] = parts.as_slice() else {
+            return Err("must have three elements: function, key, value");
+        };
+        let key = self.name(text, &key).ok_or("has a composite key; keys must be numbers, keywords or strings")?;
         let key = self.history.key(&key);
         let function = function.text(text);
         let is_nil = value.kind == FormKind::Nil;
         match function.strip_prefix(b":").unwrap_or(function) {
-            b"append" | b"w" | b"write" if is_nil => Err("writes nil, which a read could not tell from nothing"),
+            b"append" | b"w" | b"write" if is_nil => {
+                Err("writes nil, which a read cannot distinguish from an absent value")
+            }
             b"append" => Ok(Step::Append(key, self.value(text, &value)?)),
             b"w" | b"write" => Ok(Step::Write(key, self.value(text, &value)?)),
             b"r" | b"read" if is_nil && is_committed => Ok(Step::ReadNothing(key)),
@@ -347,12 +351,12 @@ impl Joiner {
                 Ok(Step::ReadList(key, values?))
             }
             b"r" | b"read" => Ok(Step::ReadValue(key, self.value(text, &value)?)),
-            _ => Err("has another function than `append`, `w` and `r`"),
+            _ => Err("has an unknown function; expected `append`, `w` or `r`"),
         }
     }
 
     fn value(&mut self, text: &[u8], form: &Form) -> Result<u32, &'static str> {
-        let name = self.name(text, form).ok_or("has a value with parts; values are numbers, keywords or strings")?;
+        let name = self.name(text, form).ok_or("has a composite value; values must be numbers, keywords or strings")?;
         Ok(self.history.value(&name))
     }
 
@@ -403,7 +407,10 @@ impl Sink for Joiner {
             Phase::Fail => self.complete(text, event, process, line, TransactionOutcome::Aborted)?,
             Phase::Info => self.complete(text, event, process, line, TransactionOutcome::Unknown)?,
             Phase::Missing | Phase::Whole => {
-                return Err(ReadFault::Field { field: "type", wanted: "is one of `invoke`, `ok`, `fail`, `info`" });
+                return Err(ReadFault::Field {
+                    field: "type",
+                    wanted: "must be one of `invoke`, `ok`, `fail`, `info`",
+                });
             }
         }
         self.events += 1;

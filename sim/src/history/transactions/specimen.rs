@@ -74,9 +74,9 @@ impl TransactionSpecimen {
             let outcome = if is_aborted { TransactionOutcome::Aborted } else { TransactionOutcome::Committed };
             let process = u64::from(transaction % self.clients);
             let pushed = history.push(process, 0, invoked..completed, outcome, &steps);
-            pushed.expect("a specimen has one model, and no more operations than memory holds");
+            pushed.expect("a generated history has one model and fits in memory");
         }
-        history.finish().expect("a specimen writes no value twice")
+        history.finish().expect("a generated history writes no value twice")
     }
 
     /// When each transaction begins, takes effect and ends.

@@ -1,4 +1,4 @@
-//! Reading and writing histories of transactions, and what is refused.
+//! Reading and writing histories of transactions, and rejecting invalid ones.
 
 use std::io::Read;
 
@@ -15,11 +15,11 @@ const EDN: &str = r#"; a comment
 "#;
 
 fn read(text: &str) -> TransactionHistory {
-    read_transactions(text.as_bytes()).expect("this is a history")
+    read_transactions(text.as_bytes()).expect("this is a valid history")
 }
 
 fn refusal(text: &str) -> String {
-    read_transactions(text.as_bytes()).expect_err("this is no history").to_string()
+    read_transactions(text.as_bytes()).expect_err("this is not a valid history").to_string()
 }
 
 fn written(history: &TransactionHistory) -> String {
@@ -33,7 +33,7 @@ fn jepsens_events_are_joined_into_transactions() {
     let history = read(EDN);
     let [first, second, third] = history.transactions() else { panic!("{:?}", history.transactions()) };
     assert_eq!((first.outcome, first.line, first.process), (TransactionOutcome::Committed, 2, 0));
-    assert_eq!((first.invoked, first.completed), (0, Some(2)), "the nemesis has no place in time");
+    assert_eq!((first.invoked, first.completed), (0, Some(2)), "nemesis events are ignored");
     let [append, MicroOperation::ReadList { key, first: from, end }] = history.operations_of(first) else {
         panic!("{:?}", history.operations_of(first))
     };
@@ -76,33 +76,33 @@ fn bad_events_are_refused_with_their_line_and_what_is_wrong() {
     let cases = [
         (
             "{:type :ok, :f :txn, :value [[:append 1 3]], :process 0}",
-            "completes other operations than it began on line 1",
+            "completes operations that differ from those it invoked on line 1",
         ),
-        ("{:type :ok, :f :txn, :value [], :process 0}", "completes other operations"),
+        ("{:type :ok, :f :txn, :value [], :process 0}", "completes operations that differ"),
         (
             "{:type :ok, :f :txn, :value [[:append 1 2]], :process 5}",
             "process 5 completes a transaction that it did not begin",
         ),
-        ("{:type :invoke, :f :txn, :value [[:append 1 3]], :process 0}", "while the one of line 1 is under way"),
+        ("{:type :invoke, :f :txn, :value [[:append 1 3]], :process 0}", "while the one on line 1 is in flight"),
         ("{:type :invoke, :f :txn, :value [[:append 1 2]], :process 1}", "value 2 is written to key 1 twice"),
         ("{:type :invoke, :f :txn, :value [[:w 1 3]], :process 1}", "`w` is an operation of rw-register"),
         ("{:type :done, :f :txn, :value [], :process 0}", "`type` must be invoke, ok, fail or info; found `done`"),
-        ("{:type :invoke, :f :write, :value 3, :process 1}", "`value` is a list of operations"),
-        ("{:type :invoke, :f :txn, :value nil, :process 1}", "`value` is a list of operations"),
+        ("{:type :invoke, :f :write, :value 3, :process 1}", "`value` must be a list of operations"),
+        ("{:type :invoke, :f :txn, :value nil, :process 1}", "`value` must be a list of operations"),
         (
             "{:type :invoke, :f :txn, :value [[:append 1]], :process 1}",
-            "operation 1 of the transaction has not three parts",
+            "operation 1 of the transaction must have three elements",
         ),
         (
             "{:type :invoke, :f :txn, :value [[:r 1 nil] [:cas 1 2]], :process 1}",
-            "operation 2 of the transaction has another",
+            "operation 2 of the transaction has an unknown function",
         ),
         ("{:type :invoke, :f :txn, :value [[:append 1 nil]], :process 1}", "writes nil"),
-        ("{:type :invoke, :f :txn, :value [[:append [1] 3]], :process 1}", "a key with parts"),
-        ("{:type :invoke, :f :txn, :value [[:append 1 3]], :process -1}", "`process` is a number from 0 on"),
+        ("{:type :invoke, :f :txn, :value [[:append [1] 3]], :process 1}", "a composite key"),
+        ("{:type :invoke, :f :txn, :value [[:append 1 3]], :process -1}", "`process` must be a non-negative integer"),
         ("{:type :invoke, :f :txn, :value [[:append 1 3]]}", "`process` is missing"),
         ("{:type :invoke, :f :txn, :value", "truncated"),
-        ("{:type :invoke, :f}", "a value must stand here"),
+        ("{:type :invoke, :f}", "expected a value"),
         (":nonsense", "expected an event"),
         ("}", "expected an event"),
     ];
@@ -119,11 +119,11 @@ fn bad_events_are_refused_with_their_line_and_what_is_wrong() {
 fn garbage_of_any_length_is_refused_early() {
     for byte in [b'[', b'{', b'a', b'"', b'1', b'(', b':', b'#', b'\\', 0, 0xff] {
         let garbage = std::io::repeat(byte).take(100 << 20);
-        let refused = read_transactions(std::io::BufReader::new(garbage)).expect_err("this is no history");
+        let refused = read_transactions(std::io::BufReader::new(garbage)).expect_err("the input is not a history");
         assert_eq!(refused.line, 1, "{}", char::from(byte));
     }
     let objects = format!("{{\"a\":{}", "[".repeat(5 << 20));
-    assert!(refusal(&objects).contains("this is no history"));
+    assert!(refusal(&objects).contains("the input is not a history"));
 }
 
 #[test]

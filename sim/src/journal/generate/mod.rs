@@ -82,7 +82,7 @@ pub enum GenerateError {
     #[error("{0}")]
     Io(#[from] io::Error),
     /// No response could be changed into a certain violation.
-    #[error("no place for a violation came up: give it more operations, or fewer keys")]
+    #[error("found no operation at which to inject a violation: use more operations or fewer keys")]
     NoPlaceToPlant,
 }
 

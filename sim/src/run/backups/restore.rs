@@ -53,7 +53,7 @@ pub(in crate::run) async fn restore(
 ) -> Restored {
     let mut restored = Restored::default();
     let Some(keeping) = keeping else { return restored };
-    let mut keeper = keeping.join().await.expect("a keeper is not cancelled");
+    let mut keeper = keeping.join().await.expect("the task is not cancelled");
     if is_whole && let Err(failure) = keeper.restore(&mut restored, cold).await {
         restored.failures.push(failure);
     }
@@ -131,7 +131,7 @@ impl Keeper {
         }
         while let Err(failure) = self.back_up().await {
             if self.laboratory.now_micros() >= deadline {
-                return Err(format!("what was restored cannot be backed up: {failure}"));
+                return Err(format!("the restored cluster cannot be backed up: {failure}"));
             }
             self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
         }
@@ -231,7 +231,7 @@ impl Keeper {
             let restored = self.run_on(node, restore).await;
             return restored.map(|_| data).map_err(|error| format!("{node} cannot be restored: {error}"));
         }
-        unreachable!("attempts have no end")
+        unreachable!("the retry loop never ends")
     }
 
     /// Runs a command on a machine whose node has stopped.
@@ -241,7 +241,7 @@ impl Keeper {
         T: Send + 'static,
     {
         let machine = &self.cluster.member(node).machine;
-        let done = machine.start(command).join().await.expect("nobody ends a command");
+        let done = machine.start(command).join().await.expect("commands are not cancelled");
         machine.kill();
         done
     }
@@ -285,7 +285,7 @@ impl Keeper {
             let (key, value) = (Bytes::from(format!("restored through {node}")), Bytes::from_static(b"restored"));
             while let Err(failure) = client.put(key.clone(), value.clone(), Level::Quorum, TIMEOUT).await.result {
                 if self.laboratory.now_micros() >= deadline {
-                    return Err(format!("{node} was restored and takes no writes: {failure}"));
+                    return Err(format!("{node} accepts no writes after the restore: {failure}"));
                 }
                 self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
             }

@@ -13,7 +13,7 @@ use crate::run::{Observed, budget};
 use crate::scenario::{Budget, Plan, Target};
 
 /// The reason given to operations that overlap the backup, which may or may not contain them.
-const LATER: &str = "it ended after the backup had begun";
+const LATER: &str = "it completed after the backup started";
 
 impl Made {
     /// Whether the backup claims to have the writes of a level.
@@ -91,7 +91,7 @@ pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<Expectat
     let keys = values.len() + cold.iter().map(|values| values.len()).sum::<usize>();
     Some(ExpectationFact {
         name: "backup".to_string(),
-        demanded: "all that was there before it".to_string(),
+        demanded: "all earlier writes".to_string(),
         observed: if wrong.is_empty() { "restored".to_string() } else { format!("{} wrong", wrong.len()) },
         examined: lost.examined + keys as u64 + failures.len() as u64,
         held: if wrong.is_empty() { Held::Yes } else { Held::No },

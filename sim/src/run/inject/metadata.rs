@@ -110,7 +110,7 @@ impl Injector {
             if let Some(Ok(Answer::Documents { mut documents, .. })) = self.cluster.operate(read.clone(), TRY).await
                 && let Some(plan) = documents.remove("placement")
             {
-                let plan: Plan = serde_json::from_value(plan).expect("a plan is what it is called");
+                let plan: Plan = serde_json::from_value(plan).expect("the placement document is a valid plan");
                 let Plan { epoch: after_epoch, nodes, replication, .. } = plan;
                 let place = Request::Change(Command::Place { after_epoch, nodes, replication });
                 if let Some(Ok(_)) = self.cluster.operate(place, TRY).await {

@@ -3,7 +3,7 @@
 //! ```text
 //!   serial     one committed transaction after the other, unknown ones or not: does each read what it says it did?
 //!   snapshot   begins and ends in any order: each reads what was committed when it began, and its own writes; it ends
-//!              only if nobody who ended since it began wrote a key that it writes
+//!              only if no transaction that committed since it began wrote a key that it writes
 //! ```
 
 use std::cell::RefCell;
@@ -14,16 +14,16 @@ use super::random;
 use super::store::Store;
 use crate::history::transactions::{MicroOperation, Transaction, TransactionHistory, TransactionModel};
 
-/// What every key holds: of a register the last value only.
+/// The contents of every key; for a register, only the last value.
 type State = BTreeMap<u32, Vec<u32>>;
 
-/// Who has ended, who runs with which keys written since, and what is held.
+/// The finished transactions, the running ones with the keys written since they began, and the store's contents.
 type Moment = (u32, BTreeMap<usize, BTreeSet<u32>>, State);
 
 struct Search<'h> {
     history: &'h TransactionHistory,
     order: Order,
-    /// From where there is no way on.
+    /// States known to be dead ends.
     tried: RefCell<BTreeSet<Moment>>,
 }
 
@@ -71,7 +71,7 @@ impl<'h> Search<'h> {
         Some(state)
     }
 
-    /// Whether `number` may come when only `done` have, as far as sessions and time go.
+    /// Whether `number` may run after only `done`, given session and real-time order.
     fn is_its_time(&self, number: usize, done: u32) -> bool {
         let began = self.one(number).invoked;
         let is_early = |other: usize| {
@@ -98,7 +98,7 @@ impl<'h> Search<'h> {
         operations.filter(|operation| operation.written().is_some()).map(MicroOperation::key).collect()
     }
 
-    /// `running` holds who has begun, with the keys that were written since.
+    /// `running` holds the started transactions, with the keys that were written since.
     fn is_snapshot(&self, done: u32, state: &State, running: &BTreeMap<usize, BTreeSet<u32>>) -> bool {
         if done & self.must() == self.must() {
             return true;
@@ -112,7 +112,7 @@ impl<'h> Search<'h> {
             }
             let mut next = running.clone();
             let Some(written_since) = next.remove(&number) else {
-                // Of those that could begin now, one that could not have read what it did need not be tried.
+                // Skip transactions whose reads do not match the current state.
                 if self.is_its_time(number, done) && self.run(number, state).is_some() {
                     next.insert(number, BTreeSet::new());
                     if self.is_snapshot(done, state, &next) {
@@ -134,7 +134,7 @@ impl<'h> Search<'h> {
         false
     }
 
-    /// Its writes on the state of now: nobody has written its keys since it began.
+    /// Applies its writes to the current state; no other transaction has written its keys since it began.
     fn end(&self, number: usize, state: &State) -> State {
         let mut state = state.clone();
         for operation in self.history.operations_of(self.one(number)) {

@@ -1,4 +1,4 @@
-//! Each anomaly from the smallest history that has it, and none from one that has none.
+//! Each anomaly is found in its minimal history, and valid histories have none.
 
 mod brute;
 mod random;
@@ -50,7 +50,7 @@ fn step(history: &mut TransactionHistory, operation: &str) -> Step {
     }
 }
 
-/// The names of what is found.
+/// The names of the anomalies found.
 fn found(level: &str, lines: &[&str]) -> Vec<String> {
     let report = check_transactions(&history(lines), Level::named(level).expect("a level"));
     report.counts.keys().map(TransactionAnomalyKind::to_string).collect()
@@ -98,7 +98,7 @@ fn what_was_aborted_intermediate_or_never_written_may_not_be_read() {
 }
 
 #[test]
-fn information_in_a_circle_is_g1c() {
+fn circular_information_flow_is_g1c() {
     assert_eq!(found("read-committed", &["0..9 ok: append x 1, r y [2]", "1..8 ok: append y 2, r x [1]"]), ["G1c"]);
     assert_eq!(found("read-committed", &["0..9 ok: w x 1, r y 2", "1..8 ok: w y 2, r x 1"]), ["G1c"]);
 }
@@ -113,7 +113,7 @@ fn a_torn_view_of_another_transaction_is_g_single() {
     assert!(!ruled_out.contains(&"read-committed") && ruled_out.contains(&"snapshot"), "{ruled_out:?}");
     assert_eq!(found("snapshot", &["0..9 ok: w x 1, w y 1", "1..8 ok: r x 1, r y nil"]), ["G-single"]);
     let told = &explained("snapshot", &lines)[0];
-    assert!(told.contains("T1 read key y while nothing was in it, before T0 appended 1"), "{told}");
+    assert!(told.contains("T1 read key y while it was empty, before T0 appended 1"), "{told}");
     assert!(told.contains("T1 saw T0's append of 1 to key x"), "{told}");
 }
 
@@ -156,7 +156,7 @@ fn a_transaction_sees_its_own_writes_and_what_it_read_before() {
 }
 
 #[test]
-fn reads_of_a_list_that_agree_on_no_order_or_hold_a_value_twice_are_told() {
+fn reads_of_a_list_that_agree_on_no_order_or_hold_a_value_twice_are_reported() {
     let writers = ["0..9 ok: append x 1", "0..9 ok: append x 2"];
     let disagree = [&writers[..], &["1..8 ok: r x [1 2]", "1..8 ok: r x [2 1]"]].concat();
     assert!(found("read-committed", &disagree).contains(&"incompatible order".to_string()));
@@ -165,7 +165,7 @@ fn reads_of_a_list_that_agree_on_no_order_or_hold_a_value_twice_are_told() {
 }
 
 #[test]
-fn a_read_of_the_past_breaks_only_levels_that_keep_the_order_of_time() {
+fn a_stale_read_violates_only_real_time_levels() {
     let lines = ["0..1 ok: append x 1", "2..3 ok: r x nil", "4..5 ok: r x [1]"];
     assert_eq!(found("serializable", &lines), Vec::<String>::new());
     assert_eq!(found("strict-serializable", &lines), ["G-single-realtime"]);
@@ -178,9 +178,9 @@ fn a_read_of_the_past_breaks_only_levels_that_keep_the_order_of_time() {
 }
 
 #[test]
-fn an_acknowledged_append_that_nobody_saw_is_behind_what_was_seen() {
+fn an_unobserved_committed_append_follows_all_observed_ones() {
     let lines = ["0..1 ok: append x 1", "2..3 ok: append x 2", "4..5 ok: r x [1]"];
-    assert_eq!(found("snapshot", &lines), Vec::<String>::new(), "the read may be of the past");
+    assert_eq!(found("snapshot", &lines), Vec::<String>::new(), "the read may be stale");
     assert_eq!(found("strong-snapshot", &lines), ["G-single-realtime"]);
 }
 
@@ -207,7 +207,7 @@ fn what_is_unknown_counts_as_committed_once_it_is_seen() {
     assert_eq!(found("strict-serializable", &unseen), Vec::<String>::new());
     let torn = ["0..9 info: append x 1, append y 1", "1..8 ok: r x [1], r y nil"];
     assert_eq!(found("snapshot", &torn), ["G-single"]);
-    // One unknown is seen through another.
+    // One indeterminate transaction is observed through another.
     let through = ["0..9 info: append x 1, r y [2]", "1..8 info: append y 2, r x [1]", "10..11 ok: r x [1]"];
     assert_eq!(found("snapshot", &through), ["G1c"]);
 }
@@ -219,8 +219,8 @@ fn a_history_without_reads_proves_nothing() {
 }
 
 #[test]
-fn the_cycle_that_is_told_is_the_shortest_of_its_component() {
-    // A ring of ten transactions, each of which read what the next one wrote over, and a short cut in it.
+fn the_reported_cycle_is_the_shortest_of_its_component() {
+    // A ring of ten transactions, each of which read what the next one overwrote, with a shortcut.
     let mut lines: Vec<String> =
         (0..10).map(|one| format!("{one}..{} ok: r k{one} nil, append k{} {one}", 100 + one, (one + 9) % 10)).collect();
     lines[3] = "3..103 ok: r k3 nil, append k2 3, append k4 99".to_string();
@@ -236,7 +236,7 @@ fn the_cycle_that_is_told_is_the_shortest_of_its_component() {
 }
 
 #[test]
-fn the_same_history_is_told_the_same_way() {
+fn the_same_history_gives_the_same_report() {
     let history = random::history(5, 12, TransactionModel::ListAppend);
     let told = || serde_json::to_string(&check_transactions(&history, Level::STRICT_SERIALIZABLE)).expect("JSON");
     assert_eq!(told(), told());

@@ -1,4 +1,4 @@
-//! Random small histories: consistent enough to be right now and then, wrong in every way otherwise.
+//! Random small histories: occasionally valid, and otherwise with anomalies of every kind.
 
 use engine::world::Rng;
 
@@ -14,7 +14,7 @@ pub(super) fn history(seed: u64, transactions: u64, model: TransactionModel) -> 
     let keys = [history.key("x"), history.key("y")];
     let mut places: Vec<u64> = (0..transactions * 2).collect();
     rng.shuffle(&mut places);
-    // What is written, in the order in which each key will have got it.
+    // The written values, in each key's version order.
     let mut written: [Vec<u32>; 2] = [Vec::new(), Vec::new()];
     let mut drawn: Vec<Drawn> = Vec::new();
     for _ in 0..transactions {
@@ -35,7 +35,7 @@ pub(super) fn history(seed: u64, transactions: u64, model: TransactionModel) -> 
         }
         drawn.push((outcome, operations));
     }
-    // Mostly nobody sees what was aborted, or what is unknown and did not happen.
+    // Aborted writes, and unknown ones that did not take effect, are usually invisible.
     let is_hidden = |outcome: TransactionOutcome, rng: &mut Rng| match outcome {
         TransactionOutcome::Aborted => rng.chance(9, 10),
         TransactionOutcome::Unknown => rng.chance(1, 2),
