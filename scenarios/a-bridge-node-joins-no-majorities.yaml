@@ -1,9 +1,9 @@
 name: a node that alone reaches both halves does not let both halves decide
 about: >-
-  n3 hears everyone, while n1 and n2 do not hear n4 and n5. Each half and the bridge are three of five, so both can gather
-  a majority, and both go on: their majorities meet in the bridge. That is legal and must stay linearizable: whatever one
-  half acknowledged, the other half's next quorum finds at n3. Elections have livelocked on this shape; quorums without a
-  leader should not even notice.
+  n3 reaches every node, while n1 and n2 are partitioned from n4 and n5. Each half plus the bridge is three of five, so
+  both halves keep serving, and their quorums intersect at n3. The history must stay linearizable: a write acknowledged
+  in one half is found on n3 by the other half's next quorum. Leader elections have livelocked on this topology;
+  leaderless quorums should be unaffected.
 seed: 7
 cluster: { nodes: 5, replication: 5, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,8 @@
 name: a change that most replicas refuse is not made
 about: >-
-  Two disks of three can only be read for a while. A write of a key whose writes are agreed on needs two replicas that write down their
-  vote: it is refused with the reasons of both, and has certainly not been made. An engine that could not write takes writes again when it is
-  opened anew, so each node is restarted when its disk is well.
+  Two of three disks are read-only for a while. A linearizable write needs two replicas to persist their votes, so it is
+  rejected with both replicas' errors and is definitely not applied. An engine that failed a write accepts writes again
+  only after it is reopened, so each node is restarted when its disk recovers.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
 workload:

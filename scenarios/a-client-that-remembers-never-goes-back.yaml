@@ -1,8 +1,8 @@
 name: a client that remembers never goes back, not even at one
 about: >-
-  Two nodes of five are cut off, and clients read and write at `one`, where any replica answers, also one that has missed the last writes.
-  Each client sends along which version of the key it has seen, and gets nothing older: it sees its own writes, and no read goes back
-  behind the one before (Terry et al., PDIS 1994). What others have written may still be news to it.
+  Two of five nodes are partitioned away, and clients read and write at `one`, where even a stale replica may answer.
+  Each client sends the latest version of the key that it has seen and never gets an older one, which gives
+  read-your-writes and monotonic reads (Terry et al., PDIS 1994). It may still miss other clients' writes.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

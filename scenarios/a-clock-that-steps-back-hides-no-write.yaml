@@ -1,10 +1,9 @@
 name: a clock that steps back before a restart hides no write
 about: >-
-  Clocks are set back by 400 ms now and then, and processes are killed often. A node's own clock never goes back
-  while it runs, for it remembers its last stamp, but that memory dies with the process. What remains is the row
-  itself: the coordinator looks at the version it holds and stamps above it. Each key has one replica here, which
-  coordinates its own writes, so nothing else can save a write from being hidden by an older one with a higher
-  stamp.
+  Clocks repeatedly step back by 400 ms, and processes are killed often. A node's hybrid logical clock is monotonic
+  while the process runs, but its last timestamp is lost in a crash. The coordinator therefore reads its stored version
+  of the row and assigns a higher timestamp. Each key has one replica, which coordinates its own writes, so nothing else
+  can stop an older write with a higher timestamp from shadowing a new one.
 seed: 7
 cluster: { nodes: 3, replication: 1, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,7 +1,8 @@
 name: a clock two seconds slow loses no write that follows soon after another
 about: >-
-  The node stamps its write 300 ms below one that was acknowledged 1.7 s before. What beats it is no further ahead of its clock than
-  clocks may differ, so that the version alone tells nothing: the clock of whoever holds it does, in the same answer.
+  A node with a slow clock timestamps its write 300 ms below one that was acknowledged 1.7 s earlier. The winning
+  version is within the maximum clock offset of the node's clock, so the version alone does not reveal the skew. The
+  replica's clock reading, sent in the same response, does.
 seed: 1
 cluster: { nodes: 4, replication: 3, partitions: 64 }
 clocks: [{ node: n4, skew: -2s }]

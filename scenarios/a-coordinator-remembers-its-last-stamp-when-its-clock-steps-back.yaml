@@ -1,9 +1,9 @@
 name: a coordinator whose clock steps back stamps no write before an earlier one
 about: >-
-  Each key has one replica, and its clients ask the other node, which stamps their writes without knowing the row. When
-  that node's clock is set back by 200 ms, its next stamps would lie before those that it gave out a moment ago, and every
-  write would be hidden by an older one until the clock has caught up. What saves them is that a hybrid clock remembers
-  the last stamp it gave out and exceeds it whatever the wall clock says (Kulkarni and others, 2014).
+  Each key has one replica, and clients use the other node as coordinator, which timestamps writes without seeing the
+  row. When that node's clock steps back by 200 ms, wall-clock timestamps would fall below those just issued, and older
+  writes would shadow new ones until the clock caught up. A hybrid logical clock prevents this by always exceeding the
+  last timestamp it issued (Kulkarni et al., 2014).
 seed: 7
 cluster: { nodes: 2, replication: 1, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 500us, p99: 4ms } }

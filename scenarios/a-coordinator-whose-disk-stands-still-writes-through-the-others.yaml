@@ -1,9 +1,9 @@
 name: a coordinator whose own disk stands still writes through the other two replicas
 about: >-
-  Before a node stamps a write it looks which version it has of the key itself. When its disk does not answer, that look must
-  not hold up the write: two other replicas are a quorum, and its clock is known to be in step. Cassandra's coordinators never
-  read before they write, and pay with clocks that nobody checks; a node that waits for its own disk is as good as down, though
-  it could serve. Reads through it go on as well.
+  A coordinator reads its local version of a key before it timestamps a write. If its disk stalls, that read must not
+  block the write: the other two replicas are a quorum, and its clock is known to be synchronized. Cassandra's
+  coordinators never read before writing, and so depend on unchecked clocks. A coordinator that waited for its own disk
+  would be unavailable needlessly. Reads through it must also continue.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 16384, memory_bytes: 65536 }
 workload:

@@ -1,10 +1,8 @@
 name: a second power loss in the middle of recovery loses nothing
 about: >-
-  Recovery is the code that runs least and matters most, and it writes too: it sets the torn tail aside, truncates
-  the log and opens a new segment. Here the power goes again soon after the restart, three times in a row, on disks
-  so slow that each of these steps takes a while, and is cut in the middle. Recovering twice must give what
-  recovering once would have given: every step is either repeatable or made durable before the next one relies on
-  it.
+  Recovery rarely runs, and it writes to disk: it sets the torn tail aside, truncates the WAL and opens a new segment.
+  Here power fails again soon after the restart, three times in a row, on disks slow enough that these steps are
+  interrupted. Recovery must be idempotent: each step is either repeatable or durable before the next one depends on it.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,10 +1,9 @@
 name: power lost in the middle of a flush loses nothing
 about: >-
-  A flush makes a table, then a manifest that names it, then lets go of the log that held the same writes: three things on
-  disk whose order is all that matters. The power goes at the very moment at which a node syncs a manifest, and on another
-  node at which it removes a log, not at a time that happens to fall there. Either the log still has the writes, or the
-  manifest has the table. LevelDB and its children have lost data at both places (Zheng and others, OSDI 2014; Alagappan and
-  others, OSDI 2016).
+  A flush writes a table, then a manifest that references it, then deletes the WAL segment with the same writes, and the
+  order is essential. Triggers cut the power exactly when one node syncs a manifest and when another removes a WAL
+  segment. Either the WAL still has the writes, or the manifest has the table. LevelDB and its descendants have lost
+  data at both points (Zheng et al., OSDI 2014; Alagappan et al., OSDI 2016).
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,9 +1,8 @@
 name: a node cut off from a cluster of three refuses quorum operations
 about: >-
-  With three nodes and three replicas every node holds every key, so a cut-off node has all the data it needs to answer,
-  and none of the right. It cannot know whether the other two have taken newer writes, so at quorum it must refuse: its
-  availability is exactly zero, while the other two go on as if nothing had happened. A node that answers here has
-  counted itself twice.
+  With three nodes and three replicas, an isolated node holds every key but cannot form a quorum. It cannot know whether
+  the other two have accepted newer writes, so it must reject every quorum request: its availability is exactly zero,
+  while the other two are unaffected. A node that answers here has counted itself twice.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,7 +1,8 @@
 name: a data centre that is cut off serves its own clients
 about: >-
-  Two data centres hold three of the six replicas of each key. At local_quorum both go on, and as fast as before, while the link between
-  them is cut for ten seconds. The price is told, too: what was written in one of them is missing from reads in the other.
+  Two data centres each hold three of a key's six replicas. At local_quorum both keep serving at the same latency while
+  the link between them is down for ten seconds. The run also shows the cost: writes in one data centre are missing from
+  reads in the other.
 seed: 1
 cluster:
   nodes: 6

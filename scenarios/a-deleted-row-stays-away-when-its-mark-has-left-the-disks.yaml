@@ -1,8 +1,9 @@
 name: a deleted row stays away when its mark has left the disks
 about: >-
-  One mark deletes all that was written to a row, a family or a column before it. Some seconds later, when every replica has had the mark, it
-  leaves the disks, behind the cells that it hides. Meanwhile nodes stand still and come back with old requests in their hands, lose a disk,
-  or are cut off, and data moves. No cell that a mark has deleted may return, and none that was written after it may be missing.
+  A tombstone deletes all earlier writes to a row, a family or a column. Seconds later, once every replica has it, the
+  tombstone is purged, after the cells that it shadows. Meanwhile nodes pause and resume with old requests in flight,
+  lose disks or are partitioned, and data is rebalanced. No deleted cell may return, and no cell written after the
+  tombstone may be lost.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, duplicate: 1% }

@@ -1,8 +1,9 @@
 name: a deletion that has left every disk is not undone
 about: >-
-  Keys are written and deleted all the time. Some seconds later, when every replica has had a deletion, it leaves the disks, while
-  nodes stand still, come back with old requests in their hands, lose their disks, or are cut off, and data moves. Nothing that was
-  deleted may return. Cassandra drops deletions after ten days whether all replicas have had them or not, and warns of what happens then.
+  Keys are written and deleted continuously. Each tombstone is purged seconds later, once every replica has it, while
+  nodes pause, resume with old requests in flight, lose disks or are partitioned, and data is rebalanced. No deleted
+  value may return. Cassandra purges tombstones after ten days whether or not every replica has them, and warns of the
+  consequences.
 seed: 33
 cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, duplicate: 1% }

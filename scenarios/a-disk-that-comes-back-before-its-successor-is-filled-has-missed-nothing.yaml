@@ -1,8 +1,9 @@
 name: a disk that comes back before its successor is filled has missed nothing
 about: >-
-  n1 starts without its disk, and n3 is cut off, so that the empty disk that takes the old one's place cannot be filled. What n1 and
-  one other node store meanwhile is on one disk only that counts: it is acknowledged by none. Then the old disk is mounted again and
-  serves at once, as nobody has taken its place; had the new one counted, it and n3 would now make a quorum that missed writes.
+  n1 starts with an empty disk while n3 is partitioned away, so the new disk cannot be rebuilt. A write stored by n1 and
+  one other node meanwhile has only one valid copy, and must not be acknowledged. The old disk is then remounted and
+  serves at once, because it was never superseded. Had the new disk counted, the old one and n3 would now form a quorum
+  that missed writes.
 seed: 2
 cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

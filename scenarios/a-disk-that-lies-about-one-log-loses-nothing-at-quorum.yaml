@@ -1,10 +1,10 @@
 name: one disk that lies about its syncs loses no acknowledged write at quorum
 about: >-
-  Consumer drives and virtual disks acknowledge a flush that they have not done. No engine can notice: the sync returned,
-  and the bytes are read back, until the power goes. What protects the data is that other machines have it, and the fault
-  budget says how far that goes: with one of three copies forgetful every acknowledged write is still on one disk that kept
-  it, and a read of all copies finds it; a read at a quorum may miss it until then. Kyle Kingsbury showed the loss with
-  lazyfs in etcd and Redis-Raft setups (Jepsen, 2022).
+  Consumer drives and virtual disks may acknowledge a sync that they have not performed. The engine cannot detect this,
+  because the bytes are readable until power fails. Only replication protects the data, within the fault budget: if one
+  of three replicas loses data, every acknowledged write is still on one disk, and a read of all replicas finds it; a
+  quorum read may miss it until then. Kyle Kingsbury showed such losses with lazyfs in etcd and Redis-Raft setups
+  (Jepsen, 2022).
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 1048576 }
 network: { latency: { median: 1ms, p99: 10ms } }

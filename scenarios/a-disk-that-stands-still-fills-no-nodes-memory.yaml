@@ -1,8 +1,8 @@
 name: a disk that stands still fills no node's memory
 about: >-
-  The disk of n3 stands still for nine seconds while clients write megabytes. Its replica takes on as many bytes as it may hold and
-  refuses the rest, and the others go on: a quorum needs only them. A node that counted requests, and not what is in them, would take
-  all of it on, and end with no memory.
+  The disk of n3 stalls for nine seconds while clients write megabytes. n3 accepts requests up to its memory budget and
+  rejects the rest, and the other two nodes form the quorum. A node that limited the number of requests instead of their
+  bytes would accept them all and run out of memory.
 seed: 4
 cluster: { nodes: 3, replication: 3, partitions: 16, memory_bytes: 16MiB, memtable_bytes: 4MiB }
 network: { latency: { median: 1ms, p99: 10ms } }

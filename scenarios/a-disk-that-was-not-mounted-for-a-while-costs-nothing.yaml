@@ -1,9 +1,9 @@
 name: a disk that was not mounted for a while costs nothing
 about: >-
-  A node is started before its disk is mounted, finds an empty folder, and is taken back with that as its new disk. Then somebody
-  mounts the right one and starts it again. The first time this happens at once: nobody has taken the old disk's place yet, and it
-  serves as before. The second time the new one was filled long ago, and has acknowledged writes that the old one never saw: it is an
-  old copy now, and is filled like any other disk.
+  A node starts before its disk is mounted, finds an empty directory, and is readmitted with that as its new disk. An
+  operator then mounts the right disk and restarts it. The first time this happens at once, so the old disk has not been
+  superseded and serves as before. The second time the new disk has been rebuilt and has acknowledged writes that the
+  old one lacks, so the old disk is a stale copy and is rebuilt too.
 seed: 5
 cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

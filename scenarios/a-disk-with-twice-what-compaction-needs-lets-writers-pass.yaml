@@ -1,8 +1,8 @@
 name: a disk that gives twice what compaction needs lets writers pass
 about: >-
-  The same writes and the same leveled compaction as where the disk is too slow for it, on the disk that `storm amplify
-  sim/amplify/leveled-on-a-slow-disk.yaml --seeds 10` asks for: one that gives twice the six and a half MB a second which merges
-  need. Half is not waste. Merges come in bursts, and whoever wants to write a memtable stands in the same queue as they do.
+  The slow-disk leveled compaction workload runs on the disk that `storm amplify sim/amplify/leveled-on-a-slow-disk.yaml
+  --seeds 10` recommends, with twice the 6.5 MB/s that compaction needs. The headroom is necessary: compactions come in
+  bursts, and memtable flushes share the disk queue with them.
 seed: 7
 cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: leveled, durability: none }
 workload:

@@ -1,10 +1,10 @@
 name: a network that duplicates, reorders and loses frames changes no answer
 about: >-
-  The network is allowed to deliver a frame twice, late, after newer ones, or never. A fifth of all frames arrive twice
-  here, and delays vary so widely that frames overtake each other all the time. Writes carry stamps, so applying one
-  twice or after a newer one has no effect; answers carry the number of their question, so a late one answers nothing
-  else. Clients ask nodes that are not near them, so that their requests come twice too: the second copy of a write, run
-  as a write of its own, would get a newer stamp and undo what came in between. Only times change, and no result.
+  The network may duplicate, delay, reorder or drop any frame. Here a fifth of all frames arrive twice, and delays vary
+  enough to reorder frames constantly. Writes carry timestamps, so a duplicate or late write has no effect; responses
+  carry request ids, so a late one matches no other request. Clients use remote coordinators, so their requests are
+  duplicated too: executing the second copy of a write would give it a newer timestamp and undo the writes in between.
+  Latency may change, but results must not.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 2ms, p99: 120ms }, loss: 0.5%, duplicate: 20% }

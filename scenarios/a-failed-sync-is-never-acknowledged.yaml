@@ -1,10 +1,10 @@
 name: a failed sync is never acknowledged and never tried again
 about: >-
-  When fsync fails, Linux marks the page clean: the data is gone, and the next fsync says that all is well. PostgreSQL
-  learned it in 2018 after twenty years of trying again ("fsyncgate"), and Rebello and others (ATC 2020) found the same in
-  five more stores. Here the fortieth sync of a log fails on one node, and a little later the room loses power. The engine
-  must stop writing at the first failure, say so to everybody who waits, and take writes again only once it was opened
-  anew: whatever was acknowledged is on two other disks, or was synced before.
+  When fsync fails, Linux marks the pages clean: the data is lost, and the next fsync succeeds. PostgreSQL discovered
+  this in 2018 after twenty years of retrying ("fsyncgate"), and Rebello et al. (ATC 2020) found the same in five more
+  stores. Here the fortieth WAL sync fails on one node, and soon afterwards all nodes lose power. The engine must stop
+  writing at the first failure, fail all waiting writers, and accept writes only after it is reopened. Every
+  acknowledged write is then on two other disks, or was synced earlier.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,9 +1,9 @@
 name: what a failed sync left in the page cache alone is written again after a restart
 about: >-
-  A sync of the log fails on n1, its engine stops writing, and the process is started again, as its error asks. The machine
-  stays up, so recovery reads every byte back, also those that never reached the disk: the kernel counts them as clean, and
-  no sync will ever write them (Rebello and others, Can Applications Recover from fsync Failures?, 2020). A recovery that
-  only synced the file would go on above a hole, and find it when the power goes. So recovery writes the end of the log anew.
+  A WAL sync fails on n1, its engine stops writing, and the process is restarted as the error advises. The machine stays
+  up, so recovery reads bytes from the page cache that never reached the disk: the kernel considers them clean, and no
+  sync will write them (Rebello et al., Can Applications Recover from fsync Failures?, 2020). A recovery that only
+  synced the file would leave a hole, exposed by the next power loss. Recovery therefore rewrites the WAL tail.
 seed: 1
 cluster: { nodes: 3, replication: 3, memtable_bytes: 1048576 }
 workload:

@@ -1,9 +1,8 @@
 name: a partition that comes and goes every second loses no write
 about: >-
-  A loose cable, a route that is announced and withdrawn: the cut heals before anybody has decided what to do about it,
-  and comes back while they clean up. Each side sees the other's writes half arrive, again and again. Every operation that
-  began before a cut and ended after it has to be counted right; a system that changes its mind about membership at each
-  flap does nothing else.
+  A loose cable or a flapping route causes partitions that heal before the system reacts and return while it recovers.
+  Each side repeatedly receives only some of the other's writes. Operations that span a partition must be counted
+  correctly, and a system that changed membership at every flap would make no progress.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,10 +1,10 @@
 name: a node whose disk is full refuses writes and takes them again when there is room
 about: >-
-  A full disk is the commonest fault of all and the least tried: half the code that meets it has never run. The log cannot
-  grow, tables cannot be written, compaction, which would make room, needs room first. The node must refuse with an error
-  that says so, keep answering reads, lose nothing, and take writes again once there is room, by itself or after it was
-  opened anew. A quorum of the two other nodes carries the load meanwhile. Jepsen saw etcd and Elasticsearch corrupt
-  themselves here; RocksDB has a whole error handler for it.
+  A full disk is a common fault whose error paths are rarely tested. The WAL cannot grow, tables cannot be written, and
+  compaction needs space before it can free any. The node must reject writes with a clear error, keep serving reads,
+  lose nothing, and accept writes again once there is space, automatically or after a reopen. The other two nodes form
+  the quorum meanwhile. Jepsen saw etcd and Elasticsearch corrupt themselves here; RocksDB has a dedicated error handler
+  for it.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,9 +1,9 @@
 name: a full node refuses no request that it is carrying out
 about: >-
-  The network delivers half of all requests twice, and nodes have room for a few at a time. A node that has no room says so,
-  and promises that nothing was done. When it is full as the second copy of a write arrives, it must know it for a copy before
-  it looks for room: else the copy is refused while the first is being carried out, the client believes the refusal, and the
-  write is read all the same. Or the first is refused, and the copy, a moment later, finds room.
+  The network duplicates half of all requests, and nodes admit only a few at a time. An overloaded node rejects a
+  request as not applied, so it must detect duplicates before admission control. Otherwise it rejects the duplicate
+  while the original executes, and a write reported as not applied becomes visible. The same happens if the original is
+  rejected and the duplicate is admitted a moment later.
 seed: 3
 cluster: { nodes: 3, replication: 3, buggify: true }
 network: { latency: { median: 4ms, p99: 40ms }, duplicate: 50% }

@@ -1,9 +1,9 @@
 name: a node that is slow in everything does not slow the others' quorums
 about: >-
-  It answers pings, it is in nobody's list of the dead, and everything about it takes thirty times as long: disk, network,
-  processor. Gray failures (Huang and others, HotOS 2017) hurt more than crashes, because whoever waits for the slow one is
-  slow too. A quorum does not have to wait: the two fast replicas answer, and clients of the fast nodes notice nothing in
-  the 99th percentile. The slow node's own clients are slow, and are still told the truth.
+  One node answers pings and is never marked down, but its disk, network and CPU are thirty times slower. Gray failures
+  (Huang et al., HotOS 2017) do more harm than crashes, because they slow every caller that waits. A quorum need not
+  wait: the two fast replicas answer, and p99 latency through the fast nodes is unaffected. Clients of the slow node get
+  slow but correct results.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 4ms } }

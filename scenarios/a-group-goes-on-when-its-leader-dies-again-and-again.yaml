@@ -1,9 +1,9 @@
 name: a group goes on when its leader dies again and again
 about: >-
-  Five nodes agree on settings. Whoever leads loses power every few seconds, and the others choose another one. What was
-  acknowledged is there under every later leader, because a leader needs the votes of a majority, and one of them has
-  every committed entry (Ongaro, section 3.6). Writes in flight at a crash end as unknown or are taken over by the next
-  leader, once. Jepsen saw etcd's lock, and others, break in exactly these seconds.
+  Five nodes replicate settings with Raft. The leader loses power every few seconds, and the others elect a new one.
+  Acknowledged writes survive under every later leader, because a leader needs a majority of votes, and one of those
+  voters has every committed entry (Ongaro, section 3.6). Writes in flight during a crash end as unknown or are applied
+  once by the next leader. Jepsen saw etcd's lock, among others, fail during such failovers.
 seed: 11
 cluster: { nodes: 5, replication: 3, metadata: true }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }

@@ -1,9 +1,8 @@
 name: a group that lost its majority waits for it
 about: >-
-  Three of five nodes are gone. The two that are left accept nothing and answer no read, however long it takes, and say
-  why: a majority could have decided otherwise elsewhere. When one of the three comes back they go on with everything
-  that was ever acknowledged. MongoDB's first election protocol, and every system with forced failovers, lost writes
-  here.
+  Three of five nodes are down. The remaining two reject all reads and writes for as long as that lasts and report why,
+  since a majority could be deciding elsewhere. When one of the three returns, the group resumes with every acknowledged
+  write. MongoDB's first election protocol, like every system with forced failover, lost writes here.
 seed: 17
 cluster: { nodes: 5, replication: 3, metadata: true }
 workload:

@@ -1,9 +1,9 @@
 name: A keyspace is used as soon as it is made
-about: >
-  Somebody makes a keyspace, and everybody writes to it at once, through nodes that have not heard of it yet, while leaders of
-  the metadata group lose power and epochs change. A node that does not know a name asks the group instead of refusing it, and
-  every name leads to the same keys: nothing that was written under it is lost or stale. Cassandra let two nodes make the same
-  table with two identities, and rows went to the one that lost (CASSANDRA-9424, -10699).
+about: >-
+  Clients write to a keyspace as soon as it is created, through nodes that do not know it yet, while metadata leaders
+  lose power and epochs change. A node looks up an unknown name in the metadata group instead of rejecting it, and a
+  name resolves to the same keys everywhere, so no write is lost and no read is stale. Cassandra let two nodes create
+  one table with two ids, and rows went to the losing one (CASSANDRA-9424, -10699).
 cluster: { nodes: 5, replication: 3, metadata: true }
 workload:
   clients: 6

@@ -1,9 +1,10 @@
 name: a late copy of a change does not undo the next one
 about: >-
-  Twelve clients set the same three settings without a condition, while leaders are cut off, a third of all messages arrive twice, and some
-  take most of a second. A node that hears nothing from the leader asks again, and both requests come into the log, with another client's
-  change between them. To set a value twice is to set it once only as long as nobody has set another one meanwhile: the second copy must do
-  nothing (Ongaro's thesis, section 6.3). jetcd 0.8.2 repeated such requests, and Jepsen found older values in etcd again.
+  Twelve clients write three settings unconditionally while leaders are partitioned, a third of all messages are
+  duplicated, and some take most of a second. A node that gets no response from the leader retries, and both copies
+  enter the log with another client's change between them. Applying the second copy would undo that change, so it must
+  be deduplicated (Ongaro's thesis, section 6.3). jetcd 0.8.2 retried such requests, and Jepsen saw old values reappear
+  in etcd.
 seed: 1
 cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
 network: { latency: { median: 3ms, p99: 700ms }, loss: 2%, duplicate: 30% }

@@ -1,9 +1,8 @@
 name: a leader that is cut off answers no read
 about: >-
-  The leader of the metadata group is cut off from all other nodes, but not from its clients. It does not know yet that
-  the others have chosen another leader and go on writing. It must not answer from memory: a read waits until a majority
-  has said that it still leads (Ongaro, section 6.4). Jepsen found stale reads of this kind in Consul, etcd 0.4 and
-  MongoDB.
+  The metadata leader is partitioned from all other nodes, but not from its clients. It does not yet know that the
+  others have elected a new leader and continue to write. It must not serve reads from local state until a majority
+  confirms its leadership (Ongaro, section 6.4). Jepsen found such stale reads in Consul, etcd 0.4 and MongoDB.
 seed: 12
 cluster: { nodes: 3, metadata: true }
 workload:

@@ -1,9 +1,8 @@
 name: a leader that wakes up is a leader no more
 about: >-
-  The leader's process stands still for seconds: a collection of garbage, a virtual machine that moves. It wakes up with
-  reads and writes in its hands and the belief that it leads. Nothing depends on how much time it thinks has passed:
-  there are no leases. Its next word to the others is answered with a newer term. Jepsen's reports on systems with leases
-  are full of these pauses.
+  The leader's process pauses for seconds, as in a GC pause or a VM migration. It resumes with reads and writes in
+  flight, still acting as leader. There are no leases, so safety does not depend on elapsed time: its next message is
+  answered with a newer term. Such pauses recur in Jepsen's reports on lease-based systems.
 seed: 13
 cluster: { nodes: 3, metadata: true }
 workload:

@@ -1,8 +1,8 @@
 name: a lock has one holder while its replicas change
 about: >-
-  Keys whose writes are agreed on move from node to node and back, while the leader of the metadata group crashes, links are cut and a
-  disk is lost. A ballot counts in one epoch only, and needs a majority of those that hold a key and of those that are to: whoever
-  compares and sets a value there finds what was written last, and of two that do so at once only one succeeds.
+  Linearizable keys move between nodes and back while the metadata leader crashes, links fail and a disk is lost. A
+  ballot is valid in one epoch only, and needs majorities of both the current and the pending replicas. A
+  compare-and-set must see the latest write, and only one of two concurrent ones may succeed.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

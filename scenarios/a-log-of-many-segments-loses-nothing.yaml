@@ -1,9 +1,9 @@
 name: power loss while the log goes on in new segments loses nothing
 about: >-
-  The log goes on in a new file every few dozen writes here, where it would every 64 MiB. Each change of files is a chain
-  of promises: the old segment is synced and sealed before the new one exists, the new one says how long the old one is,
-  and its name is durable before anything in it is acknowledged. Power losses cut the chain at every link; whoever leaves
-  out a sync of the file or of its folder loses a segment, or finds one shorter than its successor says.
+  The WAL rotates every few dozen writes here, instead of every 64 MiB. At each rotation the old segment is synced and
+  sealed before the new one is created, the new one records the old one's length, and its directory entry is durable
+  before any write in it is acknowledged. Power losses interrupt each of these steps. Omitting a file or directory sync
+  loses a segment, or leaves one shorter than its successor records.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, wal_segment_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,9 +1,8 @@
 name: a network that loses one frame in ten makes operations fail, never lie
 about: >-
-  Lost requests and lost replies look alike to whoever waits, and mean the opposite: the write did not happen, or it did
-  and nobody said so. Whatever the client is told then has to be true. A timeout reported as a failure would show here as
-  a value that nobody admits to have written (Scylla issue 7258); a network error counted as an acknowledgement (MongoDB
-  2.4) as a lost write.
+  A lost request and a lost response look the same to the caller, but only in the second case was the write applied. The
+  outcome reported to the client must be correct in both. A timeout reported as a failure would appear here as a phantom
+  value (Scylla issue 7258), and a network error counted as an acknowledgement (MongoDB 2.4) as a lost write.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 20ms } }

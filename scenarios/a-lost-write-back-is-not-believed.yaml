@@ -1,10 +1,10 @@
 name: a read whose write-back is lost does not count it as stored
 about: >-
-  A quorum read that finds the newest version on too few replicas must store it on more before it returns it, or the
-  next reader may miss it (Attiya, Bar-Noy and Dolev, 1995). Here write-backs are what gets lost after a partition
-  has healed, when replicas differ most: half a second long all of them, from the first on, and then one in two. A
-  coordinator that sends and does not wait returns versions that a later read no longer finds; this is the bug that
-  read repair without write-back has had in Dynamo's children.
+  A quorum read that finds the newest version on too few replicas must write it back before returning it, or the next
+  read may miss it (Attiya, Bar-Noy and Dolev, 1995). Here write-backs are dropped after a partition heals, when
+  replicas differ most: all of them for half a second from the first, and then one in two. A coordinator that does not
+  wait for its write-backs returns versions that later reads miss, as Dynamo-style systems with asynchronous read repair
+  have done.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,8 @@
 name: A new keyspace has nothing of a dropped one
 about: >-
-  Keyspaces are created, written, dropped during writes and created again, while data moves, leaders of the metadata group lose power,
-  links are cut and a disk is lost. Some nodes hear late that a keyspace is no more, and take writes for it until then. The next one
-  must begin empty on every node, and those who use another keyspace all the while must not notice.
+  Keyspaces are created, written, dropped during writes and recreated, while data is rebalanced, metadata leaders lose
+  power, links fail and a disk is lost. Some nodes learn of a drop late and accept writes until then. The recreated
+  keyspace must start empty on every node, and clients of another keyspace must be unaffected.
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 workload:
   clients: 8

@@ -1,10 +1,10 @@
 name: a node that can store nothing makes no read fail
 about: >-
-  A sync has failed on n2, so it stores nothing any more, and goes on answering reads. Some writes get no further than n1, for
-  the way to n3 loses them. A quorum read hears such a row from n1, an older one from n2 and nothing yet from n3, which is far
-  away; before it returns the row it must see a second copy. n2 refuses to store one, n3 takes it. Whoever writes back only to
-  those that have answered waits for the one that cannot, and the read fails, though two of three replicas are well.
-  Cassandra 3 had such a case (CASSANDRA-10726).
+  After a failed sync, n2 rejects writes but still serves reads. Some writes reach only n1, because the link to n3 drops
+  them. A quorum read gets such a row from n1, an older one from n2 and no response yet from the distant n3, and needs a
+  second copy before it returns. n2 rejects the write-back, and n3 accepts it. A coordinator that wrote back only to
+  replicas that had responded would fail the read, although two of three replicas are healthy. Cassandra 3 had such a
+  bug (CASSANDRA-10726).
 seed: 1
 cluster: { nodes: 3, replication: 3 }
 network:

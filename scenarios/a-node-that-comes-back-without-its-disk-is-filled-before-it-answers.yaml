@@ -1,11 +1,10 @@
 name: a node that comes back without its disk is filled before it answers
 about: >-
-  A replica that has lost its disk is not a replica that has fallen behind: if it answered, its answer would be that it never
-  had anything. A write that it had acknowledged together with one other node is then held by a minority, and a quorum of the
-  empty node and the one that missed the write returns what was there before. So a new disk reads every row from both others
-  first, in an epoch that they have stored, and answers no read until then. Viewstamped Replication Revisited (2012, section
-  4.3) keeps a recovering replica from answering for the same reason; Cassandra's operators know what happens else as
-  replacing a node without bootstrap.
+  A replica that has lost its disk must not serve reads, because it would report every key as absent. A write that it
+  acknowledged with one other node is now on a minority, and a quorum of the empty node and the node that missed the
+  write would return stale data. A new disk therefore first streams every row from both other replicas, in an epoch that
+  they have persisted. Viewstamped Replication Revisited (2012, section 4.3) silences a recovering replica for the same
+  reason; in Cassandra the hazard is replacing a node without bootstrap.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

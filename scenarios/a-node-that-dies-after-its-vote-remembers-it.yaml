@@ -1,9 +1,9 @@
 name: a node that dies after its vote remembers it
 about: >-
-  Messages take as long as an election lasts, so that several nodes ask for votes in the same term, and nodes lose power
-  every few moments and are back at once. Whoever has voted, died and come back is asked again in that term. If the vote
-  was not synced with the term, two candidates get a majority, and two leaders write different histories (the first rule
-  of the paper's figure 2).
+  Message delays are as long as an election, so several candidates request votes in one term, while nodes frequently
+  lose power and restart at once. A node that voted and restarted is asked again in the same term. Unless the vote was
+  synced with the term, two candidates win a majority and write divergent logs (the first rule of figure 2 in the Raft
+  paper).
 seed: 24
 cluster: { nodes: 5, replication: 3, metadata: true, timeout: 4s }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }

@@ -1,8 +1,8 @@
 name: a node that is told to stop leaves nothing unsynced
 about: >-
-  Writes are acknowledged before they are synced, each key has one replica, and what is not synced goes with the power. Every node is
-  restarted in turn. Most are told to stop first: such a node refuses what is new, answers what it has begun and closes its data; then
-  its machine may be switched off.
+  Writes are acknowledged before they are synced, each key has one replica, and a power loss discards unsynced data.
+  Every node is restarted in turn, most with a graceful shutdown: the node rejects new requests, finishes those in
+  flight and closes its engine. After that, powering off the machine must lose nothing.
 seed: 1
 cluster: { nodes: 3, replication: 1, durability: none, buggify: true }
 disk: { survival: nothing }

@@ -1,9 +1,9 @@
 name: a node that lost its disk votes only after it was taken back
 about: >-
-  A node's disk is replaced by an empty one. It has forgotten whom it voted for and what it acknowledged, and would help
-  to elect a leader that lacks committed entries. So each disk has a number of its own: the group speaks to the disk that
-  it knows, the voters change without it, and the node is taken back as a new one. Redpanda, RabbitMQ's queues
-  and others document this loss as a way to break Raft.
+  A node's disk is replaced by an empty one. The node has lost its votes and log, and could help elect a leader that
+  lacks committed entries. Each disk therefore has its own id: the metadata group addresses only the disk that it knows,
+  removes it from the voters, and readmits the node as a new member. Redpanda, RabbitMQ's queues and others document
+  such disk loss as a way to break Raft.
 seed: 18
 cluster: { nodes: 3, metadata: true }
 workload:

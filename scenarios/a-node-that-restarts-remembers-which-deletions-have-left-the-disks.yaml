@@ -1,8 +1,8 @@
 name: a node that restarts remembers which deletions have left the disks
 about: >-
-  Deletions leave the disks when every replica has had them, and each node writes down up to which time. Every node then loses power now and
-  then, while writes of fifteen seconds ago are still on their way. A node that had forgotten the time would take such a write for new, and
-  bring back what was deleted.
+  Tombstones are purged once every replica has them, and each node persists its GC watermark. Every node then loses
+  power repeatedly, while writes from fifteen seconds earlier are still in flight. A node that lost its watermark would
+  accept such a write as new and resurrect deleted data.
 seed: 3
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

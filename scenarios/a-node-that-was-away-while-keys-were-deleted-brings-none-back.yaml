@@ -1,7 +1,8 @@
 name: a node that was away while keys were deleted brings none back
 about: >-
-  One of three nodes is dead for half a minute, in which most keys are deleted. The deletions stay on the disks of the others until this
-  node has them too, however long ago their time was over: otherwise its old values would be the only ones left, and be copied to all.
+  One of three nodes is down for half a minute, during which most keys are deleted. The others keep the tombstones until
+  that node has them too, even past the GC grace period. Otherwise its old values would be the only versions left, and
+  would spread to all replicas.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

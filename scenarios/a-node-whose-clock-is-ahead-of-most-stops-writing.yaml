@@ -1,10 +1,9 @@
 name: a node whose clock is ahead of most others' stops writing and stops nobody else
 about: >-
-  One clock of three is 400 ms ahead: less than the 500 ms at which replicas refuse a stamp, so its writes would all be
-  accepted, and each would beat whatever the others write in the 400 ms after it. But every answer between nodes carries
-  the sender's clock: a node that differs from most others by more than half of what clocks may differ refuses to
-  coordinate writes, for certain and at once, and goes on reading. Only what it wrote before it had heard from most of
-  them gets through.
+  One of three clocks is 400 ms ahead, below the 500 ms at which replicas reject a timestamp, so each of its writes
+  would shadow the others' writes for 400 ms. Every internode response therefore carries the sender's clock. A node that
+  differs from most others by more than half the maximum clock offset immediately rejects writes as not applied, and
+  keeps serving reads. Only writes made before it has sampled most other clocks get through.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,8 +1,9 @@
 name: a node without its disk elects no leader that lacks a change
 about: >-
-  One node of three is cut off while the other two agree on changes. Then one of these two loses its disk, the other is cut off, and the
-  first one is back: two of three nodes hear each other, and neither has the changes any more. If the empty disk had a vote they would
-  elect a leader and go on without what was acknowledged. They must wait for the one node that has it.
+  One of three nodes is partitioned away while the other two commit changes. Then one of those two loses its disk, the
+  other is partitioned away, and the first returns. Two of three nodes are now connected, and neither has the changes.
+  If the empty disk could vote, they would elect a leader and lose acknowledged changes. They must wait for the node
+  that has them.
 seed: 21
 cluster: { nodes: 3, metadata: true }
 workload:

@@ -1,9 +1,9 @@
 name: a partition that blocks one direction only leaves quorums intact
 about: >-
-  Firewalls and failing switches often cut one direction only: n1 still hears everyone, and nobody hears n1. Its requests
-  vanish, so it can coordinate nothing; the requests of others reach it and are carried out, while its answers are lost.
-  So n1 may hold writes that no coordinator has counted. None of that may show: what was acknowledged is found by every
-  quorum, and what was not is `unknown` and may turn up later.
+  Firewalls and failing switches often block only one direction: n1 receives everything, but its own messages are
+  dropped. It cannot coordinate requests. It still executes the requests of others, but its responses are lost, so it
+  may hold writes that no coordinator counted. Every quorum must find every acknowledged write; unacknowledged writes
+  are `unknown` and may appear later.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

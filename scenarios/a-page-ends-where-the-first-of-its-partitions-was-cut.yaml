@@ -1,9 +1,9 @@
 name: a page of a scan ends where the first of its partitions was cut short
 about: >-
-  A replica reads each of its 64 partitions up to 64 KiB, and here two values fill that. Where a partition is cut, rows
-  behind the cut are missing from the page, so the page must end there, however far the other partitions reach. A replica that
-  says how far it came with the last of them makes the next page begin behind rows that were in none. Every read is a scan that
-  passes its key, and must find what a read of the key by itself would.
+  A replica reads up to 64 KiB from each of its 64 partitions, and here two values reach that limit. The page must end
+  at the earliest key where any partition was truncated, however far the others reach. A replica that reported the
+  furthest position instead would make the next page skip rows. Every read is a scan across its key, and must return the
+  same as a point read.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 1048576 }
 workload:

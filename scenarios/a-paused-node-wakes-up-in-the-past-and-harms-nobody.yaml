@@ -1,9 +1,9 @@
 name: a node that stood still for seconds wakes up in the past and harms nobody
 about: >-
-  A collection of garbage, a stopped virtual machine, a laptop lid: a process stands still and goes on as if no time had
-  passed, with requests in its hands whose clients have long given up. Its late replies must not count for newer
-  requests, its late writes must lose against what was written meanwhile, and clients that waited for it get `unknown`.
-  Jepsen pauses processes for this reason; leases and caches that trusted a clock have failed it.
+  In a GC pause, a VM suspension or a laptop sleep, a process stops and later resumes with requests whose clients have
+  long timed out. Its late responses must not match newer requests, its late writes must lose to writes made meanwhile,
+  and clients that waited for it get `unknown`. Jepsen pauses processes for this reason, and has broken leases and
+  caches that trusted a clock.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

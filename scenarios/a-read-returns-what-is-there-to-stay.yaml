@@ -1,8 +1,8 @@
 name: a read returns what is there to stay
 about: >-
-  One of three disks is slow, so that for a moment a new value is on one replica alone, or on two and not yet on the third. A read that has seen it
-  returns it only when a majority has it by one ballot of the present epoch, or has it accepted first: what one client has seen no later
-  read misses, also while new epochs begin and leaders crash.
+  One of three disks is slow, so a new value is briefly on only one or two replicas. A read returns it only if a
+  majority accepted it under one ballot of the current epoch, or after getting it accepted. No later read may miss a
+  value that a client has seen, even while epochs change and leaders crash.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
 network: { latency: { median: 1ms, p99: 20ms }, loss: 2% }

@@ -1,7 +1,8 @@
 name: a refused setting is never set by a late copy
 about: >-
-  Clients change settings while the metadata group has one leader after the other, and the network delivers many messages twice, some of them late. A
-  node that was no leader for the first copy of a request may be one for the second: by then the client has been told that nothing was changed.
+  Clients change settings while metadata leadership keeps changing and the network duplicates many messages, some with a
+  long delay. A node that rejected the first copy of a request as a non-leader may be leader when the second arrives. It
+  must not apply it, because the client was already told that nothing changed.
 seed: 1
 cluster: { nodes: 2, replication: 2, partitions: 2, metadata: true, timeout: 500ms, buggify: true }
 network: { latency: { median: 5ms, p99: 500ms }, duplicate: 50% }

@@ -1,9 +1,10 @@
 name: a replica that refuses a write-back has not stored it
 about: >-
-  A sync fails on n2, so it takes no more writes, and goes on reading. Of the writes that follow many reach one replica only.
-  A quorum read that finds such a version there, and an older one on n2, must store the newer on a second replica before it
-  returns it. The answer of n2 is a refusal: whoever counts answers instead of copies returns a version that the next read,
-  from n2 and the third, does not find. MongoDB 2.4 counted errors as acknowledgements in this way (Jepsen, 2013).
+  After a failed sync, n2 rejects writes but still serves reads, and many later writes reach only one replica. A quorum
+  read that finds such a version, and an older one on n2, must write the newer one to a second replica before returning
+  it. n2 rejects the write-back. A coordinator that counted responses instead of stored copies would return a version
+  that the next read, from n2 and the third replica, misses. MongoDB 2.4 counted errors as acknowledgements in this way
+  (Jepsen, 2013).
 seed: 1
 cluster: { nodes: 3, replication: 3 }
 workload:

@@ -1,9 +1,8 @@
 name: power lost on every node, one after the other, loses nothing
 about: >-
-  A rolling restart for an upgrade, done by pulling plugs: each node goes down once and comes back before the next one
-  follows. At no time is more than one replica of a key away, so a quorum is always there, and clients notice at most
-  the node that they were talking to. What a node missed while it was down it gets from reads that write back and from
-  the final repair.
+  Each node loses power once, and restarts before the next one goes down. At most one replica of a key is down at a
+  time, so a quorum is always available, and clients notice only the loss of their own coordinator. A node gets the
+  writes that it missed from read repair and the final repair.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,7 +1,7 @@
 name: a rolling restart keeps every setting
 about: >-
-  Every node of the group is restarted in turn, as for an upgrade, with and without a loss of power. There is always a
-  majority, and so there is always an answer within an election's time.
+  Every node of the metadata group is restarted in turn, as for an upgrade, with and without a power loss. A majority is
+  always up, so requests are always answered within the duration of an election.
 seed: 21
 cluster: { nodes: 3, metadata: true }
 workload:

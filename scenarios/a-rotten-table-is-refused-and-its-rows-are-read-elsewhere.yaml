@@ -1,10 +1,10 @@
 name: a rotten table is refused by its node and its rows are read elsewhere
 about: >-
-  Disks return wrong bytes without an error: 400,000 corrupt blocks were found in 1.5 million drives over 41 months
-  (Bairavasundaram and others, FAST 2008), and most distributed stores then spread the damage or lost the data
-  (Ganesan and others, "Redundancy does not imply fault tolerance", FAST 2017). Here bits flip in the tables of one node.
-  Its checksums must see it, the node must answer with an error and never with other bytes, and a quorum of the two whole
-  copies must go on as if nothing had happened. Restarting the node heals nothing and must make nothing worse.
+  Disks silently return corrupt data: 400,000 corrupt blocks were found in 1.5 million drives over 41 months
+  (Bairavasundaram et al., FAST 2008), and most distributed stores then spread the corruption or lost the data (Ganesan
+  et al., "Redundancy does not imply fault tolerance", FAST 2017). Here bits flip in one node's tables. Checksums must
+  detect this, the node must return an error and never wrong bytes, and the two intact replicas must keep serving as a
+  quorum. Restarting the node repairs nothing and must make nothing worse.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 8192 }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,10 +1,9 @@
 name: a scan passes over no key, however its pages are cut
 about: >-
-  Every read here is a scan that goes on, three rows a page, until it has passed its key; and it must be as right as a read of
-  the key by itself. Each page is put together from those of several partitions on several replicas, which end in different
-  places, are cut short by deletions, and differ while a partition keeps writes from some of them. A page may only say that
-  it is complete up to where the shortest of them ends. Cassandra's indexes and views missed rows in this way
-  (CASSANDRA-13405, CASSANDRA-8421).
+  Every read here is a scan, three rows per page, that continues past its key and must be as consistent as a point read.
+  Each page merges pages from several partitions and replicas, which end at different keys, are shortened by tombstones,
+  and diverge during a network partition. The merged page is complete only up to the end of the shortest one.
+  Cassandra's indexes and views missed rows in this way (CASSANDRA-13405, CASSANDRA-8421).
 seed: 1
 cluster: { nodes: 4, replication: 3, partitions: 8 }
 workload:

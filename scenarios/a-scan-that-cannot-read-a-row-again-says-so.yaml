@@ -1,9 +1,9 @@
 name: a scan that cannot read a row again says so
 about: >-
-  Where replicas differ on a row, a scan reads it again by itself, as any other read would. Here such reads often hear of nobody:
-  their questions are lost, while pages go through. A scan must fail then, and say which part it has no answer for. Whoever goes
-  on without the row returns a page that looks whole and lacks a write that was acknowledged; a backup or a sum made of it is
-  wrong, and nobody is told. Vitess returned such answers when a shard did not answer.
+  When replicas disagree on a row, a scan resolves it with a point read. Here those requests are often dropped, while
+  page requests get through. The scan must then fail and report the range that it could not read. Skipping the row would
+  return a page that looks complete but lacks an acknowledged write, silently corrupting any backup or aggregate built
+  on it. Vitess returned such results when a shard did not answer.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 16, timeout: 300ms }
 network: { latency: { median: 1ms, p99: 10ms } }

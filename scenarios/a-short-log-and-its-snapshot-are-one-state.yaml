@@ -1,9 +1,9 @@
 name: a short log and its snapshot are one state
 about: >-
-  The metadata group's log is cut every few entries, and whoever is behind gets the state in small pieces, over a network that
-  loses and doubles them. Leaders lose power all the while, and disks are slow: often it is gone between a snapshot and the
-  entries behind it. A node that comes back must find documents, snapshot and log that fit each other, whatever was synced last:
-  etcd applied entries twice, or not at all, when the applied index was saved apart from the data (etcd 13766).
+  The metadata log is compacted every few entries, and lagging nodes receive snapshots in small chunks over a network
+  that drops and duplicates them. Disks are slow and leaders keep losing power, often between a snapshot and the entries
+  after it. A restarted node must find its documents, snapshot and log consistent, whichever was synced last. etcd
+  applied entries twice, or not at all, when the applied index was saved separately from the data (etcd 13766).
 seed: 3
 cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
 network: { latency: { median: 2ms, p99: 20ms }, loss: 2%, duplicate: 2% }

@@ -1,8 +1,8 @@
 name: a single node keeps every promise through a loop of crashes
 about: >-
-  Without replicas there is nobody to repair from: what one disk holds is all there is. So this is the engine alone, behind
-  the whole cluster code: every acknowledged write must come back after each power loss, in order, whatever was torn. A
-  database that passes its replicated tests and fails here has been hiding lost writes behind its neighbours.
+  A single node has no replica to repair from, so this tests the engine alone behind the full cluster code. Every
+  acknowledged write must be recovered in order after each power loss, whatever was torn. A database that passes its
+  replicated tests but fails here has been masking lost writes with replication.
 seed: 7
 cluster: { nodes: 1, replication: 1, partitions: 8, durability: always, memtable_bytes: 16384, wal_segment_bytes: 65536 }
 network: { latency: { median: 1ms, p99: 5ms } }

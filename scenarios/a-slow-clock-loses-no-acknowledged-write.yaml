@@ -1,9 +1,9 @@
 name: a node whose clock is ten seconds slow loses no acknowledged write
 about: >-
-  A slow clock stamps a write below one that was acknowledged long before, and every replica that holds the older one says that
-  the write was beaten. That counts as stored where two writes race, and would be a lie here. The node notices by the answer: what
-  beat its write is from the future of its own clock. Its first write and the first after ten quiet seconds are those that it
-  stamps before it has heard of any other clock.
+  A slow clock timestamps a write below one acknowledged long before, and every replica reports the new write as
+  superseded. That counts as success for concurrent writes, but would lose the write here. The coordinator detects this
+  from the response: the winning timestamp is ahead of its own clock. Its first write, and the first after ten idle
+  seconds, are timestamped before it has a sample of any other clock.
 seed: 1
 cluster: { nodes: 4, replication: 3, partitions: 64 }
 clocks: [{ node: n4, skew: -10s }]

@@ -1,9 +1,8 @@
 name: a replica with a slow disk does not slow quorum operations
 about: >-
-  A quorum is the fastest majority: the coordinator asks three replicas and answers when two have. One replica whose disk
-  takes a thousand times as long should therefore be invisible to clients who ask the other nodes, in the 99th percentile
-  as much as in the median. A coordinator that waits for everybody, or that has a queue in which fast replicas stand
-  behind the slow one, fails here. This is the gray failure that timeouts do not notice.
+  The coordinator sends to three replicas and responds once two have answered. One replica with a disk a thousand times
+  slower should therefore affect neither median nor p99 latency through the other nodes. A coordinator fails this test
+  if it waits for all replicas, or queues fast replicas behind the slow one. Timeouts do not detect this gray failure.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 4ms } }

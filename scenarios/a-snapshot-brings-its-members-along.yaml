@@ -1,9 +1,8 @@
 name: a snapshot brings its members along
 about: >-
-  Voters change while nodes are cut off, and the log is cut short meanwhile: whoever comes back gets a snapshot in place
-  of the entries that changed the voters. It must take over the members that the snapshot names. A node that keeps those
-  of its own old log counts the wrong majority when it asks for votes (hashicorp/raft and etcd both had snapshots with
-  stale members).
+  Voters change while nodes are partitioned, and the log is compacted meanwhile, so a returning node gets a snapshot
+  instead of the membership entries. It must adopt the snapshot's membership. A node that kept the membership from its
+  old log would count the wrong majority in an election (hashicorp/raft and etcd both had snapshots with stale members).
 seed: 25
 cluster: { nodes: 5, replication: 3, metadata: true, buggify: true }
 workload:

@@ -1,11 +1,10 @@
 name: a stale block in the middle of a log is not taken for its end
 about: >-
-  A drive may acknowledge a flush, keep all of it but one block in memory, and write the next ones: a loss of power then
-  brings the block back as it was before. In a log that leaves a hole which looks like the torn record at its end, and an
-  engine that cuts the log there forgets everything behind it, synced and acknowledged. The node would answer as if nothing
-  had been written, and a quorum of it and of the node that missed those writes would agree. Here every record says how far
-  the log was synced before it, so a later one proves that the hole is damage and no end: the node refuses to start, and
-  the two others go on without it.
+  A drive may acknowledge a sync but leave one block unwritten while it writes later ones, so a power loss reverts that
+  block. The resulting hole in the WAL looks like a torn tail, and truncating there would discard synced, acknowledged
+  writes. A quorum of this node and the node that missed those writes would then return stale data. Each record
+  therefore stores the WAL's synced offset, so a later record proves that the hole is corruption. The node refuses to
+  start, and the other two continue without it.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 1048576, memory_bytes: 8388608 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,9 +1,9 @@
 name: a stranded leader does not trust its memory
 about: >-
-  The leader stands still while it is cut off from the others. They elect another leader and go on writing. Then it wakes
-  up, still cut off, and by its own count of time it heard from a majority a moment ago. Its clients ask it for a value.
-  A leader that trusts a lease answers with the old one; one that asks a majority first does not answer at all. (TiDB,
-  YugabyteDB and others let leases outlive a pause; etcd 3 asks.)
+  The leader is paused while partitioned from the others, which elect a new leader and keep writing. It resumes, still
+  partitioned, and by its own clock it heard from a majority a moment ago. A leader that trusts a lease now serves stale
+  reads; one that first confirms with a majority does not answer. TiDB, YugabyteDB and others let leases outlive a
+  pause; etcd 3 confirms.
 seed: 23
 cluster: { nodes: 3, metadata: true }
 workload:

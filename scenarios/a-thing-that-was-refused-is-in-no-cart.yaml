@@ -1,8 +1,8 @@
 name: a thing that was refused is in no cart
 about: >-
-  Clients look into carts on any replica and put things in on most of them. On the smaller side of a partition nodes soon know that the others
-  are gone, and refuse at once: that nothing was put in is certain, and must be true of the replica that has begun with it, too. Who was
-  refused tries again elsewhere, and would find the thing there twice.
+  Clients read carts from any replica and add items at a quorum. On the minority side of a partition, nodes soon detect
+  that the others are down and reject writes immediately as not applied. That must hold on the coordinating replica too.
+  Otherwise a client that retries elsewhere would find the item twice.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

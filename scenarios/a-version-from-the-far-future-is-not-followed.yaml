@@ -1,10 +1,10 @@
 name: a version from the far future is refused and not followed
 about: >-
-  One clock of three is ten seconds ahead, and its node holds every key: before it has heard from the others it takes its
-  own stamps for right, stores a few rows under them, and reads spread these. Whoever then writes such a key would have
-  to give out a stamp ten seconds ahead as well, and one fast clock would drag the whole cluster forward. Instead a stamp
-  beyond what clocks may differ is refused for certain: those few keys wait, and every other write goes on. Nothing more is promised
-  here: a write that has not seen such a row is acknowledged, and loses to it.
+  One of three clocks is ten seconds ahead, and its node holds every key. Before it samples the other clocks it stores a
+  few rows with future timestamps, and read repair spreads them. Overwriting such a key would need a timestamp ten
+  seconds ahead too, so one fast clock would drag the whole cluster forward. Instead, a timestamp beyond the maximum
+  clock offset is rejected as not applied: those few keys wait, and all other writes continue. Nothing more is
+  guaranteed: a write that has not seen such a row is acknowledged and loses to it.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }

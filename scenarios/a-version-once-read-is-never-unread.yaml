@@ -1,10 +1,9 @@
 name: a version that one reader has seen is never unseen by the next
 about: >-
-  The disks of two replicas take 80 ms for a sync, so a write is on one replica long before it is on a majority. A
-  reader whose quorum has the fast replica sees it at once; the next one, with the two slow ones, would see the old
-  version again: time running backwards, though every quorum meets every other. Therefore a read that finds a
-  version on too few replicas writes it back, and waits until a majority has it before it answers (Attiya, Bar-Noy
-  and Dolev 1995). Reads are slower for it, and never contradict each other.
+  Syncs take 80 ms on two replicas, so a write reaches one replica long before a majority. A read whose quorum includes
+  the fast replica sees it at once, and the next read, from the two slow ones, would see the old version although all
+  quorums intersect. A read that finds a version on too few replicas therefore writes it back, and waits for a majority
+  before responding (Attiya, Bar-Noy and Dolev, 1995). Reads are slower, but never contradict each other.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,9 +1,9 @@
 name: a vote that was not synced is not given
 about: >-
-  All nodes lose power at once, at the moment at which one of them appends to the log of the metadata group, again and
-  again, and what was not synced is lost, torn or kept by chance. Votes and entries are one record and one sync, and
-  nothing is said before it: a node that forgot its vote could vote twice in one term, and two leaders would follow.
-  (Several Raft libraries persisted term and vote apart; LogCabin's author lists it among the commonest mistakes.)
+  All nodes repeatedly lose power just as one of them appends to the metadata log, and unsynced data is randomly lost,
+  torn or kept. Votes and entries share one record and one sync, and no message is sent before it. A node that lost its
+  vote could vote twice in a term and elect two leaders. Several Raft libraries persisted term and vote separately;
+  LogCabin's author lists this among the most common mistakes.
 seed: 16
 cluster: { nodes: 3, metadata: true }
 disk: { latency: { median: 1ms, p99: 20ms }, survival: random }

@@ -1,10 +1,9 @@
 name: writes stamped far in the future are refused and do no harm
 about: >-
-  One node's clock is three seconds ahead. Under last write wins its writes would beat everything that the others
-  write for three seconds, each of those an acknowledged write lost. So a replica refuses a new write whose stamp is
-  further ahead of its own clock than clocks may differ, and a refusal is no vote for the quorum: the node can write
-  nothing, reads as before, and nobody else notices. Clients ask nodes that do not hold the key: a node takes its
-  own clock for right.
+  One node's clock is three seconds ahead. Under last-write-wins its writes would shadow the others' acknowledged writes
+  for three seconds. A replica therefore rejects a new write whose timestamp is ahead of its own clock by more than the
+  maximum clock offset, and a rejection does not count towards the quorum. The node cannot write but still reads, and
+  the others are unaffected. Clients use coordinators that do not hold the key, because a node trusts its own clock.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,11 +1,10 @@
 name: a write that one replica stored and two refused is unknown, not failed
 about: >-
-  The fast node is one of the key's replicas here: it finds its own stamp in order and stores the write, the other
-  two refuse it. Fewer than a quorum have it, so it is not acknowledged; one has it, so it may be read and spread,
-  and nobody may be told that it failed: a value that was reported as not applied must never be read. "Unknown" is
-  the only honest answer. What it may do is not held against the run: once spread by a read, the version from the
-  future hides writes of right clocks until its time has come. One write in hundreds is even acknowledged: a read has
-  stored it on a second replica before that was asked.
+  The node with the fast clock is a replica of the key: it accepts its own timestamp and stores the write, and the other
+  two reject it. The write has no quorum, so it is not acknowledged. It may still be read and spread, so it must be
+  reported as unknown and never as not applied. Its later effects do not fail the run: once spread by read repair, the
+  future version shadows correctly timestamped writes until clocks catch up. One write in hundreds is even acknowledged,
+  because read repair reached a second replica first.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 10ms } }

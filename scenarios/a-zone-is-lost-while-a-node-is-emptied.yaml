@@ -1,7 +1,7 @@
 name: a zone is lost while a node is emptied
 about: >-
-  Three zones of two nodes hold one replica of each key each. While all that one node holds moves to the others, a whole zone loses its
-  power, and then its disks: a quorum is left in the other two, and nothing is lost.
+  Three zones of two nodes each hold one replica of every key. While one node is drained, a whole zone loses power, and
+  then its disks. The other two zones still form a quorum, and no write is lost.
 seed: 1
 cluster:
   nodes: 6

@@ -1,9 +1,8 @@
 name: every node loses power at once and no acknowledged write is lost
 about: >-
-  Replication protects against failures that come one at a time. A datacentre's power fails for all replicas in the same
-  instant, and then only what was synced counts. At durability `always` each acknowledged write was synced by a quorum,
-  so whatever survives elsewhere, the quorum's logs bring it back. The cluster answers nobody while it is dark, and is
-  whole again soon after the light.
+  Replication protects against independent failures. When a data centre loses power, all replicas fail at once, and only
+  synced data survives. At durability `always` a quorum has synced every acknowledged write, so WAL recovery restores
+  it. The cluster is unavailable during the outage, and recovers soon after power returns.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

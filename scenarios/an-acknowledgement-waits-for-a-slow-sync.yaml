@@ -1,9 +1,9 @@
 name: an acknowledgement waits for a slow sync, as every power loss proves
 about: >-
-  Disks here take 20 ms and more for a sync, so at any moment many writes are in the page cache: neither durable nor
-  acknowledged. Then the power of all three goes at once, again and again. A node that acknowledges before its sync
-  has returned, or that shows readers a value which is not synced yet, is found out within a few power losses. So is
-  a recovery that believes a torn record: values span several sectors, and tails are long.
+  Syncs take 20 ms or more, so at any moment many writes are in the page cache, neither durable nor acknowledged. All
+  three nodes then repeatedly lose power at once. A few power losses expose a node that acknowledges a write, or shows
+  it to readers, before it is synced. They also expose a recovery that accepts a torn record, because values span
+  several sectors and unsynced tails are long.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

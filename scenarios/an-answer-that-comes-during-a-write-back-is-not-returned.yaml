@@ -1,8 +1,8 @@
 name: an answer that comes during a write-back is not returned
 about: >-
-  New versions take long to all replicas but one. A quorum read that stores the newest version it has found on more replicas often hears of
-  a newer one meanwhile, from a replica that answers late. What the others then confirm is the older of the two, so that this one alone may
-  be returned: the next reader would not find the newer one.
+  New versions are slow to reach all replicas but one. While a quorum read writes back the newest version that it found,
+  a late response often brings an even newer one. The write-back confirms only the older of the two, so only that one
+  may be returned: the next read could miss the newer one.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 16 }
 network: { latency: { median: 1ms, p99: 30ms } }

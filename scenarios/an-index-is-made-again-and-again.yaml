@@ -1,9 +1,9 @@
 name: an index that is made again and again lacks nothing
 about: >-
-  An index is dropped and made anew every moment while clients write, and everything that may be slow is. A write that began before its
-  replica knew of the index must bring its entries all the same, or be found by the build, whichever comes first; what an older index of the
-  same name has left behind must not be taken for the new one's. Values move to another place in the documents at the same time, and some clients
-  compare with what they have read in the old one.
+  An index is repeatedly dropped and recreated while clients write, with delays injected wherever possible. A write that
+  started before its replica knew of the index must still add its entries, or be picked up by the build. Entries left by
+  an older index of the same name must not be mistaken for the new one's. A migration moves values within the documents
+  at the same time, and some clients compare against what they read at the old path.
 seed: 2
 cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 20ms } }

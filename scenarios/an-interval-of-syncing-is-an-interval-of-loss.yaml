@@ -1,9 +1,9 @@
 name: what was acknowledged between two syncs is lost when all nodes lose power
 about: >-
-  With a sync every half second an acknowledgement means: a quorum has it in memory. One node's crash is covered by the
-  others. A power failure that strikes them all takes what came since each one's last sync, acknowledged or not. This is
-  the default of several well-known databases; NATS 2.12 lost 131,418 of 930,005 acknowledged messages in this way. The same
-  failure at `always` is in all-nodes-lose-power-at-once.
+  With a sync every half second, an acknowledgement means only that a quorum has the write in memory. Replication covers
+  the crash of one node, but a power loss on all nodes loses everything since each node's last sync, acknowledged or
+  not. Several well-known databases default to this; NATS 2.12 lost 131,418 of 930,005 acknowledged messages in this
+  way. See all-nodes-lose-power-at-once for the same failure at `always`.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: interval 500ms, memtable_bytes: 1048576 }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,7 +1,8 @@
 name: an old backup brings back nothing that was deleted
 about: >-
-  A node comes back with the disk of half a minute ago. On it are values that were deleted since, and no disk has the deletions any more:
-  they left when every replica had them. The node is filled by the others, and drops what these no longer have.
+  A node restarts with a half-minute-old copy of its disk. The copy holds values that have since been deleted, and their
+  tombstones have been purged from every replica. The node is rebuilt from the others, and drops the rows that they no
+  longer have.
 seed: 3
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

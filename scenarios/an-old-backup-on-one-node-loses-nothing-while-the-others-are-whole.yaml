@@ -1,10 +1,10 @@
 name: one node restored from an old backup loses nothing while the others are whole
 about: >-
-  Somebody restores last night's snapshot of a machine and starts it. The node has forgotten what it acknowledged since,
-  deletes included, and knows nothing of it: old values stand where others have tombstones. With one of three copies set
-  back every acknowledged write is still on at least one other node, its stamp is newer, and the newer stamp must win when
-  the copies are compared, so that nothing deleted rises again. What a quorum of the old node and a slow one says until
-  then is beyond the budget, and not held against it.
+  An operator restores a machine from an old snapshot and starts it. The node has silently lost what it acknowledged
+  since, including deletes, so it has old values where others have tombstones. With one of three replicas rolled back,
+  every acknowledged write is still on at least one other node. Its newer timestamp must win during repair, so that no
+  deleted value is resurrected. Until then, stale reads from a quorum of the restored node and a lagging one are beyond
+  the fault budget and do not fail the run.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

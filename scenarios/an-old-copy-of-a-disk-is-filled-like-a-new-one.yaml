@@ -1,9 +1,9 @@
 name: an old copy of a disk is filled like a new one
 about: >-
-  A node is stopped, its data is copied, and it goes on. Later the copy is put in the place of the disk. It answers, and what it
-  answers was true once: with the node that had missed writes meanwhile it would make a quorum that has forgotten them. The group has
-  counted the disk's starts, and this one was there before; so the disk is another one from now on, is filled, and finds most of its rows
-  in place. Of a copy that was taken since the last start nobody can tell.
+  A node is stopped, its data is copied, and it is restarted. Later the copy replaces the disk. Together with the node
+  that missed writes meanwhile, the stale copy would form a quorum that lacks them. The metadata group tracks each
+  disk's incarnation and detects the repeat, so the disk gets a new identity and is rebuilt, with most rows already in
+  place. A copy taken since the node's last start cannot be detected.
 seed: 2
 cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

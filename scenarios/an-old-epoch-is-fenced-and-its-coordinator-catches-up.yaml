@@ -1,10 +1,9 @@
 name: an old epoch is fenced, and its coordinator catches up
 about: >-
-  Who holds which partition has a number, the epoch, and every request carries it. The epoch changes every second or two
-  while nodes are cut off and come back with an old one. Replicas refuse what they ask, and the refusal tells them that
-  there is a newer epoch: they get it from whoever refused, and serve again without anybody's help. Cassandra's nodes
-  routed by gossip and disagreed about ownership for minutes, which lost writes (CASSANDRA-15264 and its kin led to
-  transactional metadata).
+  Every request carries the placement epoch. The epoch changes every second or two, while nodes are partitioned and
+  return with an old one. Replicas reject their requests and report the newer epoch; the coordinator fetches it from the
+  rejecting replica and resumes without intervention. Cassandra's nodes routed by gossip and disagreed about ownership
+  for minutes, which lost writes (CASSANDRA-15264 and related issues led to transactional metadata).
 seed: 22
 cluster: { nodes: 5, replication: 3, metadata: true }
 workload:

@@ -1,7 +1,7 @@
 name: bit rot is healed before another disk is lost
 about: >-
-  Table blocks rot on one node, later on a second, and then the third loses its disk. Its rebuild needs every row of both other
-  replicas, so it ends only if they have found their corrupt blocks and rebuilt them by then.
+  Table blocks are corrupted on one node and later on a second, and then the third loses its disk. Its rebuild needs
+  every row of both other replicas, so it finishes only if they have detected and repaired their corrupt blocks by then.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

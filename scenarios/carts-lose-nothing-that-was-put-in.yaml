@@ -1,9 +1,9 @@
 name: carts lose nothing that was put in
 about: >-
-  Ten clients put things into five carts, through nodes that are cut off from each other and die. Each reads the cart, adds something and
-  writes all of it back. Where the last write wins, one of two that do so at the same time is lost, whatever the level. Where a keyspace
-  keeps siblings both are there, and the next client brings them together: nothing that was acknowledged is missing in any later read
-  (Dynamo, SOSP 2007, 4.4).
+  Ten clients add items to five carts while nodes are partitioned and crash. Each reads the cart, adds an item and
+  writes the whole cart back. Under last-write-wins one of two concurrent updates is lost at any consistency level. A
+  siblings keyspace keeps both, and the next client merges them, so no later read misses an acknowledged item (Dynamo,
+  SOSP 2007, 4.4).
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 4%, duplicate: 1% }

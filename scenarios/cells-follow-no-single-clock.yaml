@@ -1,7 +1,8 @@
 name: cells follow no single clock
 about: >-
-  The clock of one node is a little behind, and that of another is set back by more than a family keeps its cells. A cell that is written after its
-  column was deleted must be there, though its node believes to be earlier; and cells must grow old for the readers of every node at the same time.
+  One node's clock is slightly behind, and another's steps back by more than a family's maximum cell age. A cell written
+  after its column was deleted must be visible, even if its coordinator's clock is behind the delete. Cells must also
+  expire at the same time for readers on every node.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 3ms } }

@@ -1,7 +1,7 @@
 name: clients hardly notice that data moves
 about: >-
-  All that one of five nodes holds moves to the others under load, and then back until each holds its share. Whoever reads for a move
-  leaves the disks to clients for as long again: the slowest of a hundred requests takes less than three times as long as before.
+  One of five nodes is drained under load, and the data is then rebalanced back. Streaming is throttled to leave the
+  disks to clients half of the time, so p99 latency stays below three times its baseline.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

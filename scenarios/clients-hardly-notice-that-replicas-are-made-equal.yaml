@@ -1,7 +1,7 @@
 name: clients hardly notice that replicas are made equal
 about: >-
-  Two of five nodes were dead while a thousand keys were written, and come back at the same time. Everything that they have missed is given
-  to them and compared under load: the slowest of a hundred requests takes less than three times as long as before.
+  Two of five nodes are down while a thousand keys are written, and return at the same time. Hint replay and
+  anti-entropy repair bring them up to date under load, and p99 latency stays below three times its baseline.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,9 +1,9 @@
 name: skewed clocks make last write wins drop an acknowledged write
 about: >-
-  Last write wins asks clocks which write was last. Here two clocks are 400 ms apart, within what the cluster tolerates:
-  a write stamped by the slow clock loses against one that was acknowledged earlier and stamped by the fast clock, and
-  is gone although its client was told it is kept. Clients ask nodes that do not hold the key, since a replica's own
-  stamps would follow the newest version it has seen. No quorum helps; a `linearizable` or `siblings` keyspace does.
+  Last-write-wins orders writes by their clocks. Here two clocks are 400 ms apart, within the maximum clock offset. An
+  acknowledged write timestamped by the slow clock loses to an earlier one timestamped by the fast clock. Clients use
+  coordinators that do not hold the key, because a replica would timestamp above the newest version that it has seen. No
+  quorum prevents this; a `linearizable` or `siblings` keyspace does.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,8 +1,8 @@
 name: clocks half a minute off lose nothing for minutes
 about: >-
-  One clock of five is half a minute fast, another as much slow, and nobody sets them. Last-write-wins would let the fast node win
-  against everybody and the slow one lose to everybody. Neither gives a version for a quorum write: each hears from most of the others
-  that it is wrong, after quiet times too. Whoever asks the other three notices nothing.
+  Of five clocks, one stays half a minute fast and another half a minute slow. Under last-write-wins the fast node's
+  writes would always win and the slow node's always lose. Both detect their skew from most other nodes, even after idle
+  periods, and refuse to timestamp quorum writes. Clients of the other three nodes are unaffected.
 seed: 4
 cluster: { nodes: 5, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,8 @@
 name: clocks that lie break no agreement
 about: >-
-  Clocks drift, jump to and fro by seconds and stand still. Raft's safety depends on none of them: time only says when to
-  try again. A group whose leader held a lease by its clock would answer old data here, as TiDB and YugabyteDB did in
-  Jepsen's tests with skewed clocks.
+  Clocks drift, jump by seconds in both directions and freeze. Raft's safety does not depend on them: time only
+  schedules retries. A leader with a clock-based lease would serve stale reads here, as TiDB and YugabyteDB did in
+  Jepsen's clock skew tests.
 seed: 19
 cluster: { nodes: 3, metadata: true }
 clocks: [{ node: n1, skew: 3s, drift: 300ppm }, { node: n2, skew: -3s }]

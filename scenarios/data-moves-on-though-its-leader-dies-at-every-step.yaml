@@ -1,8 +1,8 @@
 name: data moves on though its leader dies at every step
 about: >-
-  All that one of five nodes holds is to move away and back, a few partitions at a time. Whoever leads the metadata group plans each step,
-  and dies about once a second. What was planned is written down by the group, so the next leader goes on from there: nothing moves twice
-  for nothing, nothing is left half moved, and nothing that was acknowledged is lost.
+  One of five nodes is drained and then refilled, a few partitions at a time. The metadata leader plans each step, and
+  crashes about once a second. The plan is in the replicated log, so the next leader resumes it: no partition moves
+  twice needlessly or stays half moved, and no acknowledged write is lost.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

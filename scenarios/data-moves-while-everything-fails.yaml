@@ -1,9 +1,9 @@
 name: data moves while everything fails
 about: >-
-  Again and again all that one of five nodes holds moves to the others, and then back until each holds its share, while the leader of
-  the metadata group crashes, links are cut, and a disk is lost. A partition changes hands only when whoever takes it has read all
-  that was ever acknowledged; until then the old replicas answer, and each write needs a quorum of both. Cassandra had reads go to new
-  owners of a range that had not received all earlier writes (CASSANDRA-19344).
+  One of five nodes is repeatedly drained and rebalanced back, while the metadata leader crashes, links fail and a disk
+  is lost. A partition changes owner only after the new replica has streamed every acknowledged write. Until then the
+  old replicas serve reads, and each write needs a quorum of both sets. Cassandra sent reads to new owners of a range
+  that had not received all earlier writes (CASSANDRA-19344).
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,9 @@
 name: deleted cells stay deleted, also for those who missed the deletion
 about: >-
-  Columns, families and rows of cells are deleted while nodes are cut off, and no hints reach them. One replica then has the cells, and no mark that
-  hides them. Whoever reads at a majority must still see what most know, bring it to the others, and never see a cell again that was found deleted,
-  even if its deletion was never acknowledged. What nobody reads is made good by comparing, marks included.
+  Columns, families and rows are deleted while nodes are partitioned, and their hints are dropped. One replica then has
+  the cells without the tombstone. A quorum read must still see the delete and write it back, and a cell once observed
+  as deleted must never return, even if the delete was not acknowledged. Anti-entropy repairs the rows that are not
+  read, including their tombstones.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

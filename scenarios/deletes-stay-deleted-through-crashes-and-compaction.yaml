@@ -1,10 +1,10 @@
 name: what was deleted stays deleted through crashes, flushes and compactions
 about: >-
-  The dead rise in two ways. Inside a node, when a compaction drops a tombstone while an older value lies in a run that
-  it did not read (RocksDB and LevelDB had this with inputs shared by two compactions). Between nodes, when a replica
-  that missed the delete is asked alone, or repairs the others with what it has (Cassandra's zombies). Here a third of all
-  operations delete, on few keys, with memtables of a few kilobytes so that every node flushes and compacts all the time,
-  and nodes lose power meanwhile.
+  Deleted data can be resurrected in two ways. Within a node, a compaction may drop a tombstone while an older value
+  remains in a sorted run outside its inputs (RocksDB and LevelDB had this with inputs shared by two compactions).
+  Between nodes, a replica that missed the delete may be read alone, or repair the others with its old value
+  (Cassandra's zombies). Here a third of all operations are deletes on a few keys, memtables of a few kilobytes force
+  constant flushes and compactions, and nodes lose power.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always, memtable_bytes: 16384 }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1% }

@@ -1,8 +1,9 @@
 name: deletions wait for a replica that misses whole passes of repair
 about: >-
-  One of three nodes is down for half a minute. Keys are deleted meanwhile, and the hints for it are lost. The other two compare their
-  partitions again and again, and in one run of four keep deletions for only four seconds. Still no deletion may leave their disks: a
-  replica that was silent at one partition is missing at the next one too. Else its old values are back when it returns.
+  One of three nodes is down for half a minute, while keys are deleted and its hints are lost. The other two run repair
+  repeatedly, and one run in four has a GC grace period of only four seconds. No tombstone may be purged: a replica that
+  did not respond for one partition counts as missing for the next one too. Otherwise its old values are resurrected
+  when it returns.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

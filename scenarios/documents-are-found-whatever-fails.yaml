@@ -1,9 +1,9 @@
 name: documents are found by what is in them, whatever fails
 about: >-
-  Clients write and patch documents, and find them by their key or by the group that most writes change, while an index is built, nodes lose
-  power and links break. Each replica keeps the entries of its own rows in the batch that writes the row: a query may then meet replicas that
-  have different versions, entries for a value that a document has no longer, and indexes that are not built yet. What is found must be what a
-  read of the key returns, and nothing may be missing.
+  Clients write and patch documents, and query them by key or by a group field that most writes change, while an index
+  is built, nodes lose power and links fail. Each replica updates its local index in the same batch as the row. A query
+  may therefore meet divergent replicas, stale index entries and indexes that are still being built. Its results must
+  match point reads, and must omit no document.
 seed: 21
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }

@@ -1,8 +1,8 @@
 name: documents that move are found
 about: >-
-  Documents are found by what is in them while nodes get their partitions from others: disks are lost and filled, and data moves away and back. A
-  replica that was filled must have the entries of every row that it got, whether its index was built before, is being built, or is built later.
-  Those that read page by page must find each document in the place of its newest version, whichever replica has missed its change.
+  Clients query documents by content while disks are lost and rebuilt and data is rebalanced. A rebuilt replica must
+  index every row that it received, whether its index was built before, during or after the rebuild. A paginated query
+  must return each document at the position of its newest version, even if a replica missed the update.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1% }

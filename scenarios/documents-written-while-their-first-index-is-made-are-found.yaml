@@ -1,7 +1,8 @@
 name: documents written while their first index is made are found
 about: >-
-  A keyspace without indexes gets three at once and loses them again, over and over, while clients write documents. A write
-  that began before there was any index may be stored after the index was built: it must notice and bring its entries.
+  A keyspace without indexes repeatedly gets three at once and drops them again, while clients write documents. A write
+  that started before any index existed may be stored after the build has finished. It must detect this and add its
+  index entries.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,9 +1,9 @@
 name: elections end on a flapping, lossy network
 about: >-
-  A node is cut off and back again several times a second, and a tenth of all messages are lost, doubled or late. A node
-  that comes back with a higher term would unseat a leader that works, again and again. So it asks first whether it could
-  win (pre-vote), and a leader that no majority answers gives up by itself. In 2020 a half-working switch stopped etcd at
-  Cloudflare for six hours this way.
+  A node is partitioned and reconnected several times a second, and a tenth of all messages are dropped, duplicated or
+  delayed. A node that returned with a higher term would repeatedly depose a healthy leader. Candidates therefore use
+  pre-vote, and a leader steps down if no majority responds. In 2020 a partly failed switch stopped etcd at Cloudflare
+  for six hours in this way.
 seed: 20
 cluster: { nodes: 5, replication: 3, metadata: true }
 network: { latency: { median: 2ms, p99: 30ms }, loss: 5%, duplicate: 5% }

@@ -1,9 +1,9 @@
 name: a cluster of four cut in halves refuses quorum operations on both sides
 about: >-
-  Two of four replicas are half of them and no majority: two such halves need not share a replica, and each could go on
-  without ever hearing of the other's writes. So a quorum of four is three, and when the cluster is cut in two halves
-  nobody has one: both sides refuse, and go on as if nothing had happened when they see each other again. An even number
-  of replicas buys nothing here that one less would not; whoever rounds the wrong way gets two truths.
+  Two of four replicas are not a majority: two such halves need not intersect, and each could miss the other's writes. A
+  quorum of four is therefore three. When the cluster splits in half, both sides reject requests, and resume when the
+  partition heals. An even replication factor tolerates no more failures than the odd one below it, and rounding the
+  quorum down causes split brain.
 seed: 7
 cluster: { nodes: 4, replication: 4, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

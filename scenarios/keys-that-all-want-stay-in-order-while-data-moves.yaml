@@ -1,7 +1,8 @@
 name: keys that all want stay in order while data moves
 about: >-
-  Many clients read and write three keys whose partitions move to and fro all the time. A write that meets a newer placement is begun again
-  there. It keeps its version: whoever has read it on its first replica and replaced it must not lose to the second try.
+  Many clients read and write three hot keys whose partitions move constantly. A write that meets a newer placement is
+  retried there with its original version. Otherwise the retry could overwrite the write of a client that had already
+  read and replaced the first attempt.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true, buggify: true }
 network: { latency: { median: 2ms, p99: 60ms } }

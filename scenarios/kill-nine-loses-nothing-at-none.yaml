@@ -1,9 +1,8 @@
 name: kill -9 loses nothing even at durability none
 about: >-
-  A process that dies takes its own memory with it, and nothing else: bytes that it had handed to the operating system
-  stay in the page cache and reach the disk in time. So even where nothing is ever synced, killing every process at once
-  loses no acknowledged write, provided that each was appended to the log before it was acknowledged. A database that
-  keeps a write buffer of its own fails here.
+  Killing a process loses only its own memory: bytes already passed to the operating system stay in the page cache and
+  reach the disk later. Even without syncs, killing every process at once therefore loses no acknowledged write,
+  provided that each was appended to the WAL first. A database with a user-space write buffer fails this test.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: none }
 network: { latency: { median: 1ms, p99: 5ms } }

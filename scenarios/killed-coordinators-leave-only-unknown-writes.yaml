@@ -1,9 +1,8 @@
 name: a coordinator that dies in the middle of a write leaves it unknown, never half true
 about: >-
-  A coordinator sends a write to three replicas and dies when one has it. Nobody will ever tell the client, and nobody
-  will finish the job, until somebody reads the key: that read either never sees the value, or sees it and from then on
-  everybody does. What must not happen is in between: one read with it, the next one without. This is what write-back
-  before the reply is for.
+  A coordinator sends a write to three replicas and crashes when only one has it. The client gets no result, and the
+  write stays incomplete until the key is read. Either reads never see the value, or one sees it and all later reads do
+  too. Writing back before responding prevents the value from appearing and then disappearing.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 4ms, p99: 40ms } }

@@ -1,8 +1,8 @@
 name: values larger than a block arrive whole or not at all
 about: >-
-  A value of a hundred kilobytes fills many blocks of the log and a memtable by itself, so a power loss nearly always
-  tears one, and every table holds entries that are larger than its blocks. A value that comes back must be the one that
-  was written, to the last byte; sled once recovered half of a batch.
+  A 100 kB value spans many WAL blocks and fills a memtable by itself, so a power loss nearly always tears one, and
+  every table holds entries larger than its blocks. A recovered value must match the written one byte for byte; sled
+  once recovered half of a batch.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 16, durability: always, memtable_bytes: 262144, wal_segment_bytes: 1048576 }
 network: { latency: { median: 1ms, p99: 10ms } }

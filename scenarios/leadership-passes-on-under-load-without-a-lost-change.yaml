@@ -1,8 +1,8 @@
 name: leadership passes on under load without a lost change
 about: >-
-  An operator moves the leadership to another voter every second, as before each restart of a rolling upgrade. The old
-  leader takes nothing new until its successor has all of the log and has begun its election; whatever came meanwhile is
-  asked for again and applied once. etcd answered reads with old data in such a moment until it refused them during a
+  An operator transfers leadership to another voter every second, as before each restart in a rolling upgrade. The old
+  leader accepts no new proposals until its successor has the whole log and has started its election. Requests that
+  arrive meanwhile are retried and applied once. etcd served stale reads in this window until it rejected reads during a
   transfer.
 seed: 15
 cluster: { nodes: 3, metadata: true }

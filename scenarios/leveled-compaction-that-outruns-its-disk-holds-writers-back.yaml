@@ -1,10 +1,10 @@
 name: leveled compaction that needs more than its disk gives holds writers back
 about: >-
-  A store that merges tables writes every byte several times, and reads as much to do so. Here 400 kB a second come in, and
-  leveled compaction makes more than six MB a second of them, on a disk that moves four and a half. `storm amplify
-  sim/amplify/leveled-on-a-slow-disk.yaml` says so beforehand: merges fall behind until the engine has to slow its writers
-  down. It also says what would help: two scenarios show that tiered compaction eases it, and that a disk with twice what is
-  needed ends it.
+  Compaction rewrites and rereads every byte several times. Here clients write 400 kB/s, which leveled compaction
+  amplifies to more than 6 MB/s on a disk that sustains 4.5 MB/s. `storm amplify
+  sim/amplify/leveled-on-a-slow-disk.yaml` predicts the result: compaction falls behind until the engine stalls writes.
+  It also suggests remedies, which two other scenarios test: tiered compaction reduces the stalls, and a disk with twice
+  the required bandwidth removes them.
 seed: 7
 cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: leveled, durability: none }
 workload:

@@ -1,9 +1,8 @@
 name: five nodes that each see another majority never disagree
 about: >-
-  Every node reaches a majority, and no two the same: the partition that made Jepsen famous, for whoever elects leaders
-  believes here that he has one. Quorums need no leader, only that any two of them meet in a node, and two majorities of
-  five always do, whatever each node thinks of the others. So nothing may be stale, and since each node reaches two others
-  most keys are served everywhere.
+  Every node reaches a majority, but no two reach the same one. This is Jepsen's majorities ring, which misleads leader
+  elections. Leaderless quorums only need to intersect, and two majorities of five always do, whatever each node's view
+  of the others. No read may be stale, and since each node reaches two others, most keys are available everywhere.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }

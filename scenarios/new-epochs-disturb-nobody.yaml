@@ -1,8 +1,9 @@
 name: a new epoch every fifth of a second disturbs nobody
 about: >-
-  As when partitions move one after the other, each in a few steps. Every request meets replicas that are ahead of its
-  coordinator, or behind it. A coordinator that is behind begins again in the newer epoch, with the same row and stamp; a replica
-  that is behind gets the placement from whoever asks, and answers then. A quorum counts answers of one epoch only.
+  Epochs change often, as when partitions move one after another in a few steps each. Requests meet replicas that are
+  ahead of or behind their coordinator. A coordinator that is behind retries in the newer epoch with the same row and
+  timestamp; a replica that is behind fetches the placement from the coordinator before it responds. A quorum counts
+  responses from one epoch only.
 seed: 1
 cluster: { nodes: 5, replication: 3, metadata: true }
 workload:

@@ -1,9 +1,9 @@
 name: of two who change the same value one is told so
 about: >-
-  Ten clients read, write and delete five keys through all nodes of a keyspace whose writes are agreed on, and half of the time only if
-  nobody has written since they looked. Nodes are cut off and lose power, one clock is ahead, and another two seconds slow. Each key
-  still behaves like one register with compare-and-set (CASPaxos): of two changes of the same value one is made, and the other finds
-  what was put in its place.
+  Ten clients read, write and delete five keys of a linearizable keyspace through all nodes, half of the time
+  conditionally on their last read. Nodes are partitioned and lose power, one clock is ahead, and another is two seconds
+  slow. Each key must still behave as a compare-and-set register (CASPaxos): of two updates of the same value, one
+  succeeds and the other sees the new value.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1%, duplicate: 1% }

@@ -1,9 +1,9 @@
 name: one key under twenty writers still behaves like one register
 about: >-
-  All operations meet on a single key, so nearly every one overlaps many others, and the order in which replicas see them
-  differs from replica to replica. Stamps must order them the same way everywhere, a read that saw a write must make sure
-  that later reads see it, and a coordinator must not stamp below what it has just read. Most anomalies of real systems
-  were found on one hot key; many keys hide them.
+  All operations target one key, so nearly all are concurrent and replicas receive them in different orders. Timestamps
+  must order them identically everywhere, a read that saw a write must make it visible to later reads, and a coordinator
+  must not assign a timestamp below one that it has just read. Most anomalies in real systems were found on one hot key;
+  many keys hide them.
 seed: 7
 cluster: { nodes: 5, replication: 5, partitions: 32 }
 network: { latency: { median: 2ms, p99: 20ms }, duplicate: 1% }

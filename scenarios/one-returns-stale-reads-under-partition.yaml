@@ -1,9 +1,9 @@
 name: reads at one return stale values while two nodes of five are cut off
 about: >-
-  A write at ONE is acknowledged by a single replica, a read at ONE believes a single replica, and 1 + 1 is not more
-  than 3: the two need not meet. While the cluster is cut in two, each side goes on serving what it has, so a client on
-  one side keeps reading values that the other side has long replaced. Both sides stay available, which is what was
-  bought. The same cut with quorums is in quorum-reads-stay-fresh-under-the-same-partition.
+  At ONE, a write and a read each involve a single replica, and since 1 + 1 is not more than 3 they need not intersect.
+  During a partition each side keeps serving its own data, so clients read values that the other side overwrote long
+  ago. In exchange, both sides stay available. See quorum-reads-stay-fresh-under-the-same-partition for the same
+  partition at quorum.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms } }

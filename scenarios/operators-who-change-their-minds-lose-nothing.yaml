@@ -1,11 +1,11 @@
 name: operators who change their minds lose nothing
 about: >-
-  Nodes are to hold more than others, and then less, while data is still on its way to them. Moves are given up half way, nodes die that
-  were being filled, and come back to the next move. A machine joins, another one leaves for good, and nodes are told to stop and start
-  again at other addresses. Whoever takes over a key has what most of its replicas had before.
+  Node weights are raised and then lowered while data is still streaming. Moves are abandoned halfway, and receiving
+  nodes crash and return during the next move. One node joins, another is removed, and nodes shut down and restart at
+  new addresses. A node that takes over a key must have the version that a majority of its replicas had.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 workload: { target: keyspace, clients: 8, duration: 10s, rate: 100/s, keys: { count: 16 } }
 expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
-# Operators work where nothing is asked of how much must happen: nodes may just be away.
+# The simulated operator runs only when no minimum of operations is required, because nodes may be down.
 at_least: { read: 0, write: 0, delete: 0 }

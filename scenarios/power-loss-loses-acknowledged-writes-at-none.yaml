@@ -1,9 +1,9 @@
 name: power loss everywhere loses acknowledged writes at durability none
 about: >-
-  Without a sync an acknowledgement means that three page caches have the write. Page caches live on electricity: when
-  the whole room loses power at once, replication does not help, for every copy was equally volatile. The loss is
-  demanded, so that nobody takes `none` for more than it is. The same power loss at `always` is in
-  all-nodes-lose-power-at-once, and a mere kill at `none` in kill-nine-loses-nothing-at-none.
+  Without a sync, an acknowledgement means only that the write is in three page caches. When all nodes lose power at
+  once, replication does not help, because every copy is volatile. The scenario expects lost writes, to show the limits
+  of `none`. See all-nodes-lose-power-at-once for the same power loss at `always`, and kill-nine-loses-nothing-at-none
+  for a process kill at `none`.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: none, memtable_bytes: 1048576 }
 network: { latency: { median: 1ms, p99: 5ms } }

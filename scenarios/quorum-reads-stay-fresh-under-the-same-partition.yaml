@@ -1,9 +1,9 @@
 name: quorum reads stay fresh while two nodes of five are cut off
 about: >-
-  W + R > N: two of three replicas took the write, two of three answer the read, so at least one of them knows. Each key
-  is served on the side that holds two of its three replicas; the other side refuses rather than lies. Compare
-  one-returns-stale-reads-under-partition, where the same cut makes reads stale: what is lost here instead is
-  availability, and only for clients on the wrong side of a key.
+  With W + R > N, two of three replicas store each write and two answer each read, so at least one has the latest value.
+  Each key is served on the side with two of its three replicas, and the other side rejects requests. In
+  one-returns-stale-reads-under-partition the same partition causes stale reads; here it costs availability instead, and
+  only for clients on a key's minority side.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 128 }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }

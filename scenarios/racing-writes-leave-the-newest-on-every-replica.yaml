@@ -1,10 +1,9 @@
 name: writes that race for one key leave the newest on every replica
 about: >-
-  Fifty writes a second for each of three keys, through all nodes, on a network where frames overtake each other and
-  disks where several writes wait for one sync: a replica decides over a write while another of the same key is
-  under way. Comparing stamps and then storing is not enough, for both may have compared with the same old row; the
-  row is stored only if it is still the one that was compared with. Otherwise the older of two writes may come last,
-  and an acknowledged write is gone.
+  Each of three keys gets fifty writes a second through all nodes, with reordered frames and group commit, so a replica
+  handles concurrent writes to one key. Comparing timestamps and then storing is not enough, because both writes may
+  have compared against the same old row. The store must be conditional on the row being unchanged. Otherwise the older
+  write may land last, and an acknowledged write is lost.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 2ms, p99: 40ms } }

@@ -1,9 +1,8 @@
 name: reads of all replicas find what a single replica took, and stop when one replica is gone
 about: >-
-  The other corner of R + W > N: a write is acknowledged by whichever replica is first, and a read asks them all, so it
-  cannot miss that one. Now readers pay: while one replica of a key is down no read is answered there, because the one
-  that is missing may be the one that knows. Answering from the two that are left would be availability bought with
-  stale values, and must not happen.
+  This is the other extreme of R + W > N: the first replica acknowledges a write, and a read queries all replicas, so it
+  cannot miss it. Readers bear the cost: while one replica of a key is down, reads of that key fail, because that
+  replica may hold the only copy. Answering from the remaining two could return stale values, and must not happen.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }

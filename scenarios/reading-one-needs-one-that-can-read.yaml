@@ -1,9 +1,9 @@
 name: reading from one replica needs one that can be read
 about: >-
-  The tables of n2 cannot be read: the disk fails every such call. Reads ask for one answer, and two other replicas have it. The
-  first to speak is often n2, which sits nearest to whoever asks there, and says that it cannot. One refusal is not one answer:
-  the read goes on until so few are left that nobody can give it. With majorities of an odd number the two counts are the same,
-  so only those who read from one replica meet whoever has mixed them up.
+  Every table read on n2 fails with a disk error. Reads need one response, and two other replicas have the data, but the
+  error from n2 often arrives first because n2 is the local replica. An error is not a response: the read must continue
+  until too few replicas remain to satisfy it. For a majority of an odd number of replicas the success and failure
+  thresholds are equal, so only reads at `one` expose code that confuses them.
 seed: 5
 cluster: { nodes: 3, replication: 3, memtable_bytes: 8192, memory_bytes: 65536 }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,9 +1,9 @@
 name: recovery makes durable what a kill left in the page cache
 about: >-
-  A killed process leaves bytes in the page cache that nobody has synced. The next process reads them like all others,
-  serves them, and opens a new segment that says how long the old one is; if it does not sync the old one first, a power
-  loss soon after takes what readers have seen, and leaves a log that contradicts itself. Kills and power losses take
-  turns here, close to each other, on disks that are slow to sync.
+  A killed process leaves unsynced bytes in the page cache. The next process recovers and serves them, and opens a new
+  WAL segment that records the old one's length. Unless it syncs the old segment first, a power loss soon afterwards
+  loses data that readers have seen and leaves an inconsistent WAL. Here kills and power losses alternate in quick
+  succession, on disks with slow syncs.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,8 @@
 name: Requests without a level get that of their keyspace
 about: >-
-  Clients name no level. Their keyspace reads at one and writes at all, so that one replica is enough to read what was written last; it
-  is altered again and again, and never to less. Writes at any other level than the keyspace's own would be missing from such reads.
-  When all is over, every node must follow the latest settings.
+  Clients specify no consistency level. Their keyspace defaults to reads at one and writes at all, so any replica has
+  the latest write, and it is altered repeatedly but never to weaker levels. Such reads would miss writes made at any
+  level other than the keyspace's. After the run, every node must apply the latest settings.
 cluster: { nodes: 5, replication: 3, metadata: true }
 workload:
   clients: 6

@@ -1,9 +1,9 @@
 name: rows in order are found from both ends, wherever a page ends
 about: >-
-  The rows of a wide keyspace are in the order of their keys, in three ranges with a partition each (with 16 partitions the workload splits them).
-  Clients read single rows, and scan all of them forwards and backwards, page after page, while they write and delete. Pages end early, in the
-  middle of a row or of a range; nodes lose power and their disks, and data moves. Whichever way a row is come by, its latest cells are there,
-  and none that were deleted, pushed out or too old.
+  A wide keyspace keeps its rows in key order, in three ranges of one partition each (with 16 partitions the workload
+  splits them). Clients read single rows and run paginated forward and reverse scans while they write and delete. Pages
+  end early, within a row or a range; nodes lose power and disks, and data is rebalanced. Every access path must return
+  a row's latest cells, and none that were deleted, evicted or expired.
 seed: 1
 cluster: { nodes: 4, replication: 3, partitions: 16, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }

@@ -1,8 +1,8 @@
 name: five replicas on seven nodes outlive two crashes at a time
 about: >-
-  Three replicas tolerate one failure; whoever wants to take a node down for maintenance and still survive a crash needs
-  five. Any two nodes of seven may be away at once here, again and again, and every key still has three of its five
-  replicas. What this costs is in the latency: a quorum is now the third fastest of five.
+  Three replicas tolerate one failure; surviving a crash during maintenance takes five. Here any two of seven nodes are
+  repeatedly down at once, and every key still has three of its five replicas. The cost is latency: a quorum waits for
+  the third fastest of five.
 seed: 7
 cluster: { nodes: 7, replication: 5, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,8 @@
 name: a cluster of five at quorum withstands a crash and a partition with every check on
 about: >-
-  The everyday case, and the measure of the laboratory's speed: one minute of twelve thousand operations on five nodes
-  with three replicas, one power loss, one partition, and every check there is. Read it first when you write a scenario
-  of your own: it names each section once.
+  The baseline scenario, also used to benchmark the simulator: twelve thousand operations in one minute on five nodes
+  with three replicas, with one power loss, one partition and every check. Read it before you write your own scenario,
+  because it uses each section once.
 seed: 42
 cluster: { nodes: 5, replication: 3, partitions: 128, durability: always }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 0.1%, duplicate: 0.1% }

@@ -1,9 +1,10 @@
 name: the latest cells are there and none that are too old
 about: >-
-  Clients write cells into rows, delete rows, families and columns, and read the latest three of each, by row and in scans both ways. Half of
-  the rows keep three cells of a column, the others those of three seconds. Nodes are cut off, lose power and their disks, data moves, and
-  all the time retention removes cells that are dropped. A read returns all that was acknowledged and is kept, and nothing that was deleted,
-  pushed out or too old, whichever replicas answer (Bigtable, OSDI 2006, 2).
+  Clients write cells, delete rows, families and columns, and read the latest three cells of each, by row and in forward
+  and reverse scans. Half of the rows keep three versions per column, and the others keep cells for three seconds. Nodes
+  are partitioned and lose power and disks, data is rebalanced, and retention runs continuously. Whichever replicas
+  answer, a read must return every acknowledged, retained cell, and none that was deleted, evicted or expired (Bigtable,
+  OSDI 2006, 2).
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1%, duplicate: 1% }

@@ -1,8 +1,8 @@
 name: thirty writers of one cart leave no heap of siblings
 about: >-
-  Thirty clients put things into a single cart, over a slow network that falls into two halves: each writes back what it has read, while
-  many others do so too. Values that were written without knowing of each other are kept side by side, and each later write takes the
-  place of all that its client has read, so that they do not pile up (Riak: sibling explosion).
+  Thirty clients add items to one cart by concurrent read-modify-write, over a slow network that splits in half.
+  Concurrent values are kept as siblings. Each later write replaces all siblings that its client has read, so they do
+  not accumulate (sibling explosion in Riak).
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 20ms, p99: 80ms } }

@@ -1,9 +1,9 @@
 name: three new disks one after the other lose nothing
 about: >-
-  Every node gets an empty disk in turn, each time after another one has missed writes for a while, so that some of what was
-  acknowledged is on the lost disk and on one other only. Each new disk is filled from both others before it answers reads, and
-  before the next one goes. In the end nothing is left of the first disks, and everything of what was written to them. That other
-  one is read first: whoever took what it has for all there is would miss what it missed.
+  Every node's disk is replaced in turn, each time after another node has missed writes, so some acknowledged writes are
+  only on the lost disk and one other. Each new disk is rebuilt from both other replicas before it serves reads and
+  before the next disk is lost. In the end no original disk remains, and no write is lost. The replica that missed
+  writes is streamed first, so a rebuild that relied on one source would lose them.
 seed: 3
 cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

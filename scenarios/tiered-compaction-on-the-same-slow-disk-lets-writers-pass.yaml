@@ -1,9 +1,9 @@
 name: tiered compaction keeps up on the disk that leveled compaction is too much for
 about: >-
-  The same writes on the same disk as where leveled compaction needs more than there is, with the one change that `storm
-  amplify` names there first: runs wait until there are four of them, and each byte is written half as often. `storm amplify
-  sim/amplify/tiered-on-a-slow-disk.yaml` foretells that two thirds of the disk are enough. Most writes now pass at once;
-  what still waits does so while a large merge keeps the disk to itself, and not for long.
+  The workload and slow disk on which leveled compaction falls behind, with the first change that `storm amplify`
+  recommends: tiered compaction. It merges four sorted runs at a time, which halves write amplification. `storm amplify
+  sim/amplify/tiered-on-a-slow-disk.yaml` predicts that two thirds of the disk's bandwidth suffice. Most writes now
+  proceed at once, and the rest stall briefly while a large compaction saturates the disk.
 seed: 7
 cluster: { nodes: 1, memtable_bytes: 65536, memory_bytes: 16777216, compaction: tiered, durability: none }
 workload:

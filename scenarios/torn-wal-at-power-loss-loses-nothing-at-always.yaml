@@ -1,10 +1,10 @@
 name: power loss tears the log and loses no acknowledged write at durability always
 about: >-
-  A disk promises nothing about bytes that were not synced: when the power goes, each 512-byte sector of the log's tail
-  is kept, lost or torn on its own. Durability `always` syncs before it acknowledges, so only writes that nobody was told
-  about can be in that tail; recovery finds where the checksums stop, sets the rest aside and goes on. Every node crashes
-  again and again here, and each key has one replica only, so that no other copy hides what a log has lost: every
-  acknowledged write must be read back from where it was acknowledged.
+  Unsynced bytes have no guarantees: at a power loss, each 512-byte sector of the WAL tail is independently kept, lost
+  or torn. Durability `always` syncs before acknowledging, so that tail holds only unacknowledged writes; recovery finds
+  the last valid checksum, sets the rest aside and continues. Every node crashes repeatedly, and each key has one
+  replica, so replication cannot mask a loss. Every acknowledged write must be readable from the node that acknowledged
+  it.
 seed: 7
 cluster: { nodes: 3, replication: 1, partitions: 64, durability: always }
 network: { latency: { median: 1ms, p99: 10ms } }

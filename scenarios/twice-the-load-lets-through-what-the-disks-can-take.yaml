@@ -1,9 +1,10 @@
 name: twice the load that the disks take still lets most of what they can take through
 about: >-
-  For twenty seconds the disks take less than what is asked. If each replica took whatever came first, each would spend half of
-  its time on writes that fail elsewhere, and on those whose client has long given up: under twice the load next to nothing
-  would succeed, the collapse that metastable failures begin with. Replicas take the same share of the writes instead, by their
-  stamps, and refuse the rest at once, so that clients can wait or ask less. Afterwards everything is taken again at once.
+  For twenty seconds the offered load exceeds the disks' capacity. If replicas admitted writes in arrival order, each
+  would spend half its time on writes that fail elsewhere or have timed out, and at twice the load goodput would
+  collapse, as at the start of a metastable failure. Instead, all replicas admit the same subset of writes, chosen by
+  timestamp, and reject the rest immediately so that clients can back off. Afterwards all writes are admitted again at
+  once.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 30000000, memory_bytes: 60000000 }
 workload:

@@ -1,10 +1,10 @@
 name: two wrong clocks of five stop only the nodes that have them
 about: >-
-  Two of five clocks are 400 ms ahead. A node that differs from most others stops coordinating writes, and each of the two
-  does. The three whose clocks are right see two that differ and two that do not: they are with the majority, and go on. Who
-  reckons the majority of the three replicas of a key, and hears clocks of all five nodes, finds himself wrong as well, and
-  no write is taken anywhere. CockroachDB had nodes that stopped because they had counted only some of the others. What the
-  two wrote before they had heard from the others hides newer writes for a while, so nothing is asked of the order here.
+  Two of five clocks are 400 ms ahead, and both nodes stop coordinating writes because they differ from most others.
+  Each of the other three sees two skewed and two matching clocks, is in the majority, and continues. A node that
+  sampled all five clocks but used the majority of a key's three replicas as its threshold would stop too, and no node
+  would accept writes. CockroachDB nodes have stopped after counting only some of their peers. Writes made before the
+  two nodes detect their skew shadow newer ones for a while, so ordering is not checked.
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 64, max_clock_offset: 500ms }
 network: { latency: { median: 1ms, p99: 5ms } }

@@ -1,9 +1,9 @@
 name: voters change while leaders die
 about: >-
-  A node is to leave, and the three voters of a group of four change: the old and the new set must both agree until the
-  change is through (joint consensus, Ongaro, section 4.3). Then the node stays after all, and they change back.
-  Meanwhile leaders lose power at any step of it. A change of one voter at a time without care once elected two leaders
-  in one term (Ongaro's correction of 2015), and CockroachDB and etcd have both lost quorums in such changes.
+  A node is drained, which changes the three voters of a four-node group: both the old and the new set must agree until
+  the change commits (joint consensus, Ongaro, section 4.3). The drain is then cancelled, and the voters change back.
+  Leaders lose power at any step. Naive single-server changes once elected two leaders in one term (Ongaro's 2015
+  correction), and CockroachDB and etcd have both lost quorum during such changes.
 seed: 14
 cluster: { nodes: 4, replication: 3, metadata: true }
 disk: { latency: { median: 500us, p99: 5ms }, survival: random }

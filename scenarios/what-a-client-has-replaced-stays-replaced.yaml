@@ -1,8 +1,8 @@
 name: what a client has replaced stays replaced
 about: >-
-  Clocks are a fifth of a second off, which is within what nodes accept, so that of two writes that know nothing of each other either may win.
-  A client that has seen a value and writes the next one through another node must not lose to the very value it replaced: its request says
-  which version it has seen, and the new one exceeds it.
+  Clocks are 200 ms off, within the maximum clock offset, so either of two causally unrelated writes may win. A client
+  that reads a value and overwrites it through another node must not lose to that value. Its request carries the version
+  that it has seen, and the new version exceeds it.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 16, metadata: true, buggify: true }
 clocks: [{ node: n1, skew: 200ms }, { node: n2, skew: -200ms }, { node: n4, skew: -150ms }]

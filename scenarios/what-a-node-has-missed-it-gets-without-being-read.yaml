@@ -1,9 +1,8 @@
 name: what a node has missed it gets without being read
 about: >-
-  Each node in turn is cut off while hundreds of keys are written that nobody reads again, and what the others kept for it is lost on
-  the way. Replicas compare trees of digests all the time, and send each other only what differs: afterwards all hold the same, without a
-  read that could have repaired them. Where only reads repair, data that is rarely read is on fewer disks than its owner believes
-  (Dynamo, SOSP 2007, 4.7).
+  Each node in turn is partitioned away while hundreds of keys are written and never read, and its hints are dropped.
+  Anti-entropy continuously compares Merkle trees and sends only the differences, so the replicas converge without read
+  repair. With read repair alone, rarely read data stays under-replicated (Dynamo, SOSP 2007, 4.7).
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

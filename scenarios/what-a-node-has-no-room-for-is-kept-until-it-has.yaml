@@ -1,7 +1,7 @@
 name: what a node has no room for is kept until it has
 about: >-
-  A node comes back and its disk is full: it refuses what was kept for it. Nothing of that is forgotten, and when there is room again it
-  gets all of it: when the nodes compare their replicas afterwards, none lacks anything.
+  A node returns with a full disk and rejects its hints. The hints must be kept, and replayed once the node has space
+  again. The repair that runs afterwards must find no missing rows.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

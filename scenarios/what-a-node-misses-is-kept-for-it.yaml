@@ -1,8 +1,9 @@
 name: what a node misses is kept for it
 about: >-
-  Each node in turn is cut off, or dead, while hundreds of keys are written. Whoever coordinates a write remembers who did not say that
-  it has it, and gives it the row when it is there again: when the nodes compare their replicas afterwards, none lacks anything
-  (hinted handoff: Dynamo, SOSP 2007, 4.6). Hints count for no level here: a client was answered by replicas that have the row.
+  Each node in turn is partitioned or down while hundreds of keys are written. The coordinator stores a hint for each
+  replica that did not acknowledge a write, and replays it when the replica returns, so the later repair finds no
+  missing rows (hinted handoff: Dynamo, SOSP 2007, 4.6). Hints never count towards a consistency level: only replicas
+  that store the row do.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,7 +1,8 @@
 name: what a node misses while all know that it is gone is kept for it
 about: >-
-  One of five nodes is dead for a quarter of a minute. After some seconds the others know, and no request waits for it any more; what it
-  misses is remembered all the same, and given to it when it is back: when the nodes compare their replicas afterwards, none lacks anything.
+  One of five nodes is down for fifteen seconds. After a few seconds the failure detector marks it down, and requests
+  stop waiting for it. Hints must still be stored for it and replayed when it returns, so the later repair finds no
+  missing rows.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,7 +1,8 @@
 name: what cannot be compared is not called equal
 about: >-
-  Blocks rot on one disk, and its node misses writes meanwhile. Where a part of a partition cannot be read the replicas cannot be
-  compared, and must not be reported as equal: an operator takes a disk away because of such a report.
+  Blocks are corrupted on one disk, and its node misses writes meanwhile. If part of a partition is unreadable, repair
+  cannot compare the replicas and must not report them as equal. An operator might remove a disk on the strength of such
+  a report.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 8, metadata: true, memtable_bytes: 8192 }
 disk: { latency: { median: 80us, p99: 1ms } }

@@ -1,8 +1,8 @@
 name: what cannot be compared lets no deletion go
 about: >-
-  Keys are deleted while one node is cut off, what was kept for it gets lost, and some blocks on its disk rot. Deletions leave the disks of the
-  others only when every replica has said that it has them: a replica that answers, and cannot read what is to be compared, has not said so.
-  Else its old values would be the newest again.
+  Keys are deleted while one node is partitioned away, its hints are lost, and some of its blocks are corrupted. The
+  others purge tombstones only after every replica has confirmed that it has them. A replica that responds but cannot
+  read the range has not confirmed. Otherwise its old values would be resurrected.
 seed: 3
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true, memtable_bytes: 4096 }
 network: { latency: { median: 1ms, p99: 10ms } }

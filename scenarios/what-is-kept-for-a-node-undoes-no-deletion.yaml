@@ -1,8 +1,8 @@
 name: what is kept for a node undoes no deletion
 about: >-
-  What a node missed while it was cut off is kept for it and handed over, and half of that arrives fifteen seconds late. By then keys were
-  deleted, and the deletions themselves have left every disk: an old value finds nothing that is newer, and must not be taken for new
-  (ScyllaDB replayed hints after their tombstones had been purged, issue 23712).
+  Hints are replayed to a node after a partition, and half of them arrive fifteen seconds late. By then their keys have
+  been deleted and the tombstones purged everywhere. No newer version shadows the old value, but it must still be
+  rejected (ScyllaDB replayed hints after their tombstones had been purged, issue 23712).
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

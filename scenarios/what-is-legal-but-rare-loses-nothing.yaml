@@ -1,11 +1,11 @@
 name: what is legal but rare loses nothing when it happens all the time
 about: >-
-  Most code runs most of the time as its author saw it run: memtables fill up before they are switched, a table is named
-  microseconds after it was synced, replicas answer in the order in which they were asked. All of that is habit, not promise.
-  Here nodes do the unusual at named places in their code, a few places in each run: they switch memtables that are nearly
-  empty, begin logs and manifests early, wait between two steps of a flush, ask twice, refuse although they have room. Power
-  losses and a bad network strike meanwhile. Whoever relies on a habit is found. FoundationDB calls it buggify (Zhou and
-  others, SIGMOD 2021).
+  Code usually runs in one typical order: memtables fill before they rotate, a table enters the manifest microseconds
+  after its sync, and replicas respond in request order. None of this is guaranteed. In each run, nodes take legal but
+  rare paths at a few named sites: they rotate nearly empty memtables, start WAL segments and manifests early, pause
+  within a flush, send requests twice, and reject requests despite having capacity. Power losses and network faults
+  occur meanwhile, exposing code that relies on typical timing. FoundationDB calls this buggify (Zhou et al., SIGMOD
+  2021).
 seed: 7
 cluster: { nodes: 5, replication: 3, partitions: 64, durability: always, memtable_bytes: 8192, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 1%, duplicate: 1% }

@@ -1,9 +1,9 @@
 name: what is taken out of a cart stays out
 about: >-
-  Clients put things into carts and take things out, through nodes that are cut off one after the other, lose messages and die. Each reads
-  the cart and writes back all of it, with what it has changed. A replica that missed the last writes may still have the thing: whoever
-  merges its row with the others must know that the client who took it out had seen it (Dynamo, SOSP 2007, 4.4: deleted items can
-  resurface). Only a client that wrote at the same time, and had not seen the removal, may put a thing back.
+  Clients add and remove cart items while nodes are partitioned in turn, drop messages and crash. Each client reads the
+  cart and writes all of it back with its change. A stale replica may still have a removed item, so the merge must know
+  that the removing client had seen it (Dynamo, SOSP 2007, 4.4: deleted items can resurface). Only a concurrent write
+  that had not seen the removal may restore an item.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms }, loss: 4%, duplicate: 1% }

@@ -1,8 +1,8 @@
 name: what moves over links that lose frames is whole
 about: >-
-  A node that takes a partition has read it, and is sent each new write; some of these are lost on the way. So a write that is made
-  while its key moves must be on a quorum of those who will hold it as well as of those who do: else the last one who has it may be
-  the one that leaves. Keys are many and reads few, so that nothing is mended by reading it.
+  A pending replica streams a partition and also receives new writes, some of which are dropped. A write to a moving key
+  therefore needs a quorum of both the current and the pending replicas. Otherwise its last copy may be on the departing
+  node. There are many keys and few reads, so read repair does not mask a loss.
 seed: 1
 cluster: { nodes: 4, replication: 3, partitions: 64, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,7 +1,8 @@
 name: what one replica has alone outlives its move
 about: >-
-  Writes are acknowledged by one replica while the other is cut off, and soon after that replica gives the partition away. Whoever takes it over
-  is filled from the other one, which has missed the write: the node that acknowledged it must still have it to give.
+  One replica acknowledges writes while the other is partitioned away, and soon afterwards gives up the partition. The
+  new owner streams from the other replica, which missed the writes. The node that acknowledged them must keep them
+  until it has handed them over.
 seed: 1
 cluster: { nodes: 4, replication: 2, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

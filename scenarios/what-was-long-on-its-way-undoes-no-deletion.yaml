@@ -1,7 +1,7 @@
 name: what was long on its way undoes no deletion
 about: >-
-  Some writes between nodes arrive fifteen seconds late, when their key was deleted long ago and the deletion itself has left every
-  disk. They find nothing that is newer, and must not be taken for new.
+  Some internode writes arrive fifteen seconds late, after their key was deleted and the tombstone purged from every
+  replica. No newer version shadows them, but they must not be accepted as new writes.
 seed: 3
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true, buggify: true }
 network: { latency: { median: 1ms, p99: 10ms } }

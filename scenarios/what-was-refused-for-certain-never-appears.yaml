@@ -1,8 +1,8 @@
 name: what was refused for certain never appears
 about: >-
-  Two disks of three are full again and again, for moments. A write of a key whose writes are agreed on may have been accepted by the third
-  before the others refuse it: then the next proposer finds it there and completes it, so that nobody may be told that it was not made. Copies
-  of requests come late and twice, after others have changed what the condition asks for.
+  Two of three disks are repeatedly full for short periods. The third replica may accept a linearizable write before the
+  others reject it, and the next proposer then completes it, so it must not be reported as not applied. Requests are
+  also duplicated and delayed until other clients have changed the value that their condition tests.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 4, metadata: true }
 network: { latency: { median: 1ms, p99: 20ms }, duplicate: 5% }

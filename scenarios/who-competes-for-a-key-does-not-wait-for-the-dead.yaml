@@ -1,7 +1,7 @@
 name: who competes for a key does not wait for the dead
 about: >-
-  Clients change one key through all nodes, each on the condition that nobody has written meanwhile, while one of three nodes is dead.
-  Whoever finds another one ahead can go on only when both living replicas agree: it must not wait until the dead one answers.
+  Clients compare-and-set one key through all nodes while one of three nodes is down. A preempted proposer can succeed
+  only if both live replicas agree, so it must retry without waiting for the node that is down.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 16, metadata: true }
 network: { latency: { median: 1ms, p99: 5ms } }

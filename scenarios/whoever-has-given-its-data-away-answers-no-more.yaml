@@ -1,7 +1,7 @@
 name: whoever has given its data away answers no more
 about: >-
-  Data moves again and again, and two nodes at a time are cut off from the others, some of them in the moment in which what they held
-  belongs to somebody else. They have not heard of it, agree with each other, and must not answer.
+  Data is rebalanced repeatedly while two nodes at a time are partitioned from the others, sometimes just as their
+  partitions change owner. The two have a stale placement and agree with each other, but must not serve requests.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 8, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }

@@ -1,8 +1,8 @@
 name: writes to all replicas let a read of one be fresh, and stop when one replica is gone
 about: >-
-  R + W > N has two corners. In this one every replica takes every write, so whichever single replica a read asks has
-  it. The price is paid by writers: while one replica of a key is down, nothing can be written there, and reads go on.
-  The other corner is in reading-from-all-finds-what-one-replica-took. Cassandra's users meet both as ALL and ONE.
+  This is one extreme of R + W > N: every replica stores every write, so a read of any single replica is fresh. Writers
+  bear the cost: while one replica of a key is down, writes to that key fail, and reads continue. See
+  reading-from-all-finds-what-one-replica-took for the other extreme. Cassandra calls these levels ALL and ONE.
 seed: 7
 cluster: { nodes: 3, replication: 3, partitions: 64 }
 network: { latency: { median: 1ms, p99: 10ms } }
