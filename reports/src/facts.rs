@@ -106,6 +106,22 @@ pub struct ExpectationFact {
     pub note: String,
 }
 
+impl ExpectationFact {
+    /// The name shown in terminal, Markdown and HTML reports. JSON reports keep `name`, which scripts match on.
+    pub(crate) fn label(&self) -> &str {
+        match self.name.as_str() {
+            "comes to rest" => "recovers after faults",
+            "files are sound" => "file integrity",
+            "refused only if need be" => "request failures",
+            "metadata agrees" => "metadata consistency",
+            "answers to operators" => "monitoring output",
+            "enough happened" => "fault coverage",
+            "carried out" => "executed",
+            name => name,
+        }
+    }
+}
+
 /// A named window of the run. An operation belongs to the phase in which it was invoked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PhaseFact {

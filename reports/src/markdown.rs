@@ -90,7 +90,7 @@ fn expectations(facts: &RunFacts) -> String {
     let noted = facts.expectations.iter().filter(|fact| !fact.note.is_empty());
     for (index, fact) in noted.enumerate() {
         let gap = if index == 0 { "\n" } else { "" };
-        body.push_str(&format!("{gap}- {}: {}\n", escape(&fact.name), escape(&fact.note)));
+        body.push_str(&format!("{gap}- {}: {}\n", escape(fact.label()), escape(&fact.note)));
     }
     body
 }

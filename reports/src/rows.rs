@@ -17,7 +17,8 @@ pub(crate) fn expectations(facts: &RunFacts) -> Rows {
     let columns = vec![Words("held"), Words("expectation"), Words("demanded"), Words("observed"), Number("examined")];
     let mut rows = Rows::new(columns);
     for fact in &facts.expectations {
-        let [name, demanded, observed] = [&fact.name, &fact.demanded, &fact.observed].map(String::clone);
+        let [name, demanded, observed] =
+            [fact.label(), fact.demanded.as_str(), fact.observed.as_str()].map(String::from);
         rows.push(vec![fact.held.word().to_string(), name, demanded, observed, count(fact.examined)]);
     }
     rows

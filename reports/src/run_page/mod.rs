@@ -77,7 +77,7 @@ fn expectations(facts: &RunFacts) -> Markup {
                 @for fact in &facts.expectations {
                     tr.wanting[fact.held != Held::Yes] {
                         td { (fact.held.word()) }
-                        td { (plain(&fact.name)) }
+                        td { (plain(fact.label())) }
                         td { (plain(&fact.demanded)) }
                         td { (plain(&fact.observed)) }
                         td.number { (count(fact.examined)) }

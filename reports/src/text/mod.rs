@@ -106,7 +106,7 @@ fn expectations(facts: &RunFacts, style: Style) -> Vec<String> {
         }
     }
     for fact in facts.expectations.iter().filter(|fact| !fact.note.is_empty()) {
-        lines.extend(hanging(&format!("{}: {}", fact.name, fact.note)));
+        lines.extend(hanging(&format!("{}: {}", fact.label(), fact.note)));
     }
     lines
 }
