@@ -11,9 +11,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::describe::{asked, mutation, seconds};
 use super::lost_writes::FinalValues;
 use super::removals::{Removals, Rewrites, things};
-use super::words::{asked, mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{History, Operation, OperationKind, Outcome};
 

@@ -17,8 +17,8 @@
 
 use std::collections::BTreeMap;
 
+use super::describe::{asked, mutation, seen};
 use super::index::{ABSENT, Entry, Index, KeyIndex, Role};
-use super::words::{asked, mutation, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 
 /// The findings of the causal session checks.

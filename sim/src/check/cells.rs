@@ -16,8 +16,8 @@
 use std::collections::BTreeMap;
 
 use super::carts::Carts;
+use super::describe::{mutation, seconds};
 use super::lost_writes::FinalValues;
-use super::words::{mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{History, Operation, OperationKind, Outcome};
 

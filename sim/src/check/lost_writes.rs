@@ -15,8 +15,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::describe::{interval, mutation, seconds};
 use super::index::{ABSENT, Entry, Index, KeyIndex};
-use super::words::{interval, mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 
 /// The final value of each key; `None` is absent. Keys that could not be read are omitted and not checked.

@@ -42,6 +42,7 @@ pub mod cells;
 pub mod convergence;
 #[cfg(feature = "tools")]
 pub mod cycles;
+mod describe;
 mod index;
 pub mod latency;
 pub(crate) mod ledger;
@@ -59,7 +60,6 @@ pub mod stale_reads;
 #[cfg(test)]
 mod tests;
 mod timeline;
-mod words;
 
 pub use index::Index;
 

@@ -13,9 +13,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::describe::{asked, mutation, seen};
 use super::index::{ABSENT, Index, KeyIndex, Role};
 use super::lost_writes::FinalValues;
-use super::words::{asked, mutation, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 
 /// One session's observations of a key.

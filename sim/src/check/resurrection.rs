@@ -11,10 +11,10 @@
 //! Such a read is also stale, but it is reported separately because its causes differ: a tombstone was dropped while an older value
 //! remained in an uncompacted sorted run, or on a replica that missed the delete.
 
+use super::describe::{asked, seconds};
 use super::index::{ABSENT, Entry, Index, KeyIndex, Role};
 use super::lost_writes::FinalValues;
 use super::stale_reads::newest_by_completion;
-use super::words::{asked, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 
 /// Checks every successful read of a value, and the final values in `last`, read at `read_micros`. A read counts as examined

@@ -16,8 +16,8 @@
 
 use std::collections::BTreeMap;
 
+use super::describe::{asked, mutation, seconds, seen};
 use super::index::{ABSENT, Entry, Index, KeyIndex, Role};
-use super::words::{asked, mutation, seconds, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 
 /// The findings of the session checks.

@@ -15,8 +15,8 @@
 //! A read is a phantom if no write of its value to that key had been invoked when it returned, or if the only such
 //! write failed. Either the value came out of thin air, or a write reported as not applied took effect.
 
+use super::describe::{asked, duration, mutation, seconds, seen};
 use super::index::{Entry, Index, KeyIndex, Role};
-use super::words::{asked, duration, mutation, seconds, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{Operation, OperationKind, Outcome};
 

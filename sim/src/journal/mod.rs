@@ -14,7 +14,7 @@
 //! | `join.rs`, `arguments.rs` | events to calls; arguments and results |
 //! | `drain.rs`, `operations.rs` | converts queue drains, and Porcupine and etcd operations, to calls |
 //! | `order.rs` | detects whether the events are in real-time order |
-//! | `values.rs`, `words.rs` | value and string interning |
+//! | `values.rs`, `intern.rs` | value and string interning |
 //! | `generate/` | generates histories from a linearizable reference object |
 //!
 //! `history` is the test harness's own, narrower record of a run: strings, microseconds, unique values. Neither module checks
@@ -23,6 +23,7 @@
 mod arguments;
 mod drain;
 pub mod generate;
+mod intern;
 mod join;
 mod operations;
 pub(crate) mod order;
@@ -30,7 +31,6 @@ mod read;
 #[cfg(test)]
 mod tests;
 mod values;
-mod words;
 
 pub use crate::events::{Fault, Function, ModelName};
 pub use read::{Details, KeyStyle, NilReads, Options, ReadError, Reading, read, read_file, read_file_with, read_with};

@@ -2,7 +2,7 @@
 //! need their contents.
 
 use super::Value;
-use super::words::Words;
+use super::intern::Words;
 use crate::events::{Dialect, Fault, Form, FormKind, WordKind, hash, items, number, show, spell, string};
 
 /// The distinct values in a history, and the lists returned by its reads.

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::run::outside::is_examined_outside;
+use crate::run::external::is_examined_outside;
 use crate::scenario::{
     Action, Comparison, Expectation, Extras, Injection, Operator, OperatorPlan, Plan, Power, Recoveries,
     ScheduledFault, Times, WayVerdict, schedule,

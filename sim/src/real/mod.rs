@@ -30,7 +30,7 @@ use self::clock::WorkloadClock;
 pub use self::feasible::{Feasible, feasible};
 use self::links::Links;
 use self::nodes::Nodes;
-use crate::run::outside::{self, SeenOutside};
+use crate::run::external::{self, SeenOutside};
 use crate::run::{Progress, Run, documents};
 use crate::scenario::{Plan, Target};
 use crate::world::laboratory_rng;
@@ -91,7 +91,7 @@ pub fn run(feasible: &Feasible, seed: u64, program: &Path, progress: &Progress) 
     // Dropping the runtime ends the tasks that own the nodes, which kills the nodes. Only then is the directory safe to remove.
     drop(runtime);
     drop(folder);
-    Ok(outside::judged(&feasible.plan, seed, started, seen?, &feasible.left_out))
+    Ok(external::judged(&feasible.plan, seed, started, seen?, &feasible.left_out))
 }
 
 /// The name of the first signal that asks this process to end.

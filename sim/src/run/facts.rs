@@ -6,7 +6,7 @@ use std::time::Duration;
 use reports::RunFacts;
 use reports::facts::{AnomalyFact, BucketFact, CounterFact, FaultFact, KindFact, LatencyFact, PhaseFact, speed_ratio};
 
-use super::judge::Judged;
+use super::verdict::Judged;
 use super::{Observed, micros, whole};
 use crate::check::{Phase, latency};
 use crate::history::{History, Operation, OperationKind, Outcome};

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   inside the simulator                                                afterwards
-//!   nodes start ─▶ workload + faults ─▶ heal all ─▶ final reads ─▶ rows │ judge (checks) ─▶ facts (report)
+//!   nodes start ─▶ workload + faults ─▶ heal all ─▶ final reads ─▶ rows │ verdict (checks) ─▶ facts (report)
 //!                  └── safety ───────┘  └─────── liveness ────────────┘ │
 //! ```
 //!
@@ -10,7 +10,6 @@
 
 mod agreement;
 pub(crate) mod arrivals;
-mod arrived;
 mod backups;
 mod budget;
 pub(crate) mod carts;
@@ -19,23 +18,23 @@ mod cold;
 mod defaults;
 mod detail;
 pub(crate) mod documents;
+#[cfg(feature = "tools")]
+pub(crate) mod external;
 mod facts;
+mod handover;
 mod inject;
-mod judge;
 mod ledger;
 mod links;
 mod lists;
 mod machine;
 mod members;
 mod memory;
+mod monitoring;
 mod nodes;
 mod operators;
-#[cfg(feature = "tools")]
-pub(crate) mod outside;
 mod panics;
 mod patches;
 mod phases;
-mod questions;
 mod registers;
 mod repair;
 mod replicas;
@@ -44,6 +43,7 @@ pub(crate) mod settings;
 mod settle;
 mod setup;
 mod transfers;
+mod verdict;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -59,9 +59,9 @@ use self::backups::Restored;
 use self::detail::Reports;
 pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 use self::memory::Memory;
+use self::monitoring::Answers;
 use self::nodes::EngineWrites;
 use self::panics::PanicSlot;
-use self::questions::Answers;
 #[cfg(feature = "tools")]
 pub(crate) use self::setup::{create_keyspace, keyspace_of};
 use crate::check::Phase;
@@ -219,7 +219,7 @@ pub struct Seen {
 /// Runs `plan` with `seed` in a new simulation, without checking the result.
 pub fn run_unjudged(plan: &Plan, seed: u64) -> Seen {
     let sealed = sealed(plan, seed, &Progress::default(), Recording::last(0), None);
-    let final_values = judge::final_values(&sealed.value);
+    let final_values = verdict::final_values(&sealed.value);
     let Observed { history, swaps, rewrites, settled_micros, mut unsettled, refusals, .. } = sealed.value;
     // A compare-and-set whose condition failed still observed a value.
     let history = with_what_swaps_saw(&history, &swaps);
@@ -266,7 +266,7 @@ impl StopWatch {
 
 fn judged(plan: &Plan, seed: u64, watch: StopWatch, sealed: Sealed<Observed>) -> Run {
     let phases = phases::of(plan, &sealed.value.injected);
-    let judged = judge::judge(plan, &sealed.value);
+    let judged = verdict::judge(plan, &sealed.value);
     let wall = watch.started.elapsed();
     let facts = facts::facts(plan, seed, &sealed, &phases, judged, wall);
     let cpu_micros = sealed.cpu_micros + thread_cpu_micros() - watch.cpu_micros_before;
@@ -301,7 +301,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let memory = memory::watch(&laboratory, &cluster, &plan);
     let scheduled = schedule(&plan, &laboratory.rng(FAULTS));
     let operators = operators::begin(&laboratory, &cluster, &plan, zero);
-    let asking = questions::begin(&laboratory, &cluster, &plan, (&scheduled, operators.are_at_work()), zero);
+    let asking = monitoring::begin(&laboratory, &cluster, &plan, (&scheduled, operators.are_at_work()), zero);
     let keeping = backups::begin(&laboratory, &cluster, &plan, zero);
     let writers = cold::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
@@ -319,7 +319,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     progress.store(plan.workload.duration_micros, Ordering::Relaxed);
     let rests = rest.failures.is_empty() && rest.refusals.is_empty();
     let is_whole = rests && is_undamaged;
-    let answers = questions::finish(asking, is_whole).await;
+    let answers = monitoring::finish(asking, is_whole).await;
     let mut observed = Observed {
         history,
         replica_states,

@@ -19,7 +19,7 @@ use super::machine::address;
 use super::members::Operator;
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::keyspace_of;
-use super::{arrived, transfers};
+use super::{handover, transfers};
 use crate::history::OperationKind;
 use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, Target, damage};
 use crate::world::{Laboratory, SimulatedTask};
@@ -140,7 +140,7 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
         let operator = Operator { laboratory, cluster: &cluster };
         let rng = laboratory.rng("chores");
         let mut shift = Shift { laboratory, cluster: &cluster, plan: &plan, operator, end, rng };
-        tokio::join!(arrived::watch(laboratory, &cluster, &plan, end), shift.work(chores)).0
+        tokio::join!(handover::watch(laboratory, &cluster, &plan, end), shift.work(chores)).0
     })))
 }
 

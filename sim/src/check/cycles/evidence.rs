@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::explain;
 use super::ledger::Ledger;
 use super::level::{AnomalyKind, Phenomenon};
-use super::words;
 use crate::history::transactions::TransactionHistory;
 
 /// A violation with its evidence.
@@ -40,7 +40,7 @@ impl Anomaly {
     ) -> Self {
         transactions.sort_unstable();
         transactions.dedup();
-        let sub_history = transactions.iter().map(|number| words::transaction(history, *number)).collect();
+        let sub_history = transactions.iter().map(|number| explain::transaction(history, *number)).collect();
         Self { kind, explanation, steps: Vec::new(), transactions, sub_history }
     }
 }

@@ -8,10 +8,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::evidence::{Anomaly, Found};
+use super::explain;
 use super::graph::NOTHING;
 use super::ledger::Ledger;
 use super::level::{AnomalyKind, Phenomenon};
-use super::words;
 use crate::history::transactions::{MicroOperation, TransactionHistory, TransactionModel};
 
 /// A transaction's view of a key.
@@ -78,7 +78,7 @@ impl<'h> Known<'h> {
         }
         let expected = [before.unwrap_or_default(), &appended].concat();
         let anything = if before.is_none() { "a list that ends with " } else { "" };
-        Err(format!("{anything}{}", words::list(history, &expected)))
+        Err(format!("{anything}{}", explain::list(history, &expected)))
     }
 
     fn see_value(&mut self, history: &TransactionHistory, value: u32) -> Result<(), String> {

@@ -149,7 +149,7 @@ impl List<'_, '_> {
             let (reader, writer) = (self.longest.transaction, own[0].0);
             found.add(Phenomenon::IncompatibleOrder, || {
                 let history = self.ledger.history;
-                let (key, list) = (history.key_name(self.key), super::words::list(history, order));
+                let (key, list) = (history.key_name(self.key), super::explain::list(history, order));
                 let explanation =
                     format!("T{reader} read key {key} as {list}, which skips or reorders the appends of T{writer}");
                 let kind = AnomalyKind::plain(Phenomenon::IncompatibleOrder);
@@ -227,7 +227,7 @@ impl List<'_, '_> {
     /// Describes a read that is incompatible with the longest read.
     fn disagreement(&self, read: &ReadOf) -> Anomaly {
         let ledger = self.ledger;
-        let spell = |read: &ReadOf| super::words::list(ledger.history, values(ledger, read));
+        let spell = |read: &ReadOf| super::explain::list(ledger.history, values(ledger, read));
         let explanation = format!(
             "T{} read key {} as {}, and T{} as {}: no order of the appends explains both",
             read.transaction,

@@ -6,7 +6,7 @@
 //!           ─▶ list_append, rw_register      version orders ─▶ ww, wr, rw
 //!           ─▶ graph      adds session or real-time edges if the level guarantees that order
 //!           ─▶ components ─▶ search          the shortest cycle of each kind in each strongly connected component
-//!           ─▶ words      an explanation, and the smallest sub-history that shows the anomaly
+//!           ─▶ explain    an explanation, and the smallest sub-history that shows the anomaly
 //!           ─▶ versions   if no forbidden anomaly was found: inference and search over the open version orders
 //! ```
 //!
@@ -16,6 +16,7 @@
 
 mod components;
 mod evidence;
+mod explain;
 mod graph;
 mod internal;
 mod ledger;
@@ -26,7 +27,6 @@ mod search;
 #[cfg(test)]
 mod tests;
 mod versions;
-mod words;
 
 use std::collections::BTreeMap;
 
@@ -156,7 +156,7 @@ pub fn verify_transactions(history: &TransactionHistory, level: Level, search_st
         if cycle.edges.iter().any(|edge| rw_register::is_inferred_from_time(history, graph.edge(*edge))) {
             cycle.kind.order = level.order;
         }
-        found.add_kind(cycle.kind, || words::circle(history, &graph, &cycle));
+        found.add_kind(cycle.kind, || explain::circle(history, &graph, &cycle));
     }
     let examined = examined(&ledger, &graph);
     drop(graph);

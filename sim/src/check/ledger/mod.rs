@@ -24,9 +24,9 @@ use cluster::world::NodeId;
 pub(crate) use self::clocks::Clocks;
 pub(crate) use self::writes::Model;
 use self::writes::{Presence, Writes, acknowledged_micros};
+use super::describe::{mutation, seconds};
 use super::lost_writes::FinalValues;
 use super::removals::Rewrites;
-use super::words::{mutation, seconds};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{History, Operation};
 

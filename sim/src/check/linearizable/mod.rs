@@ -25,9 +25,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::describe::{asked, interval, seconds, seen};
 use super::index::{ABSENT, Entry, Index, KeyIndex, NEVER as NEVER_MICROS, Role};
 use super::order::{Budget, Decision, decide, first_misfit, last_before};
-use super::words::{asked, interval, seconds, seen};
 use super::{Anomaly, AnomalyKind, Findings};
 use crate::history::{Operation, OperationKind};
 use crate::journal::{Call, Ending, Function, Journal, NEVER, Value, order::place};

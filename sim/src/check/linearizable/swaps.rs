@@ -8,8 +8,8 @@
 use std::collections::BTreeMap;
 
 use super::chains::Broken;
+use crate::check::describe::interval;
 use crate::check::index::{Index, KeyIndex};
-use crate::check::words::interval;
 use crate::check::{Anomaly, AnomalyKind};
 use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::journal::{Call, Function, Value};

@@ -183,7 +183,7 @@ fn times(journal: &Journal, call: &Call) -> Option<Times> {
 }
 
 fn seconds(nanos: u64) -> String {
-    super::super::words::seconds(nanos / 1_000)
+    super::super::describe::seconds(nanos / 1_000)
 }
 
 fn sentence(journal: &Journal, calls: &[Call], culprit: &Call, states: &[String], more: bool) -> String {

@@ -170,7 +170,7 @@ fn compare(seeds: u64, generate: impl Fn(u64) -> TransactionHistory) -> u32 {
             let Verification { verdict, report, .. } = verify_transactions(&history, level, None);
             let context = || {
                 let lines: Vec<String> = (0..history.transactions().len())
-                    .map(|number| words::transaction(&history, number as u32))
+                    .map(|number| explain::transaction(&history, number as u32))
                     .collect();
                 format!("seed {seed}, {level}: {:?}\n{}", report.anomalies, lines.join("\n"))
             };

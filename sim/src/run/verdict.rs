@@ -8,7 +8,7 @@
 //!   refused only if need be         no operation fails while enough replicas can still answer in time
 //!   comes to rest                   after healing, every node serves, every key is readable at `all`, and replicas converge;
 //!                                   a node with damaged data may return errors
-//!   answers to operators            monitoring output was correct (`questions`), if it was queried
+//!   answers to operators            monitoring output was correct (`monitoring`), if it was queried
 //!   backup                          a restored cluster has the expected data (`backups`), if a backup was taken
 //!   fault budget                    the guarantees that remain after the damage hold (`budget`)
 //!   metadata agrees                 one leader per term and one state per log index, if there is a metadata group
@@ -23,7 +23,7 @@ use reports::facts::{ExpectationFact, Held, Verdict};
 use super::memory::Memory;
 use super::nodes::EngineWrites;
 use super::setup::DATA;
-use super::{Observed, Refusal, backups, budget, ledger, questions, whole};
+use super::{Observed, Refusal, backups, budget, ledger, monitoring, whole};
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
@@ -71,7 +71,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     expectations.push(patient(&found));
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
     expectations.push(rest(observed));
-    expectations.extend(questions::judge(&observed.answers));
+    expectations.extend(monitoring::judge(&observed.answers));
     expectations.extend(backups::judge(plan, observed));
     expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));

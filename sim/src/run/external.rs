@@ -17,7 +17,7 @@ use reports::RunDetail;
 use reports::facts::{ExpectationFact, Held};
 
 use super::detail::{self, Choice};
-use super::{Injected, Observed, Refusal, Run, facts, inject, judge, ledger, phases, replicas};
+use super::{Injected, Observed, Refusal, Run, facts, inject, ledger, phases, replicas, verdict};
 use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::Swap;
 use crate::check::removals::Rewrites;
@@ -91,13 +91,13 @@ pub(crate) fn judged(
         ..Observed::default()
     };
     let phases = phases::of(plan, &observed.injected);
-    let mut judged = judge::judge(plan, &observed);
+    let mut judged = verdict::judge(plan, &observed);
     for fact in judged.expectations.iter_mut().filter(|fact| INSIDE.contains(&fact.name.as_str())) {
         (fact.observed, fact.examined, fact.held) = (NOT_EXAMINED.to_string(), 0, Held::Vacuous);
         fact.note.clear();
     }
     judged.verdict =
-        judge::verdict(judged.expectations.iter().filter(|fact| fact.observed != NOT_EXAMINED).map(|fact| fact.held));
+        verdict::verdict(judged.expectations.iter().filter(|fact| fact.observed != NOT_EXAMINED).map(|fact| fact.held));
     judged.expectations.push(carried_out(plan, left_out));
     let sealed = Sealed::of(observed);
     let mut facts = facts::facts(plan, seed, &sealed, &phases, judged, started.elapsed());
