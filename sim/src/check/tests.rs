@@ -394,7 +394,7 @@ fn a_session_that_does_not_see_its_own_write_misses_it() {
     draft.write(2, "k", "v2", 20..30);
     draft.read(2, "k", Some("v1"), 30..40);
     let anomalies = judge(&draft.finish(), &FinalValues::new());
-    // The write ends in the microsecond in which the read begins: in real time they overlap, in the session they do not.
+    // The write ends in the microsecond in which the read begins: they overlap in real time, but not in the session.
     assert_eq!(kinds(&anomalies), [AnomalyKind::MissedOwnWrite]);
     assert_eq!(anomalies[0].operations, [2, 1]);
 }

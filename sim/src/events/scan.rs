@@ -305,8 +305,8 @@ impl<'t> Scanner<'t> {
             _ if token.starts_with(b"'") || matches!(token, b"None" | b"True" | b"False") => Err(Stop::bad(
                 begin,
                 Fault::Malformed {
-                    what: "this is Python syntax, not JSON: write events with json.dumps, which produces \"text\", null \
-                         and true",
+                    what: "this is Python syntax, not JSON: write events with json.dumps, which produces \
+                         \"text\", null and true",
                 },
             )),
             _ if self.dialect == Dialect::Edn && token[0].is_ascii_graphic() => {

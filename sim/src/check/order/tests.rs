@@ -252,8 +252,8 @@ fn a_violation_is_dated_to_the_first_completion_without_an_order_and_shown_with_
             assert!(has_an_order(&journal, &until(&calls, at - 1)), "{model}: {calls:#?}");
             let violation = explain::explain(&journal, 0, &calls, at, &BUDGET);
             assert!(!has_an_order(&journal, &violation.needed), "{model}: {calls:#?}\n{:#?}", violation.needed);
-            // A dequeue that completes may be the failing operation only because it no longer took something else; and here a process may
-            // hold a lock twice at a time, which no reader lets through.
+            // A dequeue that completes may be the failing operation only because it no longer took something else;
+            // and here a process may hold a lock twice at a time, which no reader lets through.
             let has_culprit = violation.needed.iter().any(|call| call.invoked == violation.culprit.invoked);
             assert!(
                 has_culprit || [ModelName::Queue, ModelName::Lock].contains(&model),

@@ -169,7 +169,11 @@ pub struct Transaction {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransactionFault {
     /// Lists and registers in one history.
-    #[error("`{found}` is an operation of {}, but earlier operations are of {}; a history must use one model", .found_model.name(), .model.name())]
+    #[error(
+        "`{found}` is an operation of {}, but earlier operations are of {}; a history must use one model",
+        .found_model.name(),
+        .model.name()
+    )]
     TwoModels {
         /// The operation.
         found: &'static str,
