@@ -30,7 +30,7 @@ use self::clock::WorkloadClock;
 pub use self::feasible::{Feasible, feasible};
 use self::links::Links;
 use self::nodes::Nodes;
-use crate::run::outside::{self, SeenOutside};
+use crate::run::external::{self, SeenOutside};
 use crate::run::{Progress, Run, documents};
 use crate::scenario::{Plan, Target};
 use crate::world::laboratory_rng;
@@ -45,7 +45,7 @@ pub enum Failure {
     #[error("{0}")]
     Environment(String),
     /// The run was interrupted by this signal.
-    #[error("{0}: the run was ended, and its nodes are gone")]
+    #[error("{0}: the run was interrupted, and its nodes were stopped")]
     Interrupted(&'static str),
 }
 
@@ -67,7 +67,7 @@ pub fn program(said: Option<&Path>) -> Result<PathBuf, Failure> {
         return Ok(program);
     }
     Err(Failure::Environment(format!(
-        "{} is not there: build it with `cargo build -p cluster`, or name it with --program",
+        "{} not found: build it with `cargo build -p cluster`, or give its path with --program",
         program.display()
     )))
 }
@@ -91,7 +91,7 @@ pub fn run(feasible: &Feasible, seed: u64, program: &Path, progress: &Progress) 
     // Dropping the runtime ends the tasks that own the nodes, which kills the nodes. Only then is the directory safe to remove.
     drop(runtime);
     drop(folder);
-    Ok(outside::judged(&feasible.plan, seed, started, seen?, &feasible.left_out))
+    Ok(external::judged(&feasible.plan, seed, started, seen?, &feasible.left_out))
 }
 
 /// The name of the first signal that asks this process to end.
@@ -129,7 +129,7 @@ async fn observe(
     let mut done = Vec::new();
     while let Some(ended) = faults.join_next().await {
         let fault = ended.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()));
-        done.extend(fault.map_err(|error| Failure::Environment(format!("a fault cannot be done: {error}")))?);
+        done.extend(fault.map_err(|error| Failure::Environment(format!("cannot inject a fault: {error}")))?);
     }
     let rest = settle::settle(&nodes, &links, &plan).await;
     Ok(SeenOutside {

@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::explain;
 use super::ledger::Ledger;
 use super::level::{AnomalyKind, Phenomenon};
-use super::words;
 use crate::history::transactions::TransactionHistory;
 
 /// A violation with its evidence.
@@ -40,7 +40,7 @@ impl Anomaly {
     ) -> Self {
         transactions.sort_unstable();
         transactions.dedup();
-        let sub_history = transactions.iter().map(|number| words::transaction(history, *number)).collect();
+        let sub_history = transactions.iter().map(|number| explain::transaction(history, *number)).collect();
         Self { kind, explanation, steps: Vec::new(), transactions, sub_history }
     }
 }
@@ -90,7 +90,7 @@ impl Evidence<'_, '_> {
     /// The value was never written.
     pub(super) fn thin_air(&self, reader: u32) -> Anomaly {
         let (key, value) = self.names();
-        let explanation = format!("T{reader} read {value} in key {key}, and nobody wrote that");
+        let explanation = format!("T{reader} read {value} in key {key}, which no transaction wrote");
         self.anomaly(Phenomenon::ThinAir, vec![reader], explanation)
     }
 
@@ -113,7 +113,8 @@ impl Evidence<'_, '_> {
     pub(super) fn intermediate_read(&self, reader: u32, writer: u32) -> Anomaly {
         let (key, value) = self.names();
         let explanation = format!(
-            "T{reader} read key {key} as T{writer} had it when it wrote {value}, and T{writer} wrote that key again before it ended"
+            "T{reader} read an intermediate state of key {key}: T{writer} wrote {value}, then wrote the key again \
+             before it ended"
         );
         self.anomaly(Phenomenon::G1b, vec![reader, writer], explanation)
     }

@@ -8,7 +8,7 @@
 //!   refused only if need be         no operation fails while enough replicas can still answer in time
 //!   comes to rest                   after healing, every node serves, every key is readable at `all`, and replicas converge;
 //!                                   a node with damaged data may return errors
-//!   answers to operators            monitoring output was correct (`questions`), if it was queried
+//!   answers to operators            monitoring output was correct (`monitoring`), if it was queried
 //!   backup                          a restored cluster has the expected data (`backups`), if a backup was taken
 //!   fault budget                    the guarantees that remain after the damage hold (`budget`)
 //!   metadata agrees                 one leader per term and one state per log index, if there is a metadata group
@@ -23,7 +23,7 @@ use reports::facts::{ExpectationFact, Held, Verdict};
 use super::memory::Memory;
 use super::nodes::EngineWrites;
 use super::setup::DATA;
-use super::{Observed, Refusal, backups, budget, ledger, questions, whole};
+use super::{Observed, Refusal, backups, budget, ledger, monitoring, whole};
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
@@ -71,7 +71,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     expectations.push(patient(&found));
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
     expectations.push(rest(observed));
-    expectations.extend(questions::judge(&observed.answers));
+    expectations.extend(monitoring::judge(&observed.answers));
     expectations.extend(backups::judge(plan, observed));
     expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));
@@ -392,18 +392,25 @@ fn no_phantoms(found: &Found) -> ExpectationFact {
 fn sound(found: &Found) -> ExpectationFact {
     let number = found.soundness.anomalies.len();
     let held = if number == 0 { Held::Yes } else { Held::No };
-    let observed = if number == 0 { "yes".to_string() } else { format!("{number} nodes are not") };
-    fact("files are sound", "where undamaged".to_string(), observed, found.soundness.examined, held, &found.soundness)
+    let observed = if number == 0 { "yes".to_string() } else { format!("corrupt on {number} nodes") };
+    fact(
+        "files are sound",
+        "on undamaged disks".to_string(),
+        observed,
+        found.soundness.examined,
+        held,
+        &found.soundness,
+    )
 }
 
 fn patient(found: &Found) -> ExpectationFact {
     let number = found.refused.anomalies.len();
     let held = if number == 0 { Held::Yes } else { Held::No };
-    let demanded = "by too few replicas".to_string();
+    let demanded = "only without quorum".to_string();
     fact(
         "refused only if need be",
         demanded,
-        format!("{number} too early"),
+        format!("{number} premature"),
         found.refused.examined,
         held,
         &found.refused,
@@ -422,7 +429,7 @@ fn rest(observed: &Observed) -> ExpectationFact {
         }
         for (node, read) in &at_rest.reads {
             if let FinalRead::Failed(reason) = read {
-                restless.push(format!("{key} cannot be read at all through {node}: {reason}"));
+                restless.push(format!("{key} cannot be read at level `all` through {node}: {reason}"));
             }
         }
     }
@@ -431,7 +438,7 @@ fn rest(observed: &Observed) -> ExpectationFact {
     let rests = match (settled, refusing.is_empty()) {
         (false, _) => "no".to_string(),
         (true, true) => "yes".to_string(),
-        (true, false) => format!("yes, while {} refuses", refusing.join(" ")),
+        (true, false) => format!("yes, without {}", refusing.join(" ")),
     };
     let refusals = || observed.refusals.iter().map(told).collect();
     let note: Vec<String> = if settled { refusals() } else { restless };
@@ -458,23 +465,23 @@ fn enough(plan: &Plan, observed: &Observed) -> ExpectationFact {
     }
     let counters = &observed.counters;
     if plan.network.loss_ppm > 0 && counters.dropped_loss == 0 {
-        missing.push("network.loss lost nothing".to_string());
+        missing.push("network.loss dropped no messages".to_string());
     }
     if plan.network.duplicate_ppm > 0 && counters.messages_duplicated == 0 {
-        missing.push("network.duplicate doubled nothing".to_string());
+        missing.push("network.duplicate duplicated no messages".to_string());
     }
     let (recoveries, demanded) = (observed.recoveries, plan.at_least_recoveries);
     if recoveries.torn_tails < demanded.torn_tails {
-        missing.push(format!("{} torn tails of at least {}", recoveries.torn_tails, demanded.torn_tails));
+        missing.push(format!("{} torn tails, expected at least {}", recoveries.torn_tails, demanded.torn_tails));
     }
     if recoveries.interrupted < demanded.interrupted {
         let (number, least) = (recoveries.interrupted, demanded.interrupted);
-        missing.push(format!("{number} interrupted recoveries of at least {least}"));
+        missing.push(format!("{number} interrupted recoveries, expected at least {least}"));
     }
     for kind in OperationKind::ALL {
         let (demanded, ok) = (plan.at_least.of(kind), acknowledged(observed, kind));
         if ok < demanded {
-            missing.push(format!("{ok} ok {kind}s of at least {demanded}"));
+            missing.push(format!("{ok} ok {kind}s, expected at least {demanded}"));
         }
     }
     let all_met = missing.is_empty();

@@ -17,7 +17,7 @@ use reports::RunDetail;
 use reports::facts::{ExpectationFact, Held};
 
 use super::detail::{self, Choice};
-use super::{Injected, Observed, Refusal, Run, facts, inject, judge, ledger, phases, replicas};
+use super::{Injected, Observed, Refusal, Run, facts, inject, ledger, phases, replicas, verdict};
 use crate::check::convergence::KeyAtRest;
 use crate::check::linearizable::Swap;
 use crate::check::removals::Rewrites;
@@ -91,19 +91,19 @@ pub(crate) fn judged(
         ..Observed::default()
     };
     let phases = phases::of(plan, &observed.injected);
-    let mut judged = judge::judge(plan, &observed);
+    let mut judged = verdict::judge(plan, &observed);
     for fact in judged.expectations.iter_mut().filter(|fact| INSIDE.contains(&fact.name.as_str())) {
         (fact.observed, fact.examined, fact.held) = (NOT_EXAMINED.to_string(), 0, Held::Vacuous);
         fact.note.clear();
     }
     judged.verdict =
-        judge::verdict(judged.expectations.iter().filter(|fact| fact.observed != NOT_EXAMINED).map(|fact| fact.held));
+        verdict::verdict(judged.expectations.iter().filter(|fact| fact.observed != NOT_EXAMINED).map(|fact| fact.held));
     judged.expectations.push(carried_out(plan, left_out));
     let sealed = Sealed::of(observed);
     let mut facts = facts::facts(plan, seed, &sealed, &phases, judged, started.elapsed());
     let without = if left_out.is_empty() { "" } else { ", without all of the scenario's faults" };
     facts.cluster = format!("real processes{without}: {}", facts.cluster);
-    facts.trace = "none, of real processes".to_string();
+    facts.trace = "none (real processes)".to_string();
     // These counters exist only in a simulation.
     facts.counters.clear();
     let Observed { history, replica_states, .. } = sealed.value;
@@ -135,7 +135,7 @@ fn carried_out(plan: &Plan, left_out: &[String]) -> ExpectationFact {
     ExpectationFact {
         name: "carried out".to_string(),
         demanded: "the whole scenario".to_string(),
-        observed: if is_whole { "yes".to_string() } else { format!("without {} of its parts", left_out.len()) },
+        observed: if is_whole { "yes".to_string() } else { format!("{} parts skipped", left_out.len()) },
         examined: plan.faults.len() as u64,
         held: if is_whole { Held::Yes } else { Held::Vacuous },
         note: left_out.join("; "),
