@@ -115,12 +115,12 @@ impl Field {
     }
 }
 
-pub(super) const NODE: Field = Field::required("node", "which node, as in n1, or any");
-pub(super) const FILE: Field = Field::optional("file", "all files", "of which kind: wal, table, manifest or current");
-pub(super) const DOWN: Field = Field::or("down", "1s..3s", "how long a node is gone, as in 500ms or 1s..3s");
-pub(super) const SHARE: Field = Field::optional("share", "all", "this share of them, as in 5%");
-pub(super) const NTH: Field = Field::optional("nth", "all", "only this one of them, as in 3");
-pub(super) const COUNT: Field = Field::optional("count", "all", "only the first of them, as in 2");
+pub(super) const NODE: Field = Field::required("node", "the target node, e.g. n1, or any");
+pub(super) const FILE: Field = Field::optional("file", "all files", "the file type: wal, table, manifest or current");
+pub(super) const DOWN: Field = Field::or("down", "1s..3s", "the downtime, e.g. 500ms or 1s..3s");
+pub(super) const SHARE: Field = Field::optional("share", "all", "affect this percentage of matches, e.g. 5%");
+pub(super) const NTH: Field = Field::optional("nth", "all", "affect only the nth match, e.g. 3");
+pub(super) const COUNT: Field = Field::optional("count", "all", "affect only the first n matches, e.g. 2");
 
 /// How long a fault lasts.
 pub(super) enum Lasts {
@@ -261,7 +261,7 @@ macro_rules! own {
     ($variant:pat => $then:expr) => {
         |fault| match fault {
             $variant => $then,
-            _ => unreachable!("a fault finds its declaration by its variant"),
+            _ => unreachable!("every fault variant has a declaration"),
         }
     };
 }

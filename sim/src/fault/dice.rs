@@ -16,7 +16,7 @@ const TAIL_MICROS_MAX: u64 = 100_000;
 
 /// Picks uniformly. Repeat a value to increase its weight.
 pub(crate) fn one_of<T: Copy>(rng: &mut Rng, values: &[T]) -> T {
-    *rng.pick(values).expect("there is something to choose from")
+    *rng.pick(values).expect("the list of choices is not empty")
 }
 
 /// A latency distribution with one of the given medians and a random tail.

@@ -23,9 +23,9 @@ use crate::yaml::{Contradiction, field, map, time_text, units, word};
 const ROOM_BYTES_MAX: u64 = 1 << 40;
 const ROTTEN_BYTES_MAX: u64 = 1_000_000;
 
-const NO_OPERATION: Field = Field::elsewhere("operation", "this fault says by its name which call it is about");
+const NO_OPERATION: Field = Field::elsewhere("operation", "this fault's name already determines the operation");
 
-const DOWN_LASTS: Lasts = Lasts::OfItself("it lasts as long as its own `down` says");
+const DOWN_LASTS: Lasts = Lasts::OfItself("the duration is set by `down`");
 
 /// Effects of a fault that corrupts files, whether or not a reader detects it.
 const SPOILS_FILES: Effects = Effects { damage: of_file, ..HARMLESS };
@@ -49,10 +49,10 @@ const LOSES_A_DISK: Effects = Effects {
 pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "disk_error",
-        about: "Certain calls fail. The pages of a failed sync count as clean, and are never written.",
+        about: "Matching disk operations fail. After a failed sync, the pages are marked clean and never written.",
         form: Form::Fields(&[
             NODE,
-            Field::required("operation", "which call fails, as in sync"),
+            Field::required("operation", "the operation that fails, e.g. sync"),
             FILE,
             SHARE,
             NTH,
@@ -96,7 +96,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "short_read",
-        about: "Certain reads return fewer bytes than there are.",
+        about: "Matching reads return fewer bytes than are available.",
         form: Form::Fields(&[NODE, FILE, SHARE, NTH, COUNT, NO_OPERATION]),
         example: "{ node: n1, file: table, share: 20% }",
         read: |given| calls(given, DiskFault::ShortRead),
@@ -107,7 +107,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "misdirected_read",
-        about: "Certain reads return the bytes of another place of the file.",
+        about: "Matching reads return data from another offset of the file.",
         form: Form::Fields(&[NODE, FILE, SHARE, NTH, COUNT, NO_OPERATION]),
         example: "{ node: n1, file: table, share: 20% }",
         read: |given| calls(given, DiskFault::MisdirectedRead),
@@ -118,7 +118,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "misdirected_write",
-        about: "Certain appends land over another file of the same kind, and zeros where they should be.",
+        about: "Matching appends overwrite another file of the same type, and leave zeros at the intended position.",
         form: Form::Fields(&[NODE, FILE, SHARE, NTH, COUNT, NO_OPERATION]),
         example: "{ node: n1, file: table, count: 1 }",
         read: |given| calls(given, DiskFault::MisdirectedWrite),
@@ -129,7 +129,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "lost_write",
-        about: "Certain appends are acknowledged and dropped: zeros are where their bytes should be.",
+        about: "Matching appends are acknowledged but dropped, and leave zeros.",
         form: Form::Fields(&[NODE, FILE, SHARE, NTH, COUNT, NO_OPERATION]),
         example: "{ node: n1, file: table, count: 1 }",
         read: |given| calls(given, DiskFault::LostWrite),
@@ -140,10 +140,10 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "lying_sync",
-        about: "Certain syncs say Ok and do nothing: a loss of power shows it.",
+        about: "Matching syncs report success but persist nothing, which a power loss exposes.",
         form: Form::Fields(&[
             NODE,
-            Field::optional("file", "all files", "of what: wal, table, manifest, current or folders"),
+            Field::optional("file", "all files", "the sync target: wal, table, manifest, current or folders"),
             SHARE,
             NTH,
             COUNT,
@@ -163,7 +163,7 @@ pub(super) const DECLARED: &[Declaration] = &[
         }),
         told: |injection| {
             let of_folders = matches!(injection, Injection::Disk { fault: DiskFault::LyingSyncDir, .. });
-            told_calls(if of_folders { "lying syncs of folders" } else { "lying syncs" }, injection)
+            told_calls(if of_folders { "lying directory syncs" } else { "lying syncs" }, injection)
         },
         draw: in_turn(|dice| {
             let fault = dice.one_of(&[DiskFault::LyingSync, DiskFault::LyingSync, DiskFault::LyingSyncDir]);
@@ -176,8 +176,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "stale_block",
-        about: "Certain syncs leave out one block of 4 KiB and say Ok: a loss of power brings back what the block was \
-                before, while later ones are kept.",
+        about: "Matching syncs report success but skip one 4 KiB block. A power loss reverts that block and keeps \
+            later ones.",
         form: Form::Fields(&[NODE, FILE, SHARE, NTH, COUNT, NO_OPERATION]),
         example: "{ node: n1, file: wal, count: 1 }",
         read: |given| calls(given, DiskFault::StaleBlock),
@@ -189,10 +189,10 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "full_disk",
-        about: "The disk has only `room_bytes` left.",
+        about: "The disk has only `room_bytes` of free space.",
         form: Form::Fields(&[
             NODE,
-            Field::or("room_bytes", "0", "how many bytes still fit when it begins, as in 4096"),
+            Field::or("room_bytes", "0", "the free space in bytes when the fault starts, e.g. 4096"),
         ]),
         example: "{ node: n1, room_bytes: 100 }",
         read: |given| {
@@ -204,15 +204,12 @@ pub(super) const DECLARED: &[Declaration] = &[
         }),
         told: |injection| Told::of_node("full disk", injection),
         draw: in_turn(|dice| Action::FullDisk { node: dice.node(), room_bytes: dice.one_of(&[0, 1_000, 20_000]) }),
-        effects: Effects { owns: Some("room"), ..HARMLESS },
+        effects: Effects { owns: Some("free space"), ..HARMLESS },
     },
     Declaration {
         key: "throttled_disk",
-        about: "Reads and appends have this throughput.",
-        form: Form::Fields(&[
-            NODE,
-            Field::required("bytes_per_second", "how many bytes pass in a second, as in 100000"),
-        ]),
+        about: "Limits the throughput of reads and appends.",
+        form: Form::Fields(&[NODE, Field::required("bytes_per_second", "the limit in bytes per second, e.g. 100000")]),
         example: "{ node: n1, bytes_per_second: 50000 }",
         read: |given| {
             let bytes_per_second = given.speed();
@@ -230,8 +227,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "slow_disk",
-        about: "Every call of the disk takes `by` times as long.",
-        form: Form::Fields(&[NODE, Field::required("by", "how many times as slow, as in 50")]),
+        about: "Every disk operation takes `by` times as long.",
+        form: Form::Fields(&[NODE, Field::required("by", "the slowdown factor, e.g. 50")]),
         example: "{ node: n1, by: 50 }",
         read: |given| {
             let node = given.node();
@@ -247,7 +244,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "stalled_disk",
-        about: "No call of the disk returns until the fault ends.",
+        about: "Every disk operation blocks until the fault ends.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n1 }",
         read: |given| Some(Action::StalledDisk { node: given.node() }),
@@ -258,7 +255,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "read_only_disk",
-        about: "The disk is mounted for reading only.",
+        about: "The disk is mounted read-only.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n1 }",
         read: |given| Some(Action::ReadOnlyDisk { node: given.node() }),
@@ -269,8 +266,12 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "bit_rot",
-        about: "Bits flip in files, on the medium.",
-        form: Form::Fields(&[NODE, FILE, Field::or("bytes", "1", "in how many bytes, one bit each, as in 3")]),
+        about: "Flips bits in files on disk.",
+        form: Form::Fields(&[
+            NODE,
+            FILE,
+            Field::or("bytes", "1", "the number of bytes to corrupt, one bit each, e.g. 3"),
+        ]),
         example: "{ node: n1, file: wal, bytes: 5 }",
         read: |given| {
             let bytes = given.number("bytes", 1..=ROTTEN_BYTES_MAX);
@@ -280,13 +281,13 @@ pub(super) const DECLARED: &[Declaration] = &[
         write: own!(Action::BitRot { node: whose, file: kind, bytes } => {
             map([Some(node(whose)), file(kind), Some(field("bytes", bytes))].into_iter().flatten())
         }),
-        told: own!(Injection::BitRot { node, bytes, .. } => Told::of(format!("{bytes} rotten bytes"), node.to_string())),
+        told: own!(Injection::BitRot { node, bytes, .. } => Told::of(format!("{bytes} bit flips"), node.to_string())),
         draw: in_turn(|dice| Action::BitRot { node: dice.node(), file: dice.file(), bytes: dice.one_of(&[1, 1, 10]) }),
-        effects: Effects { lasts: Lasts::AtOnce("what has rotted is not undone"), ..SPOILS_FILES },
+        effects: Effects { lasts: Lasts::AtOnce("bit rot is permanent"), ..SPOILS_FILES },
     },
     Declaration {
         key: "wipe",
-        about: "A node loses power and its disk, and comes back with an empty one.",
+        about: "A node loses power and restarts with an empty disk.",
         form: Form::Fields(&[NODE, DOWN]),
         example: "{ node: n1, down: 100ms }",
         read: |given| {
@@ -300,7 +301,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "unmount",
-        about: "A node loses power, comes back with an empty disk because its own was not mounted, and at the end with its own again.",
+        about: "A node loses power and restarts with an empty disk, as if its own were not mounted. It gets its own \
+            back when the fault ends.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n1 }",
         read: |given| Some(Action::Unmount { node: given.node() }),
@@ -311,8 +313,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "restore_backup",
-        about: "A node loses power and its disk, and comes back with a copy of it that was taken earlier.",
-        form: Form::Fields(&[NODE, Field::required("taken", "when the copy is taken, as in 2s"), DOWN]),
+        about: "A node loses power and restarts from an earlier copy of its disk.",
+        form: Form::Fields(&[NODE, Field::required("taken", "the time at which the copy is taken, e.g. 2s"), DOWN]),
         example: "{ node: n1, taken: 500ms, down: 100ms }",
         read: |given| {
             let taken_micros = given.value("taken", 0, units::time);

@@ -62,7 +62,7 @@ impl<'g> Given<'g> {
     pub(super) fn field<'de, T: Deserialize<'de>>(&mut self, key: &'static str) -> Option<T> {
         let declared = self.declaration.fields().iter().find(|field| field.key == key);
         let declared =
-            declared.unwrap_or_else(|| panic!("`{}` reads `{key}` and declares it not", self.declaration.key));
+            declared.unwrap_or_else(|| panic!("`{}` reads the undeclared field `{key}`", self.declaration.key));
         match self.entries.iter().find(|(name, value)| name == key && *value != Node::Null) {
             Some((_, value)) => yaml::value(value, &self.path.key(key), &mut self.checker.notes),
             None => {

@@ -19,7 +19,7 @@ use crate::yaml::{Flaw, Text, TimeRange, field, map, time_signed_text, time_text
 const STROBE_MICROS_LEAST: u64 = 1_000;
 const AGAIN_TIMES_MAX: u64 = 100;
 
-const BY: Field = Field::required("by", "how far, as in -300ms");
+const BY: Field = Field::required("by", "the clock offset, e.g. -300ms");
 
 /// Effects of a fault that skews clocks.
 const MOVES_CLOCKS: Effects = Effects { moves_clocks: true, ..HARMLESS };
@@ -37,7 +37,7 @@ const RESTARTS: Effects = Effects {
 pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "clock_step",
-        about: "The wall clock jumps, and stays there.",
+        about: "The wall clock jumps permanently.",
         form: Form::Fields(&[NODE, BY]),
         example: "{ node: n1, by: -300ms }",
         read: |given| {
@@ -50,11 +50,11 @@ pub(super) const DECLARED: &[Declaration] = &[
             Told::of(format!("clock {by}"), node.to_string()).or(format!("clock step {node} by {by}"))
         }),
         draw: in_turn(|dice| Action::ClockStep { node: dice.node(), by_micros: dice.step() }),
-        effects: Effects { lasts: Lasts::AtOnce("a clock step is not undone"), ..MOVES_CLOCKS },
+        effects: Effects { lasts: Lasts::AtOnce("a clock step is permanent"), ..MOVES_CLOCKS },
     },
     Declaration {
         key: "clock_skew",
-        about: "The wall clock is off until the fault ends.",
+        about: "The wall clock is offset until the fault ends.",
         form: Form::Fields(&[NODE, BY]),
         example: "{ node: n1, by: -100ms }",
         read: |given| {
@@ -70,8 +70,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "clock_drift",
-        about: "The clocks run too fast, or (negative) too slow.",
-        form: Form::Fields(&[NODE, Field::required("by", "how much too fast, as in 500ppm")]),
+        about: "The clocks run fast, or slow if `by` is negative.",
+        form: Form::Fields(&[NODE, Field::required("by", "the drift rate, e.g. 500ppm")]),
         example: "{ node: n1, by: 5000ppm }",
         read: |given| {
             let by_ppm = given.shift(units::drift);
@@ -91,8 +91,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "clock_strobe",
-        about: "The wall clock jumps to and fro by `by`.",
-        form: Form::Fields(&[NODE, BY, Field::required("every", "how often it jumps, as in 10ms")]),
+        about: "The wall clock jumps back and forth by `by`.",
+        form: Form::Fields(&[NODE, BY, Field::required("every", "the interval between jumps, e.g. 10ms")]),
         example: "{ node: n1, by: 100ms, every: 10ms }",
         read: |given| {
             let every_micros = given.time_from("every", STROBE_MICROS_LEAST);
@@ -112,7 +112,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "pause",
-        about: "The process stands still, as after `SIGSTOP`; clocks go on.",
+        about: "The process is paused, as by `SIGSTOP`. Its clocks keep running.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n2 }",
         read: |given| Some(Action::Pause { node: given.node() }),
@@ -123,7 +123,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "freeze",
-        about: "The process and its clocks stand still, as in a suspended virtual machine.",
+        about: "The process and its clocks are paused, as in a suspended virtual machine.",
         form: Form::Fields(&[NODE]),
         example: "{ node: n2 }",
         read: |given| Some(Action::Freeze { node: given.node() }),
@@ -134,16 +134,16 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "crash",
-        about: "The process dies, with or without its machine, and restarts after `down`.",
+        about: "The process is killed or its machine loses power. It restarts after `down`.",
         form: Form::Fields(&[
-            Field::required("node", "which node, as in n1, any, or all at once"),
+            Field::required("node", "the target node, e.g. n1, any, or all (simultaneously)"),
             Field::or(
                 "power",
                 "lost",
-                "whether the machine loses it (`disk.survival` says what is left), or only the process dies: lost or kept",
+                "lost (a power loss; `disk.survival` sets what survives) or kept (only the process is killed)",
             ),
             DOWN,
-            Field::optional("again", "once", "crashes after the restart, as in { after: 1ms..5ms, times: 2 }"),
+            Field::optional("again", "once", "further crashes after the restart, e.g. { after: 1ms..5ms, times: 2 }"),
         ]),
         example: "{ node: n1, power: lost, down: 100ms, again: { after: 1ms..5ms, times: 2 } }",
         read: |given| {
@@ -171,12 +171,12 @@ pub(super) const DECLARED: &[Declaration] = &[
             Told::of(name, nodes).or(phrase)
         }),
         draw: in_turn(|dice| dice.crash()),
-        effects: Effects { lasts: Lasts::OfItself("a crash lasts as long as its own `down` says"), ..RESTARTS },
+        effects: Effects { lasts: Lasts::OfItself("the duration of a crash is set by `down`"), ..RESTARTS },
     },
     Declaration {
         key: "slow_node",
-        about: "Disk and network of the node are slower by this factor.",
-        form: Form::Fields(&[NODE, Field::required("by", "how many times as slow, as in 50")]),
+        about: "The node's disk and network are `by` times slower.",
+        form: Form::Fields(&[NODE, Field::required("by", "the slowdown factor, e.g. 50")]),
         example: "{ node: n1, by: 20 }",
         read: |given| {
             let node = given.node();
@@ -189,11 +189,11 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "rolling_restart",
-        about: "Every node is restarted, one after the other.",
+        about: "Restarts every node, one at a time.",
         form: Form::Fields(&[
-            Field::or("power", "kept", "lost or kept, as of a crash"),
+            Field::or("power", "kept", "lost or kept, as for `crash`"),
             DOWN,
-            Field::or("between", "500ms", "how long after the restart of one the next one goes, as in 500ms"),
+            Field::or("between", "500ms", "the delay between one node's restart and the next node's stop, e.g. 500ms"),
         ]),
         example: "{ power: lost, down: 50ms, between: 100ms }",
         read: |given| {
@@ -211,7 +211,7 @@ pub(super) const DECLARED: &[Declaration] = &[
             let power = dice.power();
             Action::RollingRestart { power, down: TimeRange { least_micros: 1_000, most_micros: 500_000 }, between }
         }),
-        effects: Effects { lasts: Lasts::OfItself("it lasts as long as its own `down` says"), ..RESTARTS },
+        effects: Effects { lasts: Lasts::OfItself("the duration is set by `down`"), ..RESTARTS },
     },
 ];
 
@@ -224,7 +224,7 @@ struct AgainText {
 
 fn again(given: &mut Given<'_>, raw: &AgainText) -> Again {
     if raw.after.is_none() {
-        let purpose = "how long after its restart it crashes again, as in 100us..5ms";
+        let purpose = "the delay between the restart and the next crash, e.g. 100us..5ms";
         given.checker.refuse(given.path.key("again"), Flaw::Missing { key: "after", purpose });
     }
     Again {

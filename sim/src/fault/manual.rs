@@ -10,22 +10,23 @@ use super::declaration::{Declaration, Field, Form, Missing};
 const HEAD: &str = "\
 # Faults
 
-Made from the declarations in `sim/src/fault/`. After a change there: `UPDATE_TESTDATA=1 cargo test -p sim --lib fault`.
+Generated from the declarations in `sim/src/fault/`. To regenerate: `UPDATE_TESTDATA=1 cargo test -p sim --lib fault`.
 
-An entry under `faults` says when, for how long, and exactly one fault:
+Each entry under `faults` has a start time or trigger, an optional duration, and exactly one fault:
 
 ```yaml
 faults:
   - { at: 5s, for: 10s, isolate: { node: n1 } }                                # once
-  - { every: 4s..8s, from: 0s, until: 25s, crash: { node: any, down: 1s..3s } }    # again and again
+  - { every: 4s..8s, from: 0s, until: 25s, crash: { node: any, down: 1s..3s } }    # recurring
   - { when: { node: n2, operation: sync, file: wal, count: 3 }, from: 5s, crash: { node: n2 } }
 ```
 
-- `for` is a time or a range; without it a fault lasts until the workload ends. Faults marked † last as long as their own fields
-  say, or are done at once, and take no `for`.
-- `when` waits for a call of a disk (`node`, `operation`, `file`), for a message (`message`, `from`, `to`), or for an `event`
-  (`heal`, `restart` of a `node`). `count: 3` is the third of them; `after: heal` or `after: restart` counts from there.
-- A field in brackets may be left out; what holds then stands behind the `=`.
+- `for` is a duration or a range; without it a fault lasts until the workload ends. Faults marked † are instantaneous or
+  set their duration in their own fields, and do not accept `for`.
+- `when` waits for a disk operation (`node`, `operation`, `file`), for a message (`message`, `from`, `to`), or for an `event`
+  (`heal`, `restart` of a `node`). `count: 3` fires on the third match; `after: heal` or `after: restart` counts
+  matches from that event.
+- A field in brackets is optional; its default follows the `=`.
 
 | fault | fields | what it does |
 |---|---|---|
@@ -38,7 +39,7 @@ pub fn manual() -> String {
         let Declaration { key, about, form, example, .. } = declared;
         let mark = if declared.lasts_as_said() { "" } else { " †" };
         let fields = match form {
-            Form::Value(value) => format!("{value}, as in `{example}`"),
+            Form::Value(value) => format!("{value}, e.g. `{example}`"),
             Form::Fields([]) => "none: `{}`".to_string(),
             Form::Fields(fields) => fields.iter().filter_map(told).collect::<Vec<_>>().join("<br>"),
         };
@@ -67,13 +68,13 @@ mod tests {
     fn the_manual_of_faults_is_that_of_the_declarations() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/FAULTS.md");
         if std::env::var_os("UPDATE_TESTDATA").is_some() {
-            std::fs::write(&path, manual()).expect("the folder can be written to");
+            std::fs::write(&path, manual()).expect("scenarios/FAULTS.md is writable");
         }
         let found = std::fs::read_to_string(&path).unwrap_or_default();
         assert!(
             found == manual(),
-            "scenarios/FAULTS.md does not list the faults as sim/src/fault/ declares them: \
-             `UPDATE_TESTDATA=1 cargo test -p sim --lib fault` writes it anew"
+            "scenarios/FAULTS.md does not match the declarations in sim/src/fault/; regenerate it with \
+             `UPDATE_TESTDATA=1 cargo test -p sim --lib fault`"
         );
     }
 }

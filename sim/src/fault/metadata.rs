@@ -10,11 +10,12 @@ use crate::yaml::{Contradiction, Text, word};
 
 pub(super) const DECLARED: &[Declaration] = &[Declaration {
     key: "metadata",
-    about: "The leader of the metadata group crashes, is cut off, stands still, or both; or the group is asked to pass \
-            leadership on, to begin a new epoch, to let a node leave that is kept after all, or to move its data away and back.",
+    about: "Crashes, isolates, pauses or strands (isolates and pauses) the metadata Raft leader; or requests a \
+        leadership transfer, a new epoch, a drain that is later cancelled, or a rebalance that moves a node's data \
+        away and back.",
     form: Form::Value(
-        "one of crash_leader, isolate_leader, pause_leader, strand_leader, transfer_leader, new_epoch, drain, rebalance; \
-         the cluster says `metadata: true`",
+        "one of crash_leader, isolate_leader, pause_leader, strand_leader, transfer_leader, new_epoch, drain, \
+         rebalance (requires `metadata: true`)",
     ),
     example: "crash_leader",
     read: |given| {

@@ -79,7 +79,7 @@ const fn declared(key: &str) -> &'static Declaration {
         }
         group += 1;
     }
-    panic!("no declaration has this key: add it to DECLARED in the file of its group in sim/src/fault")
+    panic!("undeclared fault key: add it to DECLARED in its group's file in sim/src/fault")
 }
 
 /// String equality for const context, where `==` is unavailable.

@@ -26,17 +26,17 @@ const BRIDGE_NODES_LEAST: u16 = 3;
 const RING_NODES_LEAST: u16 = 4;
 const FLAP_MICROS_LEAST: u64 = 1_000;
 
-const ONLY_DELAY: &str = "only `delay` makes messages later";
-const ONLY_CAPACITY: &str = "only `capacity` counts bytes";
-const ONLY_DRIP: &str = "only `drip` counts frames";
+const ONLY_DELAY: &str = "it applies only to `delay`";
+const ONLY_CAPACITY: &str = "it applies only to `capacity`";
+const ONLY_DRIP: &str = "it applies only to `drip`";
 
-const FROM: Field = Field::required("from", "who sends, as in [n1]");
-const TO: Field = Field::required("to", "who receives, as in [n2]");
-const LOSS: Field = Field::optional("loss", "unchanged", "frames that are lost, as in 5%");
-const TWICE: Field = Field::optional("duplicate", "unchanged", "frames that arrive twice, as in 1%");
-const MESSAGE: Field = Field::or("message", "any", "which messages, as in write_back");
-const FROM_ANY: Field = Field::or("from", "any", "their senders, as in n1 or [n1, c0]");
-const TO_ANY: Field = Field::or("to", "any", "their receivers, as in n1 or [n1, c0]");
+const FROM: Field = Field::required("from", "the senders, e.g. [n1]");
+const TO: Field = Field::required("to", "the receivers, e.g. [n2]");
+const LOSS: Field = Field::optional("loss", "unchanged", "the frame loss rate, e.g. 5%");
+const TWICE: Field = Field::optional("duplicate", "unchanged", "the frame duplication rate, e.g. 1%");
+const MESSAGE: Field = Field::or("message", "any", "the message type, e.g. write_back");
+const FROM_ANY: Field = Field::or("from", "any", "the senders, e.g. n1 or [n1, c0]");
+const TO_ANY: Field = Field::or("to", "any", "the receivers, e.g. n1 or [n1, c0]");
 const NO_LATENCY: Field = Field::elsewhere("latency", ONLY_DELAY);
 const NO_SPEED: Field = Field::elsewhere("bytes_per_second", ONLY_CAPACITY);
 const NO_EVERY: Field = Field::elsewhere("every", ONLY_DRIP);
@@ -48,7 +48,7 @@ const HEALED: Effects = Effects { ends: Ends::Healed, ..HARMLESS };
 pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "partition",
-        about: "No frame passes between different groups. A node or client in no group still reaches all others.",
+        about: "Drops all frames between different groups. A node or client in no group still reaches all others.",
         form: Form::Value("at least two groups of nodes and clients"),
         example: "[[n1, n2], [n3, c0]]",
         read: |given| {
@@ -62,7 +62,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "partition_one_way",
-        about: "No frame passes from `from` to `to`; the other direction works.",
+        about: "Drops all frames from `from` to `to`; the other direction works.",
         form: Form::Fields(&[FROM, TO]),
         example: "{ from: [n1], to: [n2, n3] }",
         read: |given| {
@@ -110,7 +110,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "majorities_ring",
-        about: "Each node reaches a majority, and no two nodes the same one. Needs four nodes.",
+        about: "Each node reaches a different majority. Needs at least four nodes.",
         form: Form::Fields(&[]),
         example: "{}",
         read: |given| {
@@ -124,11 +124,11 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "flapping",
-        about: "A partition that comes and goes.",
+        about: "A partition that repeatedly starts and heals.",
         form: Form::Fields(&[
-            Field::required("groups", "as those of a partition, as in [[n1], [n2, n3]]"),
-            Field::or("cut", "200ms", "how long it is there each time, as in 100ms..300ms"),
-            Field::or("whole", "200ms", "how long it is gone each time, as in 100ms..300ms"),
+            Field::required("groups", "the groups, as for `partition`, e.g. [[n1], [n2, n3]]"),
+            Field::or("cut", "200ms", "the duration of each partitioned phase, e.g. 100ms..300ms"),
+            Field::or("whole", "200ms", "the duration of each healed phase, e.g. 100ms..300ms"),
         ]),
         example: "{ groups: [[n1, n2], [n3, n4]], cut: 50ms..100ms, whole: 50ms }",
         read: |given| {
@@ -151,8 +151,8 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "slow_link",
-        about: "Frames from `from` to `to` have this latency instead.",
-        form: Form::Fields(&[FROM, TO, Field::required("latency", "how slow, as in 100ms")]),
+        about: "Overrides the latency of frames from `from` to `to`.",
+        form: Form::Fields(&[FROM, TO, Field::required("latency", "the link latency, e.g. 100ms")]),
         example: "{ from: [n1], to: [n2], latency: 30ms }",
         read: |given| {
             let latency = given.latency("latency");
@@ -173,9 +173,9 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "network",
-        about: "Latency, loss or duplication of the whole network change.",
+        about: "Changes the latency, loss or duplication rate of the whole network.",
         form: Form::Fields(&[
-            Field::optional("latency", "unchanged", "how long a frame takes, as in { median: 1ms, p99: 5ms }"),
+            Field::optional("latency", "unchanged", "the frame latency, e.g. { median: 1ms, p99: 5ms }"),
             LOSS,
             TWICE,
         ]),
@@ -208,7 +208,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "drop",
-        about: "Certain messages are lost.",
+        about: "Matching messages are dropped.",
         form: Form::Fields(&[MESSAGE, FROM_ANY, TO_ANY, SHARE, NTH, COUNT, NO_LATENCY]),
         example: "{ message: replica_put, from: n1, share: 30% }",
         read: |given| messages(given, MessageVerdict::Drop),
@@ -219,9 +219,9 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "delay",
-        about: "Certain messages are delayed by `latency`.",
+        about: "Matching messages are delayed by `latency`.",
         form: Form::Fields(&[
-            Field::required("latency", "how much later, as in 100ms"),
+            Field::required("latency", "the added delay, e.g. 100ms"),
             MESSAGE,
             FROM_ANY,
             TO_ANY,
@@ -244,7 +244,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "duplicate",
-        about: "Certain messages are sent twice.",
+        about: "Matching messages are sent twice.",
         form: Form::Fields(&[MESSAGE, FROM_ANY, TO_ANY, SHARE, NTH, COUNT, NO_LATENCY]),
         example: "{ message: client_put, count: 5 }",
         read: |given| messages(given, MessageVerdict::Duplicate),
@@ -255,7 +255,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "corrupt",
-        about: "Certain messages are damaged: the receiver's checksum refuses them, and the connection breaks.",
+        about: "Matching messages are corrupted: they fail the receiver's checksum, and the connection breaks.",
         form: Form::Fields(&[MESSAGE, FROM_ANY, TO_ANY, SHARE, NTH, COUNT, NO_LATENCY]),
         example: "{ from: [n1], share: 10% }",
         read: |given| messages(given, MessageVerdict::Corrupt),
@@ -288,11 +288,11 @@ pub(super) const DECLARED: &[Declaration] = &[
     },
     Declaration {
         key: "capacity",
-        about: "The links from `from` to `to` have this bandwidth; frames queue.",
+        about: "Limits the bandwidth of the links from `from` to `to`; excess frames queue.",
         form: Form::Fields(&[
             FROM,
             TO,
-            Field::required("bytes_per_second", "how many bytes pass in a second, as in 100000"),
+            Field::required("bytes_per_second", "the limit in bytes per second, e.g. 100000"),
             NO_EVERY,
         ]),
         example: "{ from: [n1], to: [n2, n3], bytes_per_second: 5000 }",
@@ -311,12 +311,7 @@ pub(super) const DECLARED: &[Declaration] = &[
     Declaration {
         key: "drip",
         about: "One frame passes from `from` to `to` in each interval `every`.",
-        form: Form::Fields(&[
-            FROM,
-            TO,
-            Field::required("every", "in what time one frame passes, as in 20ms"),
-            NO_SPEED,
-        ]),
+        form: Form::Fields(&[FROM, TO, Field::required("every", "the interval between frames, e.g. 20ms"), NO_SPEED]),
         example: "{ from: [n1], to: [n2, n3], every: 20ms }",
         read: |given| {
             let every_micros = given.time_from("every", 1);

@@ -50,7 +50,7 @@ impl MetadataFault {
         ("isolate_leader", Self::IsolateLeader, "leader isolated"),
         ("pause_leader", Self::PauseLeader, "leader paused"),
         ("strand_leader", Self::StrandLeader, "leader stranded"),
-        ("transfer_leader", Self::TransferLeader, "leadership passed on"),
+        ("transfer_leader", Self::TransferLeader, "leadership transferred"),
         ("new_epoch", Self::NewEpoch, "new epoch"),
         ("drain", Self::Drain, "node drained"),
         ("rebalance", Self::Rebalance, "data moved"),

@@ -23,10 +23,10 @@ use crate::yaml::{Checker, Contradiction, FieldPath, Member, Text, field, map, t
 
 const COUNT_MAX: u64 = 1_000_000_000;
 
-const OF_OPERATIONS: &str = "it is about an `operation`";
-const OF_MESSAGES: &str = "it is about a `message`";
-const OF_NODES: &str = "a message has a sender and a receiver: say `from` and `to`";
-const HEAL_OF_NOBODY: &str = "a heal concerns no node in particular";
+const OF_OPERATIONS: &str = "this trigger waits for an `operation`";
+const OF_MESSAGES: &str = "this trigger waits for a `message`";
+const OF_NODES: &str = "use `from` and `to` to select a message's sender and receiver";
+const HEAL_OF_NOBODY: &str = "a heal is not specific to a node";
 
 /// A condition that starts a fault on the nth occurrence of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

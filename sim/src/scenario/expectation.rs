@@ -69,10 +69,10 @@ impl Comparison {
         let (number, operator) = found.unwrap_or((text, Operator::Equal));
         let number = number.trim();
         let expected = match unit {
-            Unit::Count => "a comparison with a count: write 0, or \">= 1\" (in quotes)",
-            Unit::Share => "a comparison with a share: write \">= 60%\" (in quotes)",
-            Unit::Time => "a comparison with a time: write \"<= 30ms\" (in quotes)",
-            Unit::Size => "a comparison with a number of bytes: write \"<= 64MiB\" (in quotes)",
+            Unit::Count => "a count comparison, e.g. 0 or \">= 1\" (in quotes)",
+            Unit::Share => "a percentage comparison, e.g. \">= 60%\" (in quotes)",
+            Unit::Time => "a duration comparison, e.g. \"<= 30ms\" (in quotes)",
+            Unit::Size => "a size comparison, e.g. \"<= 64MiB\" (in quotes)",
         };
         let bound = match unit {
             Unit::Count => units::whole_number(number, 0, u64::from(u32::MAX)),
@@ -95,7 +95,7 @@ impl Comparison {
     /// Whether `part / whole` satisfies the comparison. The arithmetic is exact, so one success in ten million is more than 0%.
     /// Always false if `whole` is 0.
     pub fn holds_for_share(self, part: u64, whole: u64) -> bool {
-        assert!(part <= whole, "a part is never more than its whole");
+        assert!(part <= whole, "a part cannot exceed the total");
         whole > 0 && self.compare(u128::from(part) * u128::from(WHOLE_PPM), u128::from(whole) * u128::from(self.bound))
     }
 

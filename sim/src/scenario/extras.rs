@@ -84,7 +84,7 @@ impl Plan {
         change(&mut extras);
         self.about.truncate(self.description().len());
         if extras != Extras::default() {
-            self.about.extend([SEPARATOR, &serde_json::to_string(&extras).expect("extras are plain values")]);
+            self.about.extend([SEPARATOR, &serde_json::to_string(&extras).expect("extras serialize to JSON")]);
         }
     }
 }
@@ -122,7 +122,7 @@ mod tests {
             ("buggify_sites: []", "buggify: true"),
             ("cluster: { buggify: true }\nbuggify_sites: [a replica answers lat]", "a replica answers late"),
             ("keyspaces: [{ kind: lww }]", "metadata group"),
-            ("cluster: { metadata: true }\nkeyspaces: [{ kind: lww, replication: 4 }]", "need as many nodes"),
+            ("cluster: { metadata: true }\nkeyspaces: [{ kind: lww, replication: 4 }]", "exceeds the node count"),
             ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
             ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
             ("operator: { accepts_loss: true }", "metadata group"),

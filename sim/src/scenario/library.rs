@@ -93,10 +93,10 @@ fn unknown(name: Option<&str>) -> io::Error {
     let names = scenarios::LIBRARY.iter().map(|scenario| scenario.name);
     let meant = name.and_then(|name| nearest(name, names));
     let hint = meant.map_or_else(
-        || "`storm list` names those of the library".to_string(),
-        |meant| format!("did you mean `{meant}`? `storm list` names all"),
+        || "`storm list` lists the library's scenarios".to_string(),
+        |meant| format!("did you mean `{meant}`? `storm list` lists all scenarios"),
     );
-    io::Error::new(io::ErrorKind::NotFound, format!("there is no such file, and no scenario of this name: {hint}"))
+    io::Error::new(io::ErrorKind::NotFound, format!("no such file or scenario: {hint}"))
 }
 
 fn entry(path: &Path) -> Result<LibraryEntry, ScenarioError> {
@@ -131,12 +131,12 @@ mod tests {
 
     #[test]
     fn a_broken_file_is_listed_as_broken_beside_the_others() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let good = "name: a\nabout: One thing. Two things.\nexpect: { linearizable: true }\n";
         fs::write(folder.path().join("a-good.yaml"), good).expect("written");
         fs::write(folder.path().join("b-broken.yaml"), "name: [\n").expect("written");
         fs::write(folder.path().join("notes.txt"), "nothing").expect("written");
-        let listed = library(folder.path()).expect("the folder is there");
+        let listed = library(folder.path()).expect("the directory exists");
         assert_eq!(listed.len(), 2);
         assert_eq!(listed[0].as_ref().map(|entry| entry.summary.as_str()).ok(), Some("One thing."));
         assert!(matches!(listed[1], Err(ScenarioError::Refused(_))));
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn a_file_wins_over_a_name_of_the_library() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let file = folder.path().join("standard");
         fs::write(&file, "name: mine\nabout: One thing.\nexpect: { linearizable: true }\n").expect("written");
         assert_eq!(find(&file).map(|plan| plan.name).ok().as_deref(), Some("mine"));
@@ -161,8 +161,11 @@ mod tests {
 
     #[test]
     fn a_name_that_nothing_has_is_told_with_the_nearest_one() {
-        let told = |named: &str| find(Path::new(named)).expect_err("it is not there").to_string();
+        let told = |named: &str| find(Path::new(named)).expect_err("the scenario does not exist").to_string();
         assert!(told("standart").contains("did you mean `standard`?"), "{}", told("standart"));
-        assert!(told("elsewhere/standard.yaml").contains("`storm list`"), "a path to another folder is no name");
+        assert!(
+            told("elsewhere/standard.yaml").contains("`storm list`"),
+            "a path into another directory is not a scenario name"
+        );
     }
 }

@@ -112,7 +112,7 @@ fn begin_times(times: Times, duration_micros: u64, rng: &mut Rng) -> Vec<u64> {
         Times::When(trigger) => return vec![trigger.from_micros],
         Times::Every { every, from_micros, until_micros } => (every, from_micros, until_micros),
     };
-    assert!(every.least_micros > 0, "validation refuses faults that come without pause");
+    assert!(every.least_micros > 0, "validation rejects a zero fault interval");
     let mut begins = Vec::new();
     let mut at_micros = from_micros + every.draw(rng);
     while at_micros <= until_micros && at_micros < duration_micros {
@@ -134,7 +134,7 @@ impl Claims {
     }
 
     fn take(&mut self, node: NodeId, from_micros: u64, until_micros: u64) {
-        assert!(self.is_free(node, from_micros, until_micros), "{node} is out of service already");
+        assert!(self.is_free(node, from_micros, until_micros), "{node} is already out of service");
         self.0.entry(node).or_default().push((from_micros, until_micros));
     }
 }

@@ -1,7 +1,7 @@
-//! Whole scenario files: that those of the library and of the manual are understood, that everything wrong is told with
-//! its place, and that no text at all makes the reader panic. Tests of one piece stand beside the piece.
+//! Whole scenario files: the library's and the manual's scenarios parse, every error is reported with its location,
+//! and no input makes the parser panic. Unit tests are next to their modules.
 //!
-//! The damage is drawn from a fixed seed: a text that once broke the reader breaks it again.
+//! Random edits use a fixed seed, so a failure is reproducible.
 
 mod faults;
 
@@ -20,23 +20,23 @@ fn folder() -> PathBuf {
 }
 
 fn library_texts() -> Vec<(String, String)> {
-    let entries = library(&folder()).expect("the folder is there");
-    let files = entries.into_iter().map(|entry| entry.expect("every scenario of the library is right").file);
+    let entries = library(&folder()).expect("the directory exists");
+    let files = entries.into_iter().map(|entry| entry.expect("every library scenario is valid").file);
     files.map(|file| (file.clone(), std::fs::read_to_string(file).expect("readable"))).collect()
 }
 
-/// The errors of a text, without the file's name.
+/// The errors for a scenario text, without the file name.
 fn complaints(text: &str) -> Vec<String> {
     match parse("x.yaml", text) {
         Ok(_) => Vec::new(),
         Err(ScenarioError::Refused(problems)) => {
             problems.to_string().lines().map(|line| line.trim_start_matches("x.yaml:").to_string()).collect()
         }
-        Err(error) => panic!("a text is never unreadable: {error}"),
+        Err(error) => panic!("parsing a string cannot cause an I/O error: {error}"),
     }
 }
 
-/// A scenario with a few lines of its own after the required ones, which take three lines.
+/// A scenario with `lines` appended to the three required lines.
 fn with(lines: &str) -> String {
     format!("name: x\nabout: y\nexpect: {{ linearizable: true }}\n{lines}")
 }
@@ -183,29 +183,29 @@ fn operations_that_are_listed_are_the_workload() {
 #[test]
 fn a_list_of_operations_that_cannot_be_sent_is_refused() {
     for (operations, complaint) in [
-        ("[]", "`operations` lists nothing"),
+        ("[]", "`operations` is empty"),
         ("[{ at: 1s, client: c4, kind: read, key: k0 }]", "client c4 does not exist; the workload has c0 to c3"),
-        ("[{ at: 1s, client: n1, kind: read, key: k0 }]", "'n1' is not the name of a client, as in c0"),
-        ("[{ at: 1s, client: c0, kind: read, key: k16 }]", "operations[0].key: 'k16' is out of bounds"),
-        ("[{ at: 1s, client: c0, kind: read, key: k01 }]", "'k01' is not the name of a key"),
+        ("[{ at: 1s, client: n1, kind: read, key: k0 }]", "'n1' is not a client name, e.g. c0"),
+        ("[{ at: 1s, client: c0, kind: read, key: k16 }]", "operations[0].key: 'k16' is out of range"),
+        ("[{ at: 1s, client: c0, kind: read, key: k01 }]", "'k01' is not a key name"),
         ("[{ at: 1s, client: c0, kind: raed, key: k0 }]", "did you mean 'read'?"),
-        ("[{ at: 1s, client: c0, kind: read, key: k0, bytes: 20 }]", "a read writes none"),
-        ("[{ at: 1s, client: c0, kind: write, key: k0, bytes: 2 }]", "operations[0].bytes: '2' is out of bounds"),
+        ("[{ at: 1s, client: c0, kind: read, key: k0, bytes: 20 }]", "a read has no value"),
+        ("[{ at: 1s, client: c0, kind: write, key: k0, bytes: 2 }]", "operations[0].bytes: '2' is out of range"),
         ("[{ at: 1s, client: c0, kind: read, key: k0, through: n4 }]", "node n4 does not exist"),
-        ("[{ at: 10s, client: c0, kind: read, key: k0 }]", "nothing would meet this"),
+        ("[{ at: 10s, client: c0, kind: read, key: k0 }]", "so this would have no effect"),
         ("[{ client: c0, kind: read, key: k0 }]", "'at' is missing"),
         (
             "[{ at: 2s, client: c0, kind: read, key: k0 }, { at: 1s, client: c0, kind: read, key: k0 }]",
-            "operations[1].at: 1s is before the operation above it at 2s",
+            "operations[1].at: 1s is earlier than the previous operation at 2s",
         ),
     ] {
         refused(&format!("workload: {{ operations: {operations} }}"), complaint);
     }
     let one = "operations: [{ at: 1s, client: c0, kind: read, key: k0 }]";
     for drawn in ["rate: 5/s", "mix: { read: 1 }", "value_bytes: 20", "coordinators: any"] {
-        refused(&format!("workload: {{ {drawn}, {one} }}"), "means nothing beside `operations`");
+        refused(&format!("workload: {{ {drawn}, {one} }}"), "cannot be used with `operations`");
     }
-    refused(&format!("workload: {{ {one} }}\nat_least: {{ read: 2 }}"), "2 ok results are demanded");
+    refused(&format!("workload: {{ {one} }}\nat_least: {{ read: 2 }}"), "2 successful operations are required");
 }
 
 #[test]
@@ -225,10 +225,10 @@ fn every_scenario_of_the_library_is_right_and_teaches() {
     let entries: Vec<_> = library(&folder()).expect("there").into_iter().map(|entry| entry.expect("right")).collect();
     assert!(entries.len() >= 13, "{}", entries.len());
     let names: BTreeSet<&str> = entries.iter().map(|entry| entry.name.as_str()).collect();
-    assert_eq!(names.len(), entries.len(), "two scenarios have one name");
+    assert_eq!(names.len(), entries.len(), "two scenarios share a name");
     for entry in &entries {
         let plan = load(Path::new(&entry.file)).expect("right");
-        assert!(plan.about.len() > 150, "{} teaches too little", entry.file);
+        assert!(plan.about.len() > 150, "the description of {} is too short", entry.file);
         assert!(entry.summary.len() < plan.about.len(), "{} is one sentence", entry.file);
     }
 }
@@ -237,15 +237,15 @@ fn every_scenario_of_the_library_is_right_and_teaches() {
 fn an_unknown_key_is_refused_with_the_nearest_valid_one() {
     let complaints = complaints(&with("cluster:\n  nodes: 3\n  replicaton: 3\nfalts: []\n"));
     assert_eq!(
-        complaints[0].split(" the keys").next(),
+        complaints[0].split(" valid keys").next(),
         Some("6: unknown key 'replicaton' in cluster; did you mean 'replication'?")
     );
     assert_eq!(
         complaints[1],
-        "7: unknown key 'falts' in the scenario; did you mean 'faults'? the keys there are name, about, seed, cluster, \
+        "7: unknown key 'falts' in the scenario; did you mean 'faults'? valid keys: name, about, seed, cluster, \
          buggify_sites, keyspaces, operator, network, disk, clocks, workload, faults, expect, at_least"
     );
-    refused("workload: { zebra: 1 }", "4: unknown key 'zebra' in workload; the keys there are clients, duration");
+    refused("workload: { zebra: 1 }", "4: unknown key 'zebra' in workload; valid keys: clients, duration");
     refused("faults: [{ at: 1s, partitoin: [[n1], [n2]] }]", "did you mean 'partition'?");
     refused(
         "faults: [{ at: 1s, crash: { node: n1, pwer: lost } }]",
@@ -261,10 +261,10 @@ fn a_name_that_does_not_exist_is_refused_with_those_that_do() {
         ["8: faults[0].partition[1][1]: node n9 does not exist; the cluster has n1 to n5"]
     );
     refused("faults: [{ at: 1s, partition: [[n1], [c9]] }]", "client c9 does not exist; the workload has c0 to c3");
-    refused("faults: [{ at: 1s, partition: [[n1], [c04]] }]", "'c04' is not the name of a node or of a client");
+    refused("faults: [{ at: 1s, partition: [[n1], [c04]] }]", "'c04' is not a node or client name");
     refused("faults: [{ at: 1s, pause: { node: n0 } }]", "node n0 does not exist; the cluster has n1 to n3");
-    refused("faults: [{ at: 1s, pause: { node: 3 } }]", "'3' is not a node's name, as in n1");
-    refused("clocks: [{ node: any, skew: 1s }]", "'any' is not a node's name");
+    refused("faults: [{ at: 1s, pause: { node: 3 } }]", "'3' is not a node name, e.g. n1");
+    refused("clocks: [{ node: any, skew: 1s }]", "'any' is not a node name");
 }
 
 #[test]
@@ -276,13 +276,13 @@ fn everything_that_is_wrong_is_told_at_once_in_the_order_of_lines() {
     assert_eq!(
         complaints,
         [
-            " 'about' is missing: what a reader learns from it, in a few sentences",
-            "2: expect.stale_reads: 'none' is not a comparison with a count: write 0, or \">= 1\" (in quotes)",
-            "5: cluster.replication: 3 replicas of a key need as many nodes, and the cluster has 2",
-            "6: cluster.partitions: 100 is not a power of two: the ring is cut into 1, 2, 4, 8, ... equal partitions",
+            " 'about' is missing: a description of the scenario, in a few sentences",
+            "2: expect.stale_reads: 'none' is not a count comparison, e.g. 0 or \">= 1\" (in quotes)",
+            "5: cluster.replication: replication factor 3 exceeds the node count (2)",
+            "6: cluster.partitions: invalid partition count 100: expected a power of two (1, 2, 4, 8, ...)",
             "7: network.latency: the 99th percentile 1ms is below the median 5ms",
-            "7: network.loss: '200%' is out of bounds: at least 0% and at most 100% is possible here",
-            "8: workload.rate: 'fast' is not a rate: write whole operations a second, as in 200/s",
+            "7: network.loss: '200%' is out of range: expected at least 0% and at most 100%",
+            "8: workload.rate: 'fast' is not a rate in whole operations per second, e.g. 200/s",
         ]
     );
 }
@@ -303,60 +303,69 @@ fn one_flaw_raises_no_complaint_about_what_depends_on_it() {
 
 #[test]
 fn a_value_of_the_wrong_shape_is_refused_with_the_shape_that_is_needed() {
-    refused("cluster: 5", "4: cluster: a map with the keys nodes, replication");
-    refused("cluster: { nodes: [5] }", "cluster.nodes: a single value is needed here, and this is a list");
-    refused("faults: { at: 5s }", "faults: a list is needed here, and this is a map");
-    refused("network: { latency: [1ms] }", "a single value or a map is needed here, and this is a list");
-    refused("faults: [{ at: 1s, partition: [n1, n2] }]", "faults[0].partition[0]: a list is needed here");
+    refused("cluster: 5", "4: cluster: expected a map with the keys nodes, replication");
+    refused("cluster: { nodes: [5] }", "cluster.nodes: expected a single value, found a list");
+    refused("faults: { at: 5s }", "faults: expected a list, found a map");
+    refused("network: { latency: [1ms] }", "expected a single value or a map, found a list");
+    refused("faults: [{ at: 1s, partition: [n1, n2] }]", "faults[0].partition[0]: expected a list");
     assert!(complaints("- a\n- b\n")[0].contains("a map with the keys name, about"));
-    assert!(complaints("just text")[0].contains("and this is a single value"));
+    assert!(complaints("just text")[0].contains("found a single value"));
 }
 
 #[test]
 fn contradictions_are_refused() {
     for (lines, complaint) in [
         ("workload: { mix: { read: 0, write: 0 } }", "every weight of the mix is 0"),
-        ("workload: { consistency: { read: 4 } }", "4 replicas cannot answer where a key has 3"),
-        ("workload: { consistency: { read: 0 } }", "0 replicas cannot answer"),
+        (
+            "workload: { consistency: { read: 4 } }",
+            "consistency level 4 is not between 1 and the replication factor (3)",
+        ),
+        ("workload: { consistency: { read: 0 } }", "consistency level 0 is not between"),
         ("workload: { consistency: { read: qorum } }", "did you mean 'quorum'?"),
         ("workload: { coordinators: outsiders }", "no coordinator is an outsider"),
         ("workload: { keys: { distribution: { zipf: 0 } } }", "at least 0.001 and at most 5"),
         ("workload: { value_bytes: 4 }", "at least 16 bytes"),
-        ("at_least: { delete: 5 }", "4: at_least.delete: 5 ok results are demanded of a kind that the mix never sends"),
-        ("workload: { duration: 1s }", "100 ok results are demanded, and this rate, duration and mix send about 50"),
-        ("clocks: [{ node: n1, skew: 1s }, { node: n1, drift: 5ppm }]", "node n1 is described twice"),
-        ("clocks: [{ node: n1 }]", "it changes nothing"),
+        (
+            "at_least: { delete: 5 }",
+            "4: at_least.delete: 5 successful operations are required of a kind that the mix never sends",
+        ),
+        (
+            "workload: { duration: 1s }",
+            "100 successful operations are required, but this rate, duration and mix send about 50",
+        ),
+        ("clocks: [{ node: n1, skew: 1s }, { node: n1, drift: 5ppm }]", "node n1 is listed twice"),
+        ("clocks: [{ node: n1 }]", "this has no effect"),
         ("disk: { nodes: [{ node: n1 }] }", "'latency' is missing"),
-        ("faults: [{ at: 1s, partition: [[n1, n2], [n2, n3]] }]", "faults[0].partition[1][0]: n2 stands twice"),
+        ("faults: [{ at: 1s, partition: [[n1, n2], [n2, n3]] }]", "faults[0].partition[1][0]: n2 appears twice"),
         ("faults: [{ at: 1s, partition: [[n1, n2]] }]", "needs at least two groups"),
         ("faults: [{ at: 1s, partition: [[n1], []] }]", "a group must name at least one"),
         ("faults: [{ at: 1s, partition_one_way: { from: [n1] } }]", "'to' is missing"),
-        ("faults: [{ at: 1s }]", "a fault has exactly one action"),
+        ("faults: [{ at: 1s }]", "a fault needs exactly one action"),
         ("faults: [{ at: 1s, pause: { node: n1 }, isolate: { node: n1 } }]", "this one has isolate and pause"),
-        ("faults: [{ pause: { node: n1 } }]", "either `at: 5s` or `every: 4s..8s`"),
-        ("faults: [{ at: 1s, every: 1s, for: 1s, pause: { node: n1 } }]", "either `at: 5s` or `every: 4s..8s`"),
-        ("faults: [{ at: 1s, until: 2s, pause: { node: n1 } }]", "`until` belongs to faults that come again"),
-        ("faults: [{ at: 10s, pause: { node: n1 } }]", "the workload ends at 10s; nothing would meet this"),
+        ("faults: [{ pause: { node: n1 } }]", "exactly one of `at: 5s`, `every: 4s..8s`"),
+        ("faults: [{ at: 1s, every: 1s, for: 1s, pause: { node: n1 } }]", "exactly one of `at: 5s`, `every: 4s..8s`"),
+        ("faults: [{ at: 1s, until: 2s, pause: { node: n1 } }]", "`until` applies only to recurring faults"),
+        ("faults: [{ at: 10s, pause: { node: n1 } }]", "the workload ends at 10s, so this would have no effect"),
         ("faults: [{ every: 1s, until: 11s, for: 1s, pause: { node: n1 } }]", "the workload ends at 10s"),
         (
             "faults: [{ every: 4s..8s, until: 6s, for: 1s, pause: { node: n1 } }]",
-            "it may come first at 8s, which is after 6s",
+            "the first occurrence can be as late as 8s, which is after 6s",
         ),
-        ("faults: [{ every: 10us, for: 1us, pause: { node: n1 } }]", "out of bounds: at least 1ms"),
-        ("faults: [{ every: 2s, pause: { node: n1 } }]", "must end: say `for: 1s`"),
-        ("faults: [{ every: 2s, for: 3s, pause: { node: n1 } }]", "it would overlap itself"),
-        ("faults: [{ at: 1s, for: 1s, crash: { node: n1 } }]", "a crash lasts as long as its own `down` says"),
-        ("faults: [{ at: 1s, for: 1s, clock_step: { node: n1, by: 1s } }]", "a clock step is not undone"),
+        ("faults: [{ every: 10us, for: 1us, pause: { node: n1 } }]", "out of range: expected at least 1ms"),
+        ("faults: [{ every: 2s, pause: { node: n1 } }]", "needs a duration: add `for`, e.g. `for: 1s`"),
+        ("faults: [{ every: 2s, for: 3s, pause: { node: n1 } }]", "it could overlap itself"),
+        ("faults: [{ at: 1s, for: 1s, crash: { node: n1 } }]", "the duration of a crash is set by `down`"),
+        ("faults: [{ at: 1s, for: 1s, clock_step: { node: n1, by: 1s } }]", "a clock step is permanent"),
         (
             "faults: [{ at: 3s, crash: { node: n1 } }, { at: 2s, crash: { node: n1, down: 5s } }]",
-            "faults[0]: faults[1] has crashed this node by then, and it is down until 7s at least",
+            "faults[0]: faults[1] has already crashed this node, which is down until at least 7s",
         ),
-        ("faults: [{ at: 1s, for: 0s, pause: { node: n1 } }]", "it changes nothing"),
-        ("faults: [{ at: 1s, clock_step: { node: n1, by: 0s } }]", "it changes nothing"),
-        ("faults: [{ at: 1s, network: {} }]", "it changes nothing"),
+        ("faults: [{ at: 1s, for: 0s, pause: { node: n1 } }]", "this has no effect"),
+        ("faults: [{ at: 1s, clock_step: { node: n1, by: 0s } }]", "this has no effect"),
+        ("faults: [{ at: 1s, network: {} }]", "this has no effect"),
         ("faults: [{ at: 1s, crash: { node: n1, again: { times: 2 } } }]", "'after' is missing"),
-        ("cluster: { nodes: 1 }\nfaults: [{ at: 1s, isolate: { node: any } }]", "no other node to be cut off from"),
-        ("cluster: { durability: sometimes }", "write always, interval 10ms or none"),
+        ("cluster: { nodes: 1 }\nfaults: [{ at: 1s, isolate: { node: any } }]", "no other node to isolate it from"),
+        ("cluster: { durability: sometimes }", "expected always, interval 10ms or none"),
     ] {
         refused(lines, complaint);
     }
@@ -366,13 +375,13 @@ fn contradictions_are_refused() {
 fn expectations_that_prove_nothing_or_contradict_each_other_are_refused() {
     let reads = "workload: { mix: { read: 1 } }\n";
     for (lines, complaint) in [
-        ("expect: {}\n", "nothing is expected"),
+        ("expect: {}\n", "`expect` is empty"),
         ("", "'expect' is missing"),
         ("expect: { lost_writes: '>= 0' }\n", "`>= 0` always holds"),
         ("expect: { availability: '> 100%' }\n", "`> 100%` never holds"),
-        ("expect: { converged: false }\n", "not converging cannot be demanded"),
+        ("expect: { converged: false }\n", "`converged: false` is not supported"),
         ("expect: { linearizable: maybe }\n", "'maybe' is not one of true, false"),
-        ("expect: { linearizable: true, stale_reads: '>= 1' }\n", "`stale_reads: >= 1` demands an anomaly"),
+        ("expect: { linearizable: true, stale_reads: '>= 1' }\n", "`stale_reads: >= 1` requires an anomaly"),
         ("expect: { availability: { through: [n7], is: '>= 1%' } }\n", "expect.availability.through[0]: node n7"),
         ("expect: { availability: [{ during: 5s..11s, is: '>= 1%' }] }\n", "reaches past the workload's end at 10s"),
         ("expect: { availability: [{ during: 5s, is: '>= 1%' }] }\n", "the window 5s..5s is empty"),
@@ -380,7 +389,7 @@ fn expectations_that_prove_nothing_or_contradict_each_other_are_refused() {
         ("expect: { availability: { kind: delete, is: '>= 1%' } }\n", "delete is never sent"),
         ("expect: { availability: [{ kind: read }] }\n", "expect.availability[0]: 'is' is missing"),
         ("expect: { latency: { is: '<= 1ms' } }\n", "'kind' is missing"),
-        ("expect: { latency: [{ kind: read, percentile: 99, is: '<= 1ms' }] }\n", "write p50, p99, p99.9 or max"),
+        ("expect: { latency: [{ kind: read, percentile: 99, is: '<= 1ms' }] }\n", "expected p50, p99, p99.9 or max"),
     ] {
         let complaints = complaints(&format!("name: x\nabout: y\n{lines}"));
         assert!(complaints.iter().any(|line| line.contains(complaint)), "{complaint:?} is not in {complaints:#?}");
@@ -393,15 +402,15 @@ fn expectations_that_prove_nothing_or_contradict_each_other_are_refused() {
 
 #[test]
 fn text_that_is_no_scenario_at_all_is_refused() {
-    assert_eq!(complaints(""), [" the file is empty; a scenario begins with `name: ...`"]);
-    assert!(complaints("name: x\nabout: [\n")[0].contains("not YAML"));
+    assert_eq!(complaints(""), [" the file is empty; a scenario starts with `name: ...`"]);
+    assert!(complaints("name: x\nabout: [\n")[0].contains("invalid YAML"));
     for unquoted in ["expect: { stale_reads: >= 1 }\n", "expect:\n  stale_reads: >= 1\n  lost_writes: 0\n"] {
-        assert!(complaints(unquoted)[0].contains("write the comparison in quotes"), "{unquoted}");
+        assert!(complaints(unquoted)[0].contains("put the comparison in quotes"), "{unquoted}");
     }
-    assert_eq!(complaints("name: x\nname: y\n"), ["2: name: the key 'name' stands twice in one map; keep one of them"]);
-    assert!(complaints(&"#".repeat(2_000_000))[0].contains("at most 65536"));
+    assert_eq!(complaints("name: x\nname: y\n"), ["2: name: duplicate key 'name'; remove one of the two"]);
+    assert!(complaints(&"#".repeat(2_000_000))[0].contains("the limit is 65536"));
     assert!(complaints("name: x\n---\nname: y\n")[0].contains("more than one document"));
-    let folder = tempfile::tempdir().expect("a folder");
+    let folder = tempfile::tempdir().expect("a temporary directory");
     let path = folder.path().join("x.yaml");
     assert!(matches!(load(&path), Err(ScenarioError::Unreadable { .. })));
     std::fs::write(&path, [0xff, 0xfe]).expect("written");
@@ -416,7 +425,7 @@ fn of_very_many_flaws_some_are_shown_and_the_others_counted() {
     assert!(problems.to_string().ends_with("and 150 more"));
 }
 
-/// One random edit, of the kinds that people and broken disks make.
+/// One random edit, like a typo or disk corruption.
 fn damaged(text: &str, pieces: &[&str], rng: &mut Rng) -> String {
     let mut letters: Vec<char> = text.chars().collect();
     for _ in 0..=rng.below(3) {
@@ -485,14 +494,14 @@ fn no_damage_to_a_scenario_makes_the_reader_panic_and_every_complaint_has_a_plac
                 assert!(!problems.problems.is_empty() && !problems.to_string().is_empty());
                 let lines = text.lines().count();
                 for problem in &problems.problems {
-                    // libyaml also breaks lines at NEL and the like, and may stand behind the last one.
+                    // libyaml also breaks lines at NEL and the like, and may point past the last line.
                     assert!(problem.line.is_none_or(|line| line <= lines + 4), "{problem:?} in {text:?}");
                 }
             }
-            Err(error) => panic!("a text is never unreadable: {error}"),
+            Err(error) => panic!("parsing a string cannot cause an I/O error: {error}"),
         }
     }
-    assert!(right > 200 && wrong > 1_000, "{right} right and {wrong} wrong: the damage shows little");
+    assert!(right > 200 && wrong > 1_000, "{right} valid and {wrong} invalid: the random edits cover too little");
 }
 
 #[test]

@@ -124,7 +124,7 @@ impl Checker {
         match text {
             Some(text) => self.node(text),
             None => {
-                self.refuse(path.clone(), Flaw::Missing { key: "node", purpose: "which node, as in n1" });
+                self.refuse(path.clone(), Flaw::Missing { key: "node", purpose: "the target node, e.g. n1" });
                 None
             }
         }
@@ -165,7 +165,8 @@ impl Checker {
         to: &Option<Vec<Text>>,
         path: &FieldPath,
     ) -> (Vec<Member>, Vec<Member>) {
-        for (field, key, purpose) in [(from, "from", "who sends, as in [n1]"), (to, "to", "who receives, as in [n2]")] {
+        for (field, key, purpose) in [(from, "from", "the senders, e.g. [n1]"), (to, "to", "the receivers, e.g. [n2]")]
+        {
             if field.is_none() {
                 self.refuse(path.clone(), Flaw::Missing { key, purpose });
             }
@@ -198,12 +199,12 @@ pub(crate) fn node_name(name: &str, count: u16) -> Result<NodeId, Flaw> {
     match name.parse::<NodeId>() {
         Ok(node) if (1..=count).contains(&node.0) => Ok(node),
         Ok(_) => Err(Flaw::UnknownNode { node: name.to_string(), count: u64::from(count) }),
-        Err(_) => Err(Flaw::NotUnderstood { text: name.to_string(), expected: "a node's name, as in n1" }),
+        Err(_) => Err(Flaw::NotUnderstood { text: name.to_string(), expected: "a node name, e.g. n1" }),
     }
 }
 
 pub(crate) fn member_name(name: &str, node_count: u16, client_count: u32) -> Result<Member, Flaw> {
-    let expected = "the name of a node or of a client, as in n1 or c0";
+    let expected = "a node or client name, e.g. n1 or c0";
     let not_understood = Flaw::NotUnderstood { text: name.to_string(), expected };
     let Some(digits) = name.strip_prefix('c') else {
         return match node_name(name, node_count) {

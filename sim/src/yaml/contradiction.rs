@@ -8,94 +8,95 @@
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs)] // Each variant's message is its documentation.
 pub enum Contradiction {
-    #[error("{replication} replicas of a key need as many nodes, and the cluster has {nodes}")]
+    #[error("replication factor {replication} exceeds the node count ({nodes})")]
     ReplicationExceedsNodes { replication: u64, nodes: u64 },
-    #[error("{partitions} is not a power of two: the ring is cut into 1, 2, 4, 8, ... equal partitions")]
+    #[error("invalid partition count {partitions}: expected a power of two (1, 2, 4, 8, ...)")]
     PartitionsNotAPowerOfTwo { partitions: u64 },
-    #[error("{partitions} partitions for {nodes} nodes leave some without any; use at least as many")]
+    #[error("{partitions} partitions are too few for {nodes} nodes; use at least one per node")]
     FewerPartitionsThanNodes { partitions: u64, nodes: u64 },
     #[error("the 99th percentile {p99} is below the median {median}")]
     PercentileBelowMedian { median: String, p99: String },
-    #[error("node {node} is described twice; say everything about it in one place")]
+    #[error("node {node} is listed twice; merge its settings into one entry")]
     NodeDescribedTwice { node: String },
-    #[error("{level} replicas cannot answer where a key has {replication}")]
+    #[error("consistency level {level} is not between 1 and the replication factor ({replication})")]
     LevelExceedsReplication { level: u64, replication: u64 },
     #[error("every weight of the mix is 0, so no operation would be sent")]
     MixAllZero,
     #[error("every node holds every key when replication equals nodes, so no coordinator is an outsider")]
     NoOutsiders,
-    #[error("{demanded} ok results are demanded of a kind that the mix never sends")]
+    #[error("{demanded} successful operations are required of a kind that the mix never sends")]
     DemandOnAbsentKind { demanded: u64 },
-    #[error("{demanded} ok results are demanded, and this rate, duration and mix send about {sent}; lower `at_least`")]
+    #[error(
+        "{demanded} successful operations are required, but this rate, duration and mix send about {sent}; lower \
+         `at_least`"
+    )]
     DemandExceedsWorkload { demanded: u64, sent: u64 },
-    #[error("`{key}` means nothing beside `operations`: what is listed is sent, and nothing is drawn")]
+    #[error("`{key}` cannot be used with `operations`: only the listed operations are sent")]
     DrawnBesideListed { key: &'static str },
-    #[error("`operations` lists nothing; leave it out, or list what is to be sent")]
+    #[error("`operations` is empty; remove it, or list the operations to send")]
     OperationsEmpty,
-    #[error("{at} is before the operation above it at {before}; list operations in the order of time")]
+    #[error("{at} is earlier than the previous operation at {before}; list operations in time order")]
     OperationsOutOfOrder { at: String, before: String },
-    #[error("`bytes` is the length of a value, and a {kind} writes none")]
+    #[error("`bytes` sets the value length, but a {kind} has no value")]
     BytesOfNoWrite { kind: &'static str },
     #[error("{kind} is never sent: its weight in the mix is 0")]
     KindAbsent { kind: &'static str },
-    #[error("only a cluster with a metadata group has this: say `cluster: {{ metadata: true }}`")]
+    #[error("this requires a metadata group; set `cluster: {{ metadata: true }}`")]
     NoMetadataGroup,
     #[error("a partition needs at least two groups")]
     PartitionOfOneGroup,
     #[error("a group must name at least one node or client")]
     GroupEmpty,
-    #[error("{member} stands twice in one fault; a partition's groups may not overlap")]
+    #[error("{member} appears twice in one fault; a partition's groups must not overlap")]
     GroupsOverlap { member: String },
-    #[error("there is no other node to be cut off from")]
+    #[error("there is no other node to isolate it from")]
     NobodyToIsolateFrom,
-    #[error(
-        "a fault says either `at: 5s` or `every: 4s..8s` or `when: {{ operation: sync, node: n2 }}`, and one of them"
-    )]
+    #[error("a fault needs exactly one of `at: 5s`, `every: 4s..8s` and `when: {{ operation: sync, node: n2 }}`")]
     OneOfAtAndEvery,
-    #[error("a trigger says exactly one of operation, message and event")]
+    #[error("a trigger needs exactly one of operation, message and event")]
     OneHappening,
-    #[error("nothing in this scenario makes a {event} happen, so this would never fire")]
+    #[error("nothing in this scenario causes a {event}, so the trigger would never fire")]
     EventNeverHappens { event: String },
-    #[error("`{key}` means nothing here: {reason}")]
+    #[error("`{key}` is not allowed here: {reason}")]
     MeansNothing { key: &'static str, reason: &'static str },
-    #[error("say one of `share: 5%`, `nth: 3` and `count: 2`, or none of them for all")]
+    #[error("set at most one of `share: 5%`, `nth: 3` and `count: 2`; with none, every match is affected")]
     OneHit,
-    #[error("{what} needs at least {least} nodes; with fewer it cuts nobody off")]
+    #[error("{what} needs at least {least} nodes; with fewer it cuts no links")]
     TooFewNodes { what: &'static str, least: u16 },
-    #[error("the copy is taken at {taken}, and is to be put back at {at} already: take it earlier")]
+    #[error("the copy is taken at {taken}, which is not before its restore at {at}; take it earlier")]
     BackupFromTheFuture { taken: String, at: String },
-    #[error("faults[{other}] may set the {setting} of the same disk at the same time: one at a time can own it")]
+    #[error("faults[{other}] may set the {setting} of the same disk at the same time; the two must not overlap")]
     TwoOwners { setting: &'static str, other: usize },
-    #[error("faults[{other}] has crashed this node by then, and it is down until {until} at least: crash it later")]
+    #[error("faults[{other}] has already crashed this node, which is down until at least {until}; crash it later")]
     DownAlready { other: usize, until: String },
-    #[error("`{key}` belongs to faults that come again and again (`every`)")]
+    #[error("`{key}` applies only to recurring faults (`every`)")]
     OnlyWithEvery { key: &'static str },
-    #[error("a fault has exactly one action, one of: {valid}; this one has {found}")]
+    #[error("a fault needs exactly one action out of: {valid}; this one has {found}")]
     OneAction { valid: String, found: String },
-    #[error("`for` means nothing here: {reason}")]
+    #[error("`for` is not allowed here: {reason}")]
     ForMeansNothing { reason: &'static str },
-    #[error("a fault that comes again and again must end: say `for: 1s`")]
+    #[error("a recurring fault needs a duration: add `for`, e.g. `for: 1s`")]
     EveryNeedsFor,
-    #[error("it may last {longest} and come again after {shortest}, so it would overlap itself")]
+    #[error("the fault can last {longest} and recur after {shortest}, so it could overlap itself")]
     OverlapsItself { longest: String, shortest: String },
-    #[error("the workload ends at {end}; nothing would meet this")]
+    #[error("the workload ends at {end}, so this would have no effect")]
     AfterTheEnd { end: String },
-    #[error("it may come first at {first}, which is after {until}, so it might never fire")]
+    #[error("the first occurrence can be as late as {first}, which is after {until}, so the fault might never fire")]
     MayNeverFire { first: String, until: String },
-    #[error("it would come up to {times} times; a scenario has at most {times_max}")]
+    #[error("the fault would fire up to {times} times; the limit is {times_max}")]
     TooOften { times: u64, times_max: u64 },
-    #[error("it changes nothing: give it a value")]
+    #[error("this has no effect; set a value that changes something")]
     ChangesNothing,
     #[error("the window {window} is empty or reaches past the workload's end at {end}")]
     WindowOutside { window: String, end: String },
-    #[error("`{comparison}` {always} holds, whatever happens; write another bound")]
+    #[error("`{comparison}` {always} holds, whatever the result; use another bound")]
     Trivial { comparison: String, always: &'static str },
-    #[error("`{demand}` demands an anomaly that `linearizable: true` forbids")]
+    #[error("`{demand}` requires an anomaly that `linearizable: true` forbids")]
     AnomalyOfALinearizableRun { demand: String },
     #[error("nothing is ever written, so every history would be linearizable")]
     NothingToViolate,
-    #[error("not converging cannot be demanded: every run heals, and then every key is read at `all`")]
+    #[error("`converged: false` is not supported: every run heals its faults and then reads every key at `all`")]
     ConvergedFalse,
-    #[error("nothing is expected, so the run could prove nothing: expect at least `linearizable: true`")]
+    #[error("`expect` is empty, so the run would prove nothing; add at least `linearizable: true`")]
     NothingExpected,
 }

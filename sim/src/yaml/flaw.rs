@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   node n9 does not exist; the cluster has n1 to n5
-//!   unknown key 'bit_rott' in faults[0]; did you mean 'bit_rot'? the keys there are ...
+//!   unknown key 'bit_rott' in faults[0]; did you mean 'bit_rot'? valid keys: ...
 //! ```
 //!
 //! Invalid combinations of values are in `contradiction`.
@@ -13,22 +13,22 @@ use super::contradiction::Contradiction;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Flaw {
     /// A syntax error reported by the YAML parser.
-    #[error("not YAML: {message}")]
+    #[error("invalid YAML: {message}")]
     Syntax {
         /// The parser's message, without the position.
         message: String,
     },
     /// An unquoted comparison, such as `stale_reads: >= 1`.
-    #[error("not YAML: text cannot begin with `>`; write the comparison in quotes, as in \">= 1\"")]
+    #[error("invalid YAML: a value cannot start with `>`; put the comparison in quotes, e.g. \">= 1\"")]
     ComparisonUnquoted,
     /// The file is empty.
-    #[error("the file is empty; a scenario begins with `name: ...`")]
+    #[error("the file is empty; a scenario starts with `name: ...`")]
     Empty,
     /// The file is not UTF-8.
     #[error("the file is not UTF-8 text")]
     NotText,
     /// The file exceeds the size limit.
-    #[error("the file has {bytes} bytes; a scenario has at most {bytes_max}")]
+    #[error("the file has {bytes} bytes; the limit is {bytes_max}")]
     TooBig {
         /// The file size.
         bytes: usize,
@@ -36,19 +36,19 @@ pub enum Flaw {
         bytes_max: usize,
     },
     /// The same key twice in one map.
-    #[error("the key '{key}' stands twice in one map; keep one of them")]
+    #[error("duplicate key '{key}'; remove one of the two")]
     DuplicateKey {
         /// The key.
         key: String,
     },
     /// A number, list or map where a key is needed.
-    #[error("a key must be a word")]
+    #[error("a key must be a string")]
     KeyIsNoWord,
     /// `!tag value`.
-    #[error("YAML tags (!...) mean nothing in a scenario; write the plain value")]
+    #[error("YAML tags (!...) are not supported in a scenario; write the plain value")]
     Tagged,
     /// A key that the format does not know.
-    #[error("unknown key '{key}' in {place};{} the keys there are {}", did_you_mean(.nearest), .valid.join(", "))]
+    #[error("unknown key '{key}' in {place};{} valid keys: {}", did_you_mean(.nearest), .valid.join(", "))]
     UnknownKey {
         /// As written.
         key: String,
@@ -60,7 +60,7 @@ pub enum Flaw {
         valid: Vec<String>,
     },
     /// A list where a map is needed, and the like.
-    #[error("{expected} is needed here, and this is {found}")]
+    #[error("expected {expected}, found {found}")]
     WrongShape {
         /// A description of the expected type.
         expected: String,
@@ -82,7 +82,7 @@ pub enum Flaw {
         purpose: &'static str,
     },
     /// An unknown keyword.
-    #[error("'{word}' is not one of {};{} mend the word", .valid.join(", "), did_you_mean(.nearest))]
+    #[error("'{word}' is not one of {};{} use one of these values", .valid.join(", "), did_you_mean(.nearest))]
     UnknownWord {
         /// As written.
         word: String,
@@ -100,7 +100,7 @@ pub enum Flaw {
         expected: &'static str,
     },
     /// A number, time or share outside its bounds.
-    #[error("'{text}' is out of bounds: at least {least} and at most {most} is possible here")]
+    #[error("'{text}' is out of range: expected at least {least} and at most {most}")]
     OutOfBounds {
         /// As written.
         text: String,
@@ -144,11 +144,11 @@ impl Flaw {
     }
 }
 
-/// `n1 to n5`, or `n1 alone`.
+/// `n1 to n5`, or `only n1`.
 fn span(letter: &str, first: u64, count: u64) -> String {
     match count {
         0 => "none".to_string(),
-        1 => format!("{letter}{first} alone"),
+        1 => format!("only {letter}{first}"),
         _ => format!("{letter}{first} to {letter}{}", first + count - 1),
     }
 }

@@ -174,7 +174,7 @@ impl<'de> Visitor<'de> for KeySeed<'_, '_> {
     type Value = String;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a key that is a word")
+        formatter.write_str("a string key")
     }
 
     fn visit_str<E: de::Error>(self, key: &str) -> Result<String, E> {
@@ -312,7 +312,7 @@ impl<'de> Visitor<'de> for KeyFinder<'_, '_> {
     type Value = String;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("a key that is a word")
+        formatter.write_str("a string key")
     }
 
     fn visit_str<E: de::Error>(self, key: &str) -> Result<String, E> {

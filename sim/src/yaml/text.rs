@@ -27,7 +27,7 @@ impl<'de> Deserialize<'de> for Text {
             }
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut access: A) -> Result<Text, A::Error> {
-                let missing = || de::Error::custom("a single value comes with its path");
+                let missing = || de::Error::custom("a scalar is deserialized with its path");
                 let text: String = access.next_element()?.ok_or_else(missing)?;
                 let path: String = access.next_element()?.ok_or_else(missing)?;
                 Ok(Text { text: text.trim().to_string(), path: FieldPath::from_text(path) })

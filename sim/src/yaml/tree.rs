@@ -313,7 +313,7 @@ impl<'de> MapAccess<'de> for Entries<'_, '_> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, ShapeError> {
-        let (key, node) = self.value.take().ok_or_else(|| ShapeError("a value was asked for before its key".into()))?;
+        let (key, node) = self.value.take().ok_or_else(|| ShapeError("a value was requested before its key".into()))?;
         seed.deserialize(self.at.at(node, self.at.path.key(key)))
     }
 }

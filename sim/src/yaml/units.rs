@@ -40,17 +40,17 @@ const TIME_UNITS: [(&[&str], u64); 5] = [
 ];
 const SHARE_UNITS: [(&str, u64); 2] = [("ppm", 1), ("%", 10_000)];
 
-const TIME: &str = "a time: write a number and us, ms, s, m or h, as in 1.5s";
-const TIME_SIGNED: &str = "a time: write a number and us, ms, s, m or h, as in -200ms";
-const TIME_RANGE: &str = "a time or a range of times: write 500ms, or 1s..3s";
-const SHARE: &str = "a share: write a percentage, as in 0.1%";
-const DRIFT: &str = "a drift: write parts per million, as in 100ppm or -50ppm";
-const RATE: &str = "a rate: write whole operations a second, as in 200/s";
-const WHOLE_NUMBER: &str = "a whole number, as in 16";
-const SIZE: &str = "a number of bytes, as in 4096 or 64KiB";
-const SIZE_RANGE: &str = "a number of bytes or a range of them: write 32, or 16..100";
-const EXPONENT: &str = "an exponent: write a number with at most three decimals, as in 0.99";
-const PERCENTILE: &str = "a percentile: write p50, p99, p99.9 or max";
+const TIME: &str = "a duration: expected a number followed by us, ms, s, m or h, e.g. 1.5s";
+const TIME_SIGNED: &str = "a duration: expected a number followed by us, ms, s, m or h, e.g. -200ms";
+const TIME_RANGE: &str = "a duration or a range of durations, e.g. 500ms or 1s..3s";
+const SHARE: &str = "a percentage, e.g. 0.1%";
+const DRIFT: &str = "a drift in parts per million, e.g. 100ppm or -50ppm";
+const RATE: &str = "a rate in whole operations per second, e.g. 200/s";
+const WHOLE_NUMBER: &str = "a whole number, e.g. 16";
+const SIZE: &str = "a size in bytes, e.g. 4096 or 64KiB";
+const SIZE_RANGE: &str = "a size in bytes or a range of sizes, e.g. 32 or 16..100";
+const EXPONENT: &str = "an exponent with at most three decimals, e.g. 0.99";
+const PERCENTILE: &str = "a percentile: expected p50, p99, p99.9 or max";
 
 /// A duration sampled uniformly from an inclusive range of microseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl TimeRange {
 
     /// Samples a duration from the range.
     pub fn draw(self, rng: &mut Rng) -> u64 {
-        assert!(self.least_micros <= self.most_micros, "validation refuses ranges that end before they begin");
+        assert!(self.least_micros <= self.most_micros, "validation rejects ranges that end before they begin");
         rng.within(self.least_micros..self.most_micros + 1)
     }
 }

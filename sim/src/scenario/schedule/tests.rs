@@ -1,7 +1,7 @@
-//! That schedules follow from the seed alone, keep to the plan's times, and never take a node out of service twice.
+//! Schedules depend only on the seed, respect the plan's times, and never give a node overlapping outages.
 //!
-//! Each property is tried over many seeds: a schedule is drawn in microseconds, and one seed shows little of a range.
-//! The plans come through the parser, since no other plan exists.
+//! Each property is tested over many seeds: schedules are cheap, and one seed covers little of a range.
+//! Plans are built by the parser, as in real use.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ fn scheduled(faults: &str, seed: u64) -> Vec<ScheduledFault> {
     schedule(&plan(faults), &Rng::from_seed(seed))
 }
 
-/// Every outage of every node: from, until.
+/// The start and end of every outage of every node.
 fn outages(scheduled: &[ScheduledFault]) -> Vec<(NodeId, u64, u64)> {
     let mut outages = Vec::new();
     for fault in scheduled {
@@ -101,7 +101,7 @@ fn no_node_goes_while_it_is_gone_and_a_fault_with_a_time_of_its_own_is_never_lef
         for (position, (node, from, until)) in outages.iter().enumerate() {
             for (other, other_from, other_until) in &outages[position + 1..] {
                 let together = from <= other_until && other_from <= until;
-                assert!(!(together && node == other), "{node} goes twice between {from} and {until}");
+                assert!(!(together && node == other), "{node} has overlapping outages between {from} and {until}");
                 shared_outages += u64::from(together);
             }
         }

@@ -1,4 +1,4 @@
-//! Every fault as the file says it: understood, told to people, and refused where it makes no sense.
+//! Every fault in file syntax: parsing, display and rejection of invalid values.
 
 use super::*;
 use crate::world::{DiskFault, FileKind, FileOperation, Hit, MessageKind};
@@ -93,7 +93,7 @@ fn every_fault_is_scheduled_and_told() {
     let node = |number| Member::Node(NodeId(number));
     assert_eq!(ways[0], (vec![node(1)], vec![node(3), node(4)]), "each of five reaches its two neighbours");
     let waits: Vec<usize> = scheduled.iter().filter(|fault| fault.when.is_some()).map(|fault| fault.fault).collect();
-    assert_eq!(waits, [33, 34, 32], "those that wait have no time but the one before which they do not count");
+    assert_eq!(waits, [33, 34, 32], "a triggered fault has only an earliest time");
 }
 
 #[test]
@@ -119,31 +119,37 @@ fn wrong_names_of_faults_files_calls_and_messages_are_told_with_the_nearest() {
 #[test]
 fn faults_that_make_no_sense_are_refused() {
     for (faults, complaint) in [
-        ("{ at: 1s, drop: { share: 5%, nth: 2 } }", "say one of `share: 5%`, `nth: 3` and `count: 2`"),
-        ("{ at: 1s, drop: { share: 0% } }", "out of bounds: at least 0.0001%"),
-        ("{ at: 1s, drop: { latency: 1ms } }", "`latency` means nothing here: only `delay` makes messages later"),
+        ("{ at: 1s, drop: { share: 5%, nth: 2 } }", "set at most one of `share: 5%`, `nth: 3` and `count: 2`"),
+        ("{ at: 1s, drop: { share: 0% } }", "out of range: expected at least 0.0001%"),
+        ("{ at: 1s, drop: { latency: 1ms } }", "`latency` is not allowed here: it applies only to `delay`"),
         ("{ at: 1s, delay: { share: 5% } }", "'latency' is missing"),
-        ("{ at: 1s, clog: { from: [n1], to: [n2], every: 1ms } }", "`every` means nothing here: only `drip`"),
-        ("{ at: 1s, short_read: { node: n1, operation: read } }", "`operation` means nothing here"),
+        (
+            "{ at: 1s, clog: { from: [n1], to: [n2], every: 1ms } }",
+            "`every` is not allowed here: it applies only to `drip`",
+        ),
+        ("{ at: 1s, short_read: { node: n1, operation: read } }", "`operation` is not allowed here"),
         ("{ at: 1s, majorities_ring: {} }", "a ring of majorities needs at least 4 nodes"),
-        ("{ at: 1s, restore_backup: { node: n1, taken: 2s } }", "is taken at 2s, and is to be put back at 1s already"),
-        ("{ at: 1s, for: 1s, wipe: { node: n1 } }", "lasts as long as its own `down` says"),
-        ("{ at: 1s, for: 1s, bit_rot: { node: n1 } }", "what has rotted is not undone"),
-        ("{ at: 1s, clock_drift: { node: n1, by: 0ppm } }", "it changes nothing"),
+        (
+            "{ at: 1s, restore_backup: { node: n1, taken: 2s } }",
+            "is taken at 2s, which is not before its restore at 1s",
+        ),
+        ("{ at: 1s, for: 1s, wipe: { node: n1 } }", "the duration is set by `down`"),
+        ("{ at: 1s, for: 1s, bit_rot: { node: n1 } }", "bit rot is permanent"),
+        ("{ at: 1s, clock_drift: { node: n1, by: 0ppm } }", "this has no effect"),
         ("{ when: { node: n1 }, pause: { node: n1 } }", "exactly one of operation, message and event"),
         (
             "{ when: { operation: sync, message: any }, pause: { node: n1 } }",
             "exactly one of operation, message and event",
         ),
-        ("{ when: { operation: sync, from: n1 }, pause: { node: n1 } }", "`from` means nothing here"),
-        ("{ at: 1s, when: { operation: sync }, pause: { node: n1 } }", "either `at: 5s` or"),
-        ("{ when: { operation: sync }, until: 5s, pause: { node: n1 } }", "`until` belongs to faults that come again"),
+        ("{ when: { operation: sync, from: n1 }, pause: { node: n1 } }", "`from` is not allowed here"),
+        ("{ at: 1s, when: { operation: sync }, pause: { node: n1 } }", "exactly one of `at: 5s`,"),
+        ("{ when: { operation: sync }, until: 5s, pause: { node: n1 } }", "`until` applies only to recurring faults"),
         ("{ when: { operation: sync }, from: 10s, pause: { node: n1 } }", "the workload ends at 10s"),
-        ("{ when: { event: heal }, crash: { node: n1 } }", "nothing in this scenario makes a heal happen"),
-        ("{ when: { operation: sync, after: restart }, pause: { node: n1 } }", "makes a restart happen"),
+        ("{ when: { event: heal }, crash: { node: n1 } }", "nothing in this scenario causes a heal"),
+        ("{ when: { operation: sync, after: restart }, pause: { node: n1 } }", "causes a restart"),
         (
             "{ at: 1s, for: 3s, full_disk: { node: any } }, { at: 2s, for: 1s, full_disk: { node: n1 } }",
-            "faults[0] may set the room of the same disk at the same time",
+            "faults[0] may set the free space of the same disk at the same time",
         ),
     ] {
         refused(&format!("faults: [{faults}]"), complaint);
@@ -165,9 +171,9 @@ fn every_fault_is_written_as_it_is_read() {
 #[test]
 fn possible_faults_are_those_that_leave_a_valid_scenario_one_after_the_other() {
     let every = every_fault();
-    // Each twice: some own a setting that only one can own, some crash who is down already.
+    // Each fault twice: some conflict over an exclusive setting, some crash a node that is already down.
     let twice = Plan { faults: [every.faults.clone(), every.faults.clone()].concat(), ..every.clone() };
-    // On fewer nodes some have nobody to meet.
+    // With fewer nodes, some faults have no target.
     let mut few = twice.clone();
     (few.cluster.node_count, few.cluster.replication) = (3, 3);
     for plan in [&every, &twice, &few] {

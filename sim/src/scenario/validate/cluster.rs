@@ -86,7 +86,7 @@ impl Checker {
             let node = node.map_err(|flaw| self.refuse(path.key(name), flaw));
             let zone = self.optional(&Some(zone.clone()), |text| match is_zone_name(text) {
                 true => Ok(text.to_string()),
-                false => Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a zone, as in eu/a" }),
+                false => Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a zone, e.g. eu/a" }),
             });
             zones.extend(node.ok().zip(zone));
         }
@@ -105,7 +105,8 @@ impl Checker {
             centres.entry(workload.data_centre(node)).or_default().push(Member::Node(node));
         }
         if centres.len() < 2 {
-            let reason = "all nodes are in one data centre: say `cluster: { zones: { n1: eu/a, n2: us/a } }`";
+            let reason =
+                "all nodes are in one data centre; assign zones, e.g. `cluster: { zones: { n1: eu/a, n2: us/a } }`";
             self.refuse(path, Contradiction::MeansNothing { key: "between_data_centres", reason });
         }
         let pairs = centres.iter().flat_map(|from| centres.iter().map(move |to| (from, to)));
@@ -154,7 +155,7 @@ impl Checker {
             let path = path.key("nodes").index(position);
             let node = self.node_required(&of_node.node, &path);
             if of_node.latency.is_none() {
-                let purpose = "how long a sync takes there, as in { median: 50ms, p99: 200ms }";
+                let purpose = "the node's sync latency, e.g. { median: 50ms, p99: 200ms }";
                 self.refuse(path.clone(), Flaw::Missing { key: "latency", purpose });
             }
             let latency = self.latency(&of_node.latency, &path.key("latency"));
@@ -203,5 +204,8 @@ fn durability(text: &str) -> Result<Durability, Flaw> {
         let micros = units::within_bounds(text, micros, 1, units::TIME_MICROS_MAX, units::time_text)?;
         return Ok(Durability::Interval { micros });
     }
-    Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a durability: write always, interval 10ms or none" })
+    Err(Flaw::NotUnderstood {
+        text: text.to_string(),
+        expected: "a durability mode: expected always, interval 10ms or none",
+    })
 }

@@ -10,7 +10,7 @@ use super::truth;
 use crate::history::OperationKind;
 use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, MapOrList, Text, TextMapOrList, units};
 
-const IS_PURPOSE: &str = "what is demanded, as in \">= 60%\" or \"<= 30ms\" (in quotes)";
+const IS_PURPOSE: &str = "the required bound, e.g. \">= 60%\" or \"<= 30ms\" (in quotes)";
 
 impl Checker {
     pub(super) fn expect(&mut self, raw: &raw::Expect, workload: &WorkloadPlan) -> Vec<Expectation> {
@@ -122,11 +122,11 @@ impl Checker {
         expect: &mut Vec<Expectation>,
     ) {
         if raw.kind.is_none() {
-            let purpose = "read, write or delete: their times are never mixed";
+            let purpose = "read, write or delete; their latencies are measured separately";
             self.refuse(path.clone(), Flaw::Missing { key: "kind", purpose });
         }
         if raw.percentile.is_none() {
-            let purpose = "which of the times, as in p99 or max";
+            let purpose = "the latency percentile, e.g. p99 or max";
             self.refuse(path.clone(), Flaw::Missing { key: "percentile", purpose });
         }
         let of = self.selection(&raw.kind, &raw.during, &raw.through, path, workload);

@@ -88,7 +88,7 @@ impl Checker {
             self.refuse(path.clone(), Contradiction::NoMetadataGroup);
         }
         if operator.foreign_node && operator.backups != Some(true) {
-            let (key, reason) = ("foreign_node", "only backups meet it: say `backups: true`");
+            let (key, reason) = ("foreign_node", "it affects only backups; set `backups: true`");
             self.refuse(path.key(key), Contradiction::MeansNothing { key, reason });
         }
         operator

@@ -21,9 +21,9 @@ use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Note, Text, units, wo
 /// The minimum cluster size at which the metadata Raft group survives a lost disk.
 const GROUP_OUTLIVES_A_DISK: u16 = 3;
 
-const NAME_PURPOSE: &str = "the property or the bug it shows, as a sentence";
-const ABOUT_PURPOSE: &str = "what a reader learns from it, in a few sentences";
-const EXPECT_PURPOSE: &str = "what the verdict demands, as in `expect: { linearizable: true }`";
+const NAME_PURPOSE: &str = "the property or bug that the scenario demonstrates, as a sentence";
+const ABOUT_PURPOSE: &str = "a description of the scenario, in a few sentences";
+const EXPECT_PURPOSE: &str = "the conditions for passing, e.g. `expect: { linearizable: true }`";
 
 /// Builds the plan, or returns all validation errors.
 pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {

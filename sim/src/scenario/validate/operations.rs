@@ -81,10 +81,10 @@ impl Checker {
         workload: &WorkloadPlan,
     ) -> Option<ListedOperation> {
         for (field, key, purpose) in [
-            (&raw.at, "at", "when it is sent, as in 5ms"),
-            (&raw.client, "client", "who sends it, as in c0"),
+            (&raw.at, "at", "the send time, e.g. 5ms"),
+            (&raw.client, "client", "the client that sends it, e.g. c0"),
             (&raw.kind, "kind", "read, write or delete"),
-            (&raw.key, "key", "which key it is about, as in k0"),
+            (&raw.key, "key", "the target key, e.g. k0"),
         ] {
             if field.is_none() {
                 self.refuse(path.clone(), Flaw::Missing { key, purpose });
@@ -118,13 +118,13 @@ fn client_number(text: &str, node_count: u16, client_count: u32) -> Result<u32, 
         Ok(Member::Client(number)) => Ok(number),
         Err(flaw @ Flaw::UnknownClient { .. }) => Err(flaw),
         Ok(Member::Node(_)) | Err(_) => {
-            Err(Flaw::NotUnderstood { text: text.to_string(), expected: "the name of a client, as in c0" })
+            Err(Flaw::NotUnderstood { text: text.to_string(), expected: "a client name, e.g. c0" })
         }
     }
 }
 
 fn key_number(text: &str, key_count: u32) -> Result<u32, Flaw> {
-    let expected = "the name of a key, as in k0";
+    let expected = "a key name, e.g. k0";
     let not_understood = || Flaw::NotUnderstood { text: text.to_string(), expected };
     let digits = text.strip_prefix('k').ok_or_else(not_understood)?;
     let number = units::whole_number(digits, 0, u64::from(u32::MAX)).map_err(|_| not_understood())?;

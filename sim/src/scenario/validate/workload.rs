@@ -103,7 +103,7 @@ impl Checker {
             Some(TextOrMap::Map(distribution)) => &distribution.zipf,
         };
         if zipf.is_none() {
-            let purpose = "its exponent, as in { zipf: 0.99 }";
+            let purpose = "the Zipf exponent, e.g. { zipf: 0.99 }";
             self.refuse(path.clone(), Flaw::Missing { key: "zipf", purpose });
         }
         match self.optional(zipf, |text| units::exponent_thousandths(text, ZIPF_THOUSANDTHS_MAX)) {

@@ -1,4 +1,4 @@
-//! A plan that is written loads to an equal plan: every scenario of the library, and plans that nobody would write.
+//! Plans round-trip through YAML: every library scenario, and arbitrary generated plans.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -25,7 +25,7 @@ fn range(most: u64) -> impl Strategy<Value = TimeRange> {
         .prop_map(|(one, other)| TimeRange { least_micros: one.min(other).max(1), most_micros: one.max(other) })
 }
 
-/// Two groups or more, of nodes and clients, nobody in two.
+/// Two or more disjoint groups of nodes and clients.
 fn groups() -> impl Strategy<Value = Vec<Vec<Member>>> {
     Just(vec![
         Member::Node(NodeId(1)),
@@ -44,7 +44,7 @@ fn groups() -> impl Strategy<Value = Vec<Vec<Member>>> {
 
 fn weather() -> impl Strategy<Value = (Option<Latency>, Option<u32>, Option<u32>)> {
     let share = || prop::option::of(0..=WHOLE_PPM);
-    (prop::option::of(latency()), share(), share()).prop_filter("it changes something", |(latency, loss, duplicate)| {
+    (prop::option::of(latency()), share(), share()).prop_filter("has an effect", |(latency, loss, duplicate)| {
         latency.is_some() || loss.is_some() || duplicate.is_some()
     })
 }
@@ -120,7 +120,7 @@ fn selection() -> impl Strategy<Value = Selection> {
     (kind, during, through).prop_map(|(kind, during, through)| Selection { kind, during, through })
 }
 
-/// Demands, in the order in which a file is read.
+/// Expectations, in the order in which the parser reads them.
 fn expect() -> impl Strategy<Value = Vec<Expectation>> {
     let count = || prop::option::of(comparison(Unit::Count));
     let availability = (selection(), comparison(Unit::Share)).prop_map(|(of, is)| Expectation::Availability { of, is });
@@ -153,7 +153,7 @@ fn expect() -> impl Strategy<Value = Vec<Expectation>> {
             expect.extend(writes.map(Expectation::MonotonicWrites));
             expect.extend(causal.map(Expectation::WritesFollowReads));
             expect.extend(linearizable.map(Expectation::Linearizable));
-            // Something is always expected.
+            // A plan needs at least one expectation.
             if converged || (expect.is_empty() && availability.is_empty() && latency.is_empty()) {
                 expect.push(Expectation::Converged);
             }
@@ -170,12 +170,12 @@ fn expect() -> impl Strategy<Value = Vec<Expectation>> {
     )
 }
 
-/// Any text that a name can be: without blanks around it, and not empty.
+/// Any valid name: not empty, and without surrounding whitespace.
 fn text() -> impl Strategy<Value = String> {
     let words = prop::collection::vec("[a-z#:'\"{}>|&*!%@`,-]{1,12}", 1..60).prop_map(|words| words.join(" "));
     prop_oneof!["(?s).{1,80}".boxed(), words.boxed()]
         .prop_map(|text| text.trim().to_string())
-        .prop_filter("it says something", |text| !text.is_empty())
+        .prop_filter("not empty", |text| !text.is_empty())
 }
 
 fn cluster_plan() -> impl Strategy<Value = ClusterPlan> {
@@ -186,7 +186,7 @@ fn cluster_plan() -> impl Strategy<Value = ClusterPlan> {
     ];
     let compaction =
         prop::sample::select(vec![Compaction::Mixed, Compaction::Leveled, Compaction::Tiered, Compaction::LazyLeveled]);
-    // Three nodes at least, so that every fault has somebody to strike.
+    // At least three nodes, so that every fault has a target.
     (
         (3..=100_u16, 1..=3_u16, 0..17_u32),
         durability,
@@ -351,7 +351,7 @@ fn plan() -> impl Strategy<Value = Plan> {
             if listed.is_empty() {
                 return plan;
             }
-            // What is listed may lack a kind, of which nothing may then be expected.
+            // The listed operations may lack a kind, and then no expectation may refer to it.
             let plan = with_operations(&plan, listed);
             Plan { expect: vec![Expectation::Converged], at_least: PerKind::default(), ..plan }
         },
@@ -378,7 +378,7 @@ proptest! {
 #[test]
 fn every_scenario_of_the_library_loads_to_an_equal_plan_when_it_is_written() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
-    let entries = library(&folder).expect("the folder is there");
+    let entries = library(&folder).expect("the directory exists");
     assert!(entries.len() > 20);
     for entry in entries {
         loads_equal(&load(Path::new(&entry.expect("right").file)).expect("right"), &[]);
