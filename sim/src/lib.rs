@@ -38,7 +38,10 @@
 //! No checker reads the database's own timestamps. Only `world` and its nodes depend on madsim.
 
 #![warn(missing_docs, unreachable_pub)]
-#![cfg_attr(not(feature = "tools"), allow(dead_code, reason = "some of what the rooms share is for those left out"))]
+#![cfg_attr(
+    not(feature = "tools"),
+    allow(dead_code, reason = "some shared helpers are used only by modules that are compiled out")
+)]
 
 #[cfg(feature = "tools")]
 pub mod amplify;

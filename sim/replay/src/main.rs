@@ -48,7 +48,7 @@ fn main() -> ExitCode {
     let Arguments { scenario, seed, json } = Arguments::parse();
     let plan = match (scenario.as_os_str() == swarm::NAME, seed) {
         (true, Some(seed)) => Ok(swarm::draw(seed)),
-        (true, None) => Err("swarm: say which seed draws the scenario, as in --seed 17".to_string()),
+        (true, None) => Err("swarm needs a seed to generate the scenario; pass one, e.g. --seed 17".to_string()),
         (false, _) => scenario::find(&scenario).map_err(|error| error.to_string()),
     };
     let plan = match plan {
@@ -60,7 +60,7 @@ fn main() -> ExitCode {
     };
     let facts = run::run(&plan, seed.unwrap_or(plan.seed)).facts;
     let style = Style { colours: std::io::stdout().is_terminal() };
-    let as_json = || serde_json::to_string(&facts).expect("facts are plain values");
+    let as_json = || serde_json::to_string(&facts).expect("run facts serialize to JSON");
     let told = if json { as_json() } else { reports::text(&facts, style) };
     // A closed pipe (`| head`) is not an error.
     let _ = writeln!(std::io::stdout(), "{}", told.trim_end());

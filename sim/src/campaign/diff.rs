@@ -94,7 +94,7 @@ mod tests {
         assert_eq!(compared(&["a", "b"], &["a", "b"], 2), Difference::None(2));
         let Difference::Parting(parting) = compared(&["a", "b", "c", "x", "d", "e"], &["a", "b", "c", "y", "d"], 2)
         else {
-            panic!("they differ");
+            panic!("the traces differ");
         };
         assert_eq!((parting.shared_count, parting.shared), (3, vec!["b".to_string(), "c".to_string()]));
         assert_eq!((parting.first, parting.second), (vec!["x".into(), "d".into()], vec!["y".into(), "d".into()]));
@@ -102,7 +102,7 @@ mod tests {
 
     #[test]
     fn a_trace_that_ends_sooner_differs_where_it_ends() {
-        let Difference::Parting(parting) = compared(&["a"], &["a", "b"], 0) else { panic!("they differ") };
+        let Difference::Parting(parting) = compared(&["a"], &["a", "b"], 0) else { panic!("the traces differ") };
         assert_eq!((parting.shared_count, parting.first.len(), parting.second), (1, 0, vec!["b".to_string()]));
     }
 

@@ -162,7 +162,7 @@ mod tests {
         let make = |item: u64| {
             let ahead = begun.fetch_add(1, Ordering::SeqCst) + 1 - taken.load(Ordering::SeqCst);
             most.fetch_max(ahead, Ordering::SeqCst);
-            // The first takes until the window is full, and a while longer.
+            // The first job blocks until the window is full, and a little longer.
             while item == 0 && begun.load(Ordering::SeqCst) < WINDOW {
                 thread::yield_now();
             }
@@ -173,8 +173,8 @@ mod tests {
             ControlFlow::Continue(())
         });
         let most = most.load(Ordering::SeqCst);
-        // What is taken is counted here a moment after it was taken there.
-        assert!((WINDOW..=WINDOW + 1).contains(&most), "{most} were under way at once");
+        // A result is counted here shortly after the driver consumes it.
+        assert!((WINDOW..=WINDOW + 1).contains(&most), "{most} were in flight at once");
     }
 
     #[test]

@@ -88,7 +88,7 @@ fn told(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause) -> Vec<St
     let place = cause.first.first().map_or(0, |item| item.place);
     vec![
         format!(
-            "Found by `storm fuzz` in {}, seed {first}; {} runs failed so.",
+            "Found by `storm fuzz` in {}, seed {first}; {} runs failed this way.",
             campaign.source.name(place),
             cause.count
         ),
@@ -116,7 +116,10 @@ impl Shrunk {
             after.keys
         )];
         if self.signature != self.signature_before {
-            lines.push(format!("Only one symptom was kept: {}. At first: {}.", self.signature, self.signature_before));
+            lines.push(format!(
+                "Only one symptom was kept: {}. Original failure: {}.",
+                self.signature, self.signature_before
+            ));
         }
         lines
     }

@@ -41,7 +41,7 @@ pub struct Identity {
 #[derive(Debug, thiserror::Error)]
 pub enum FolderError {
     /// It belongs to another campaign. Name another folder, or remove this one.
-    #[error("{folder}: belongs to another campaign ({difference}); name another directory, or remove this one")]
+    #[error("{folder}: belongs to another campaign ({difference}); use another directory, or remove this one")]
     OtherCampaign {
         /// The folder.
         folder: String,
@@ -49,7 +49,7 @@ pub enum FolderError {
         difference: String,
     },
     /// It contains an invalid results file. Use another directory, or remove this one.
-    #[error("{file}:{line}: {problem}; name another directory, or remove this one")]
+    #[error("{file}:{line}: {problem}; use another directory, or remove this one")]
     NotResults {
         /// The file.
         file: String,
@@ -59,7 +59,7 @@ pub enum FolderError {
         problem: String,
     },
     /// Another process uses it.
-    #[error("{folder}: another campaign is running there; wait for it, or name another directory")]
+    #[error("{folder}: locked by another campaign that is still running; wait for it, or use another directory")]
     InUse {
         /// The folder.
         folder: String,
@@ -130,10 +130,10 @@ impl Folder {
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 if self.results.metadata().map_err(at(&path))?.len() > 0 {
-                    let difference = "it has results, and no campaign.json says of what".to_string();
+                    let difference = "it has results but no campaign.json".to_string();
                     return Err(FolderError::OtherCampaign { folder: self.path.display().to_string(), difference });
                 }
-                let text = serde_json::to_string_pretty(identity).expect("plain values");
+                let text = serde_json::to_string_pretty(identity).expect("serializes to JSON");
                 self.write_whole("campaign.json", |file| writeln!(file, "{text}"))
             }
             Err(error) => Err(at(&path)(error)),
@@ -182,7 +182,7 @@ impl Folder {
 
     /// Adds a result.
     pub fn add(&mut self, outcome: &Outcome) -> Result<(), FolderError> {
-        let mut line = serde_json::to_vec(outcome).expect("plain values");
+        let mut line = serde_json::to_vec(outcome).expect("serializes to JSON");
         line.push(b'\n');
         // A single write, so that a kill leaves at most one partial line.
         self.results.write_all(&line).map_err(at(&self.path.join("results.jsonl")))
@@ -221,7 +221,7 @@ impl Folder {
 fn difference(wanted: &Identity, found: &Identity) -> Option<String> {
     let Identity { program, scenarios, fingerprint, seeds, shard } = found;
     let differ = |what: &str, found: &str, wanted: &str| {
-        (found != wanted).then(|| format!("{what} {found} there, {what} {wanted} here"))
+        (found != wanted).then(|| format!("{what} {found} in the directory, {what} {wanted} requested"))
     };
     let listed = |scenarios: &[String]| match scenarios {
         [one] => one.clone(),
@@ -267,7 +267,7 @@ mod tests {
         }
     }
 
-    /// The seeds of the results that are there.
+    /// The seeds of the stored results.
     fn resumed(path: &Path) -> Result<Vec<u64>, FolderError> {
         let mut seeds = Vec::new();
         let count = Folder::open(path, &identity())?.resume(|number, outcome| {
@@ -279,21 +279,25 @@ mod tests {
     }
 
     fn filled(path: &Path, seeds: std::ops::RangeInclusive<u64>) {
-        let mut folder = Folder::open(path, &identity()).expect("it is ours");
-        seeds.for_each(|seed| folder.add(&outcome(seed)).expect("there is room"));
+        let mut folder = Folder::open(path, &identity()).expect("the directory belongs to this campaign");
+        seeds.for_each(|seed| folder.add(&outcome(seed)).expect("the write succeeds"));
     }
 
     #[test]
     fn wherever_the_file_was_cut_the_whole_lines_before_the_cut_are_there_again() {
-        let scratch = tempfile::tempdir().expect("a folder");
+        let scratch = tempfile::tempdir().expect("a temporary directory");
         filled(scratch.path(), 1..=3);
         let file = scratch.path().join("results.jsonl");
         let whole = fs::read(&file).expect("readable");
         for length in 0..=whole.len() {
             fs::write(&file, &whole[..length]).expect("written");
             let lines = whole[..length].iter().filter(|byte| **byte == b'\n').count() as u64;
-            assert_eq!(resumed(scratch.path()).expect("it goes on"), (1..=lines).collect::<Vec<_>>(), "{length} bytes");
-            // What is added now stands on a line of its own.
+            assert_eq!(
+                resumed(scratch.path()).expect("the campaign resumes"),
+                (1..=lines).collect::<Vec<_>>(),
+                "{length} bytes"
+            );
+            // The next result is appended on its own line.
             filled(scratch.path(), lines + 1..=3);
             assert_eq!(fs::read(&file).expect("readable"), whole, "cut after {length} bytes");
         }
@@ -301,29 +305,29 @@ mod tests {
 
     #[test]
     fn a_folder_of_another_campaign_is_refused_and_the_difference_told() {
-        let scratch = tempfile::tempdir().expect("a folder");
+        let scratch = tempfile::tempdir().expect("a temporary directory");
         filled(scratch.path(), 1..=1);
         for (other, difference) in [
-            (Identity { seeds: "1..10".into(), ..identity() }, "seeds 1..9 there, seeds 1..10 here"),
+            (Identity { seeds: "1..10".into(), ..identity() }, "seeds 1..9 in the directory, seeds 1..10 requested"),
             (Identity { shard: "1/2".into(), ..identity() }, "shard 1/1 there"),
-            (Identity { scenarios: vec!["b.yaml".into()], ..identity() }, "scenarios a.yaml there"),
+            (Identity { scenarios: vec!["b.yaml".into()], ..identity() }, "scenarios a.yaml in the directory"),
             (Identity { fingerprint: "00".into(), ..identity() }, "have changed since"),
             (Identity { program: "storm 2".into(), ..identity() }, "another build"),
         ] {
             let error = Folder::open(scratch.path(), &other).expect_err("another campaign");
             assert!(error.is_usage() && error.to_string().contains(difference), "{error}");
         }
-        fs::remove_file(scratch.path().join("campaign.json")).expect("it is there");
+        fs::remove_file(scratch.path().join("campaign.json")).expect("the file exists");
         let error = Folder::open(scratch.path(), &identity()).expect_err("whose results are these?");
         assert!(error.is_usage() && error.to_string().contains("no campaign.json"), "{error}");
     }
 
     #[test]
     fn results_of_other_runs_and_garbage_are_refused_with_their_line() {
-        let scratch = tempfile::tempdir().expect("a folder");
+        let scratch = tempfile::tempdir().expect("a temporary directory");
         filled(scratch.path(), 1..=2);
         filled(scratch.path(), 7..=7);
-        let error = resumed(scratch.path()).expect_err("seed 7 stands where 3 should");
+        let error = resumed(scratch.path()).expect_err("seed 7 is in the place of seed 3");
         assert!(error.to_string().contains("results.jsonl:3: not the run of seed 3"), "{error}");
         let file = scratch.path().join("results.jsonl");
         fs::write(&file, "garbage\n").expect("written");
@@ -334,12 +338,12 @@ mod tests {
 
     #[test]
     fn two_campaigns_in_one_folder_are_refused() {
-        let scratch = tempfile::tempdir().expect("a folder");
-        let first = Folder::open(scratch.path(), &identity()).expect("it is free");
-        let error = Folder::open(scratch.path(), &identity()).expect_err("it is not");
+        let scratch = tempfile::tempdir().expect("a temporary directory");
+        let first = Folder::open(scratch.path(), &identity()).expect("the directory is unlocked");
+        let error = Folder::open(scratch.path(), &identity()).expect_err("the directory is locked");
         assert!(matches!(error, FolderError::InUse { .. }), "{error}");
         drop(first);
-        Folder::open(scratch.path(), &identity()).expect("it is free again");
+        Folder::open(scratch.path(), &identity()).expect("the lock was released");
     }
 
     #[test]

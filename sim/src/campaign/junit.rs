@@ -100,9 +100,9 @@ mod tests {
             outcomes.push(outcome);
         }
         let mut file = Vec::new();
-        begin(&mut file, &summary).expect("memory takes it");
-        outcomes.iter().for_each(|outcome| add(&mut file, outcome).expect("memory takes it"));
-        end(&mut file).expect("memory takes it");
+        begin(&mut file, &summary).expect("writing to memory cannot fail");
+        outcomes.iter().for_each(|outcome| add(&mut file, outcome).expect("writing to memory cannot fail"));
+        end(&mut file).expect("writing to memory cannot fail");
         let text = String::from_utf8(file).expect("text");
         let document = roxmltree::Document::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let readable = nasty.replace(['\u{0}', '\u{7}', '\u{b}', '\u{fffe}'], "\u{fffd}");

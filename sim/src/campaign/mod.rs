@@ -171,10 +171,10 @@ impl Campaign<'_> {
         let mut items = self.work().items();
         if let Some(folder) = &mut folder {
             folder.resume(|_, outcome| {
-                let item = items.next().ok_or("the campaign has no further run")?;
+                let item = items.next().ok_or("the campaign has no more runs")?;
                 let expected = (self.source.name(item.place), item.seed);
                 if expected != (outcome.scenario.as_str(), outcome.seed) {
-                    return Err(format!("the run of {} seed {} should stand here", expected.0, expected.1));
+                    return Err(format!("expected the run of {} seed {} here", expected.0, expected.1));
                 }
                 reached.extend(outcome.new_states.iter().copied());
                 self.source.learn(&outcome);
@@ -250,7 +250,7 @@ impl Campaign<'_> {
 fn guarded(runner: Runner<'_>, plan: &Plan, seed: u64) -> Ran {
     catch_unwind(AssertUnwindSafe(|| runner(plan, seed))).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-        Ran::broken_off(text.unwrap_or("without a message"))
+        Ran::broken_off(text.unwrap_or("no panic message"))
     })
 }
 

@@ -103,8 +103,8 @@ impl Ran {
         Self {
             judgement: Judgement::Fails,
             trace: String::new(),
-            signature: Some(Signature::single("the laboratory itself panicked")),
-            unmet: vec![format!("the laboratory itself panicked, which is its own bug: {message}")],
+            signature: Some(Signature::single("the test harness panicked")),
+            unmet: vec![format!("the test harness panicked (a bug in the simulator): {message}")],
             virtual_micros: 0,
             cpu_micros: 0,
             states: Vec::new(),
@@ -185,7 +185,7 @@ mod tests {
     fn one_run_in_twenty_is_made_twice_of_every_scenario() {
         for place in 0..4 {
             let twice = (1..=10_000).filter(|seed| is_made_twice(Item { place, seed: *seed })).count();
-            assert!((430..570).contains(&twice), "{twice} of 10,000 runs of scenario {place} are made twice");
+            assert!((430..570).contains(&twice), "{twice} of 10,000 runs of scenario {place} are repeated");
         }
     }
 
@@ -204,9 +204,9 @@ mod tests {
             cpu_micros: 3,
             new_states: vec![4, u32::MAX],
         };
-        let line = serde_json::to_string(&outcome).expect("plain values");
+        let line = serde_json::to_string(&outcome).expect("serializes to JSON");
         assert!(!line.contains('\n') && line.contains("\"not_deterministic\""), "{line}");
-        assert_eq!(serde_json::from_str::<Outcome>(&line).expect("the same"), outcome);
+        assert_eq!(serde_json::from_str::<Outcome>(&line).expect("the outcome deserializes"), outcome);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Whole campaigns over runs that somebody made up: order, resumption, shards, repetition, and what is left of failures.
+//! Campaigns over synthetic runs: ordering, resumption, shards, repeated runs and failure reproducers.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -30,7 +30,7 @@ fn campaign<'c>(source: &'c Source, seeds: (u64, u64), jobs: usize, runner: Runn
     Campaign { source, seeds, shard: Shard::WHOLE, jobs, deadline: None, runner }
 }
 
-/// The results in a folder, without what the machine adds.
+/// The results in a directory, without machine-dependent fields.
 fn results(path: &Path) -> Vec<Outcome> {
     let text = std::fs::read_to_string(path.join("results.jsonl")).expect("readable");
     let outcomes = text.lines().map(|line| serde_json::from_str::<Outcome>(line).expect("a result"));
@@ -38,15 +38,16 @@ fn results(path: &Path) -> Vec<Outcome> {
 }
 
 fn run_in(path: &Path, campaign: &Campaign<'_>) -> Summary {
-    let mut folder = Folder::open(path, &campaign.identity("a build".to_string())).expect("it is ours");
-    campaign.run(Some(&mut folder), &mut |_| ()).expect("there is room")
+    let mut folder =
+        Folder::open(path, &campaign.identity("a build".to_string())).expect("the directory belongs to this campaign");
+    campaign.run(Some(&mut folder), &mut |_| ()).expect("the write succeeds")
 }
 
 #[test]
 fn results_stand_in_the_order_of_the_work_however_many_runs_go_at_once() {
     let source = source();
     let folders = [1, 7].map(|jobs| {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let summary = run_in(folder.path(), &campaign(&source, (1, 50), jobs, &made_up));
         assert_eq!((summary.runs, summary.failures(), summary.states), (100, 7, 6));
         folder
@@ -61,11 +62,11 @@ fn results_stand_in_the_order_of_the_work_however_many_runs_go_at_once() {
 fn a_campaign_that_was_cut_short_anywhere_ends_as_if_it_had_not_been() {
     let source = source();
     let campaign = campaign(&source, (1, 12), 2, &made_up);
-    let whole = tempfile::tempdir().expect("a folder");
+    let whole = tempfile::tempdir().expect("a temporary directory");
     run_in(whole.path(), &campaign);
     let bytes = std::fs::read(whole.path().join("results.jsonl")).expect("readable");
     for length in (0..bytes.len()).step_by(97) {
-        let cut = tempfile::tempdir().expect("a folder");
+        let cut = tempfile::tempdir().expect("a temporary directory");
         std::fs::copy(whole.path().join("campaign.json"), cut.path().join("campaign.json")).expect("copied");
         std::fs::write(cut.path().join("results.jsonl"), &bytes[..length]).expect("written");
         let summary = run_in(cut.path(), &campaign);
@@ -82,7 +83,7 @@ fn what_is_there_already_is_not_run_again() {
         made_up(plan, seed)
     };
     let campaign = campaign(&source, (1, 30), 2, &counting);
-    let folder = tempfile::tempdir().expect("a folder");
+    let folder = tempfile::tempdir().expect("a temporary directory");
     let first = run_in(folder.path(), &campaign);
     assert_eq!(runs.load(Ordering::SeqCst), 60 + first.twice);
     let second = run_in(folder.path(), &campaign);
@@ -93,11 +94,11 @@ fn what_is_there_already_is_not_run_again() {
 #[test]
 fn the_shards_of_a_campaign_make_the_runs_of_the_whole() {
     let source = source();
-    let whole = tempfile::tempdir().expect("a folder");
+    let whole = tempfile::tempdir().expect("a temporary directory");
     run_in(whole.path(), &campaign(&source, (1, 25), 2, &made_up));
     let mut parts = Vec::new();
     for number in 1..=3 {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let shard = format!("{number}/3").parse().expect("a shard");
         run_in(folder.path(), &Campaign { shard, ..campaign(&source, (1, 25), 2, &made_up) });
         parts.extend(results(folder.path()));
@@ -115,7 +116,7 @@ fn a_seed_that_gives_another_trace_the_second_time_is_a_failure_of_its_own_kind(
     let (source, clock) = (source(), AtomicU64::new(0));
     let unsteady =
         |plan: &Plan, seed: u64| Ran { trace: clock.fetch_add(1, Ordering::SeqCst).to_string(), ..made_up(plan, seed) };
-    let summary = campaign(&source, (1, 100), 2, &unsteady).run(None, &mut |_| ()).expect("nothing is written");
+    let summary = campaign(&source, (1, 100), 2, &unsteady).run(None, &mut |_| ()).expect("no I/O without a directory");
     let cause = &summary.causes[&Signature::single("not deterministic")];
     assert_eq!((cause.count, cause.judgement), (summary.twice, Judgement::NotDeterministic));
     assert!(summary.twice > 0 && cause.unmet[0].contains("the same seed gave the traces"), "{:?}", cause.unmet);
@@ -129,8 +130,8 @@ fn a_run_that_breaks_the_laboratory_is_told_and_ends_nothing() {
         assert!(seed != 5, "an index is out of bounds");
         made_up(plan, seed)
     };
-    let summary = campaign(&source, (1, 10), 2, &breaking).run(None, &mut |_| ()).expect("nothing is written");
-    let cause = &summary.causes[&Signature::single("the laboratory itself panicked")];
+    let summary = campaign(&source, (1, 10), 2, &breaking).run(None, &mut |_| ()).expect("no I/O without a directory");
+    let cause = &summary.causes[&Signature::single("the test harness panicked")];
     assert_eq!((summary.runs, cause.count), (20, 2));
     assert!(cause.unmet[0].contains("an index is out of bounds"), "{:?}", cause.unmet);
 }
@@ -139,7 +140,7 @@ fn a_run_that_breaks_the_laboratory_is_told_and_ends_nothing() {
 fn when_time_is_up_nothing_more_is_begun() {
     let source = source();
     let over = Campaign { deadline: Some(Instant::now()), ..campaign(&source, (1, u64::MAX), 2, &made_up) };
-    let summary = over.run(None, &mut |_| ()).expect("nothing is written");
+    let summary = over.run(None, &mut |_| ()).expect("no I/O without a directory");
     assert_eq!((summary.runs, summary.exit_code()), (0, 0));
 }
 
@@ -147,7 +148,7 @@ fn when_time_is_up_nothing_more_is_begun() {
 fn each_cause_leaves_one_pair_of_files_that_load_and_are_not_made_twice() {
     let source = source();
     let campaign = campaign(&source, (1, 50), 2, &made_up);
-    let path = tempfile::tempdir().expect("a folder");
+    let path = tempfile::tempdir().expect("a temporary directory");
     let summary = run_in(path.path(), &campaign);
     let tried = |plan: &Plan, seed: u64| Trial {
         judgement: Judgement::Fails,
@@ -156,22 +157,23 @@ fn each_cause_leaves_one_pair_of_files_that_load_and_are_not_made_twice() {
         evidence: Evidence::default(),
     };
     let shrinking = Shrinking { tried: &tried, time: std::time::Duration::from_secs(60), runs: 500, jobs: 2 };
-    let folder = Folder::open(path.path(), &campaign.identity("a build".to_string())).expect("it is ours");
-    let found = write_failures(&campaign, &summary, &folder, Some(&shrinking), &mut |_, _| ()).expect("there is room");
+    let folder = Folder::open(path.path(), &campaign.identity("a build".to_string()))
+        .expect("the directory belongs to this campaign");
+    let found =
+        write_failures(&campaign, &summary, &folder, Some(&shrinking), &mut |_, _| ()).expect("the write succeeds");
     assert_eq!(found.len(), 1);
-    assert_eq!(std::fs::read_dir(path.path().join("failures")).expect("it is there").count(), 2);
+    assert_eq!(std::fs::read_dir(path.path().join("failures")).expect("the file exists").count(), 2);
     let file = folder.file(&found[0].file);
     let text = std::fs::read_to_string(&file).expect("readable");
-    assert!(
-        text.starts_with(
-            "# Found by `storm fuzz` in a.yaml, seed 7; 7 runs failed so.\n# It fails with: lost_writes\n"
-        )
-    );
-    let shrunk = crate::scenario::load(&file).expect("it loads");
+    assert!(text.starts_with(
+        "# Found by `storm fuzz` in a.yaml, seed 7; 7 runs failed this way.\n# It fails with: lost_writes\n"
+    ));
+    let shrunk = crate::scenario::load(&file).expect("the reproducer loads");
     assert!(found[0].shrunk.is_some() && shrunk.workload.duration_micros < plan("a.yaml", "").workload.duration_micros);
     let as_found = folder.file(&found[0].file.replace(".yaml", "-as-found.yaml"));
-    let as_found = crate::scenario::load(&as_found).expect("it loads");
+    let as_found = crate::scenario::load(&as_found).expect("the reproducer loads");
     assert_eq!((as_found.seed, as_found.workload), (7, plan("a.yaml", "").workload));
-    let again = write_failures(&campaign, &summary, &folder, Some(&shrinking), &mut |_, _| ()).expect("there is room");
+    let again =
+        write_failures(&campaign, &summary, &folder, Some(&shrinking), &mut |_, _| ()).expect("the write succeeds");
     assert!(again[0].shrunk.is_none() && std::fs::read_to_string(&file).expect("readable") == text);
 }

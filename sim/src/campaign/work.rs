@@ -49,7 +49,7 @@ impl fmt::Display for Shard {
 
 /// A shard specification that could not be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a shard: write its number and how many there are, as in 1/4 (the first) or 4/4 (the last)")]
+#[error("invalid shard `{0}`: expected index/count, from 1/4 (the first of four) to 4/4 (the last)")]
 pub struct InvalidShard(pub String);
 
 impl FromStr for Shard {

@@ -98,7 +98,7 @@ impl State {
 fn vary(parent: &Plan, other: &Plan, seed: u64, rng: &mut Rng) -> Plan {
     let mut plan = parent.clone();
     // The seed alone does not reproduce this plan; replay needs its file.
-    (plan.name, plan.file) = (format!("what had grown at seed {seed}"), GROWN.to_string());
+    (plan.name, plan.file) = (format!("corpus scenario at seed {seed}"), GROWN.to_string());
     plan.seed = seed;
     for _ in 0..rng.within(1..4) {
         change(&mut plan, other, seed, rng);
@@ -167,7 +167,7 @@ mod tests {
         }
         assert_eq!(plans, grow());
         let drawn = plans.iter().filter(|plan| **plan == draw(plan.seed)).count() as u64;
-        assert!((GENERATION..2 * GENERATION).contains(&drawn), "{drawn} of {} are drawn anew", 3 * GENERATION);
+        assert!((GENERATION..2 * GENERATION).contains(&drawn), "{drawn} of {} are newly generated", 3 * GENERATION);
     }
 
     #[test]

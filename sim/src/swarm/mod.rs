@@ -66,9 +66,9 @@ fn complete(mut plan: Plan) -> Plan {
 
 /// The name, description and file name of a generated plan.
 fn named(seed: u64) -> (String, String, String) {
-    let name = format!("what seed {seed} draws");
-    let about = "Cluster, workload and faults are drawn from the seed; what is expected follows from levels, damage and \
-                 clocks.";
+    let name = format!("generated from seed {seed}");
+    let about = "Cluster, workload and faults are generated from the seed; expectations follow from the consistency \
+        levels, disk damage and clocks.";
     (name, about.to_string(), NAME.to_string())
 }
 
@@ -89,7 +89,7 @@ mod tests {
         for seed in 0..400 {
             let plan = draw(seed);
             assert!(scenario::is_valid(&plan), "seed {seed}:\n{}", scenario::write(&plan, &[]));
-            assert_eq!(plan, draw(seed), "the same seed draws the same");
+            assert_eq!(plan, draw(seed), "the same seed generates the same plan");
         }
     }
 
@@ -98,10 +98,7 @@ mod tests {
         let of = |seed| draw(seed).faults;
         let drawn: BTreeSet<String> = (0..3_000).flat_map(of).map(|fault| kind(&fault_text(&fault))).collect();
         let declared: BTreeSet<String> = fault::all().map(|declared| declared.key.to_string()).collect();
-        assert_eq!(
-            drawn, declared,
-            "what is missing on the left has a declaration in sim/src/fault/ that draws nothing"
-        );
+        assert_eq!(drawn, declared, "a fault missing on the left is declared in sim/src/fault/ but never generated");
     }
 
     /// Asserts that at least `least` of 2,000 plans have a property.
@@ -204,7 +201,7 @@ mod tests {
         assert_drawn(40, |plan| plan.cluster.metadata && count(plan, "wipe") > 1);
     }
 
-    /// The key that names the action of a fault as it stands in a file: the last one outside of its value.
+    /// A fault's action key in a scenario file: the last top-level key.
     fn kind(text: &str) -> String {
         let (mut depth, mut last) = (0, 0);
         for (place, letter) in text.char_indices() {

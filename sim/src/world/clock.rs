@@ -56,7 +56,7 @@ impl ClockState {
         }
         // Microseconds x parts per million / 1,000 = nanoseconds.
         let scaled = i128::from(elapsed) * (MILLION + i128::from(self.drift_ppm)) / 1_000;
-        u64::try_from(scaled).expect("a clock never runs backwards, nor for centuries")
+        u64::try_from(scaled).expect("elapsed clock time is neither negative nor centuries long")
     }
 
     pub(super) fn now(&self, true_micros: u64) -> Instant {
@@ -230,7 +230,7 @@ impl ClockControl {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
+    #![allow(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
     use super::*;
 

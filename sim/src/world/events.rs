@@ -145,7 +145,7 @@ impl Schedule {
     /// Pops the next action due at the current time.
     pub(super) fn pop_due(&mut self) -> Option<Action> {
         while self.heap.peek().is_some_and(|entry| entry.due_micros == self.now_micros) {
-            let entry = self.heap.pop().expect("an entry was seen");
+            let entry = self.heap.pop().expect("the entry was just peeked");
             if !self.is_stale(&entry) {
                 return Some(entry.action);
             }

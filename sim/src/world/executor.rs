@@ -283,7 +283,7 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
         }
         while wakers.is_empty() {
             let went_on = shared.lock().fire_next_moment(&mut wakers);
-            assert!(went_on, "nothing is left to happen: every task waits for something that will never come");
+            assert!(went_on, "deadlock: every task is blocked and no event is pending");
         }
         wakers.drain(..).for_each(Waker::wake);
     }

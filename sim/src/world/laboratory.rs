@@ -64,7 +64,7 @@ impl Laboratory {
     pub(super) fn close(&self) {
         let ended: Vec<_> = {
             let mut state = self.shared.lock();
-            let seats = u32::try_from(state.seats.len()).expect("seats are numbered by 32 bits");
+            let seats = u32::try_from(state.seats.len()).expect("task slot indexes fit in 32 bits");
             (0..seats).filter_map(|seat| state.end_process(SeatIndex(seat), &self.shared.tasks)).collect()
         };
         for process in ended {

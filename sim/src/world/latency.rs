@@ -56,7 +56,8 @@ impl Latency {
             return self.corners[0];
         }
         let position = rng.below(1_000_000);
-        let upper = CORNERS.iter().position(|corner| position < *corner).expect("the last corner is above every draw");
+        let upper =
+            CORNERS.iter().position(|corner| position < *corner).expect("the last quantile exceeds every sample");
         let (from, to) = (CORNERS[upper - 1], CORNERS[upper]);
         let (low, high) = (self.corners[upper - 1], self.corners[upper]);
         low + (high - low) * (position - from) / (to - from)
@@ -65,7 +66,7 @@ impl Latency {
 
 #[cfg(test)]
 mod tests {
-    #![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
+    #![allow(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
     use super::*;
 

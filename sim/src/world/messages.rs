@@ -115,11 +115,11 @@ impl MessageLog {
             message.ended_micros = Some(micros);
             message.lost = Some(match reason {
                 super::network::DROP_LOSS => "lost by the link",
-                super::network::DROP_PARTITION => "met a partition",
-                super::network::DROP_DOWN => "nobody was running there",
-                super::network::DROP_RULE => "dropped by a fault's rule",
-                super::network::DROP_CORRUPT => "corrupted on its way, and refused",
-                _ => "one end died",
+                super::network::DROP_PARTITION => "dropped by a partition",
+                super::network::DROP_DOWN => "the receiver was down",
+                super::network::DROP_RULE => "dropped by a fault rule",
+                super::network::DROP_CORRUPT => "corrupted in transit and rejected",
+                _ => "the sender or receiver crashed",
             });
         }
     }
@@ -134,8 +134,8 @@ fn name(body: &Body) -> &'static str {
         Body::ReplicaVote(vote) if vote.ballot.is_some() => "prepare",
         Body::ReplicaVote(_) => "replica get",
         Body::ReplicaScan(_) => "replica scan",
-        Body::ReplicaFill(_) => "replica fill",
-        Body::Presence(_) => "who is there",
+        Body::ReplicaFill(_) => "replica rebuild",
+        Body::Presence(_) => "failure detector",
         Body::ReplicaHints(_) => "replica hints",
         Body::ReplicaCompare(_) | Body::ReplicaMissing(_) | Body::ReplicaHeal(_) | Body::ReplicaSettle(_) => {
             "replica repair"
@@ -166,7 +166,7 @@ mod tests {
         log.hear(2, "drop", 1, &[3, 8, super::super::network::DROP_PARTITION]);
         log.hear(5, "deliver", 2, &[1, 7]);
         let seen: Vec<_> = log.messages.iter().map(|seen| (seen.sent_micros, seen.ended_micros, seen.lost)).collect();
-        assert_eq!(seen, [(1, Some(5), None), (2, Some(2), Some("met a partition")), (3, None, None)]);
+        assert_eq!(seen, [(1, Some(5), None), (2, Some(2), Some("dropped by a partition")), (3, None, None)]);
     }
 
     #[test]

@@ -140,7 +140,7 @@ where
         sealed.cpu_micros = thread_cpu_micros();
         sealed
     });
-    let run = run.expect("the system has a thread to spare").join();
+    let run = run.expect("the OS can spawn a thread").join();
     run.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 

@@ -156,7 +156,7 @@ impl NetworkState {
 
     fn land(&mut self, index: u32) -> Flight {
         self.free_flights.push(index);
-        self.flights[index as usize].take().expect("a frame lands once")
+        self.flights[index as usize].take().expect("a frame is delivered once")
     }
 
     fn chance(&mut self, ppm: u32) -> bool {
@@ -330,7 +330,7 @@ impl Network for SimulatedNetwork {
     }
 
     fn send(&self, to: Peer, frame: Bytes) {
-        assert!(frame.len() <= MAX_FRAME_BYTES, "a frame of {} bytes was sent; the limit is known", frame.len());
+        assert!(frame.len() <= MAX_FRAME_BYTES, "a frame of {} bytes exceeds the size limit", frame.len());
         let has_more = self.is_newer && frame.len() + NEWER.len() <= MAX_FRAME_BYTES;
         let frame = if has_more { [&frame[..], &NEWER].concat().into() } else { frame };
         let mut state = self.identity.shared.lock();

@@ -150,7 +150,7 @@ impl Rules {
 
     /// Holds a frame until the rule is removed; it arrives `latency_micros` after that.
     pub(super) fn hold(&mut self, id: RuleId, flight: u32, latency_micros: u64) {
-        let rule = self.in_force.iter_mut().find(|one| one.id == id).expect("a rule that holds a frame is in force");
+        let rule = self.in_force.iter_mut().find(|one| one.id == id).expect("the rule that holds a frame is active");
         rule.held.push((flight, latency_micros));
     }
 }

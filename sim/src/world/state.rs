@@ -171,7 +171,7 @@ impl State {
         let index = ProcessIndex(u32::try_from(self.processes.len()).expect("fewer than four billion processes"));
         self.processes.push(Process { seat, alive: true, inbox: VecDeque::new(), receiver: None });
         let place = self.seat_mut(seat);
-        assert!(place.process.is_none(), "{} was started while it runs", place.peer);
+        assert!(place.process.is_none(), "{} was started while already running", place.peer);
         place.process = Some(index);
         place.starts += 1;
         let (peer, starts) = (place.peer, place.starts);
@@ -230,7 +230,7 @@ impl State {
 }
 
 /// A process that has just ended, with the resources to drop outside the lock.
-#[must_use = "an ended process is buried outside the lock"]
+#[must_use = "an ended process is dropped outside the lock"]
 pub(super) struct EndedProcess {
     pub(super) casualties: Casualties,
     process: ProcessIndex,

@@ -1,9 +1,9 @@
-//! What the sealed world promises, as sentences.
+//! Tests of the deterministic simulator's guarantees.
 //!
-//! Time and tasks, network, disk, processes and determinism each have a file. Properties that chance must not decide are
-//! tried over many seeds; each test can fail, and was seen to.
+//! Time and tasks, network, disk, processes and determinism each have a file. Properties that must not depend on chance
+//! are tested over many seeds.
 
-#![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
+#![allow(clippy::unwrap_used, reason = "a failed unwrap fails the test")]
 
 mod conformance;
 mod determinism;

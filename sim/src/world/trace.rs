@@ -235,7 +235,7 @@ mod tests {
     #[test]
     fn each_event_is_told_with_all_its_words() {
         let (sender, told) = std::sync::mpsc::channel();
-        let each: EventSink = Box::new(move |event| sender.send(event.to_string()).expect("it is listened to"));
+        let each: EventSink = Box::new(move |event| sender.send(event.to_string()).expect("the trace has a listener"));
         let mut trace = Trace::new(Recording { last: 0, each: Some(each) });
         trace.record(7, "send", 3, &[1, 2, 3, 4, 5, 255]);
         assert_eq!(told.try_iter().map(|line| line.trim().to_string()).collect::<Vec<_>>(), ["7 n3 send 1 2 3 4 5 ff"]);

@@ -202,7 +202,7 @@ pub struct WatchHandle {
 
 impl WatchHandle {
     pub(super) fn set(shared: &Arc<Shared>, watch: Watch) -> Self {
-        assert!(watch.count >= 1, "a trigger waits for the first or a later one");
+        assert!(watch.count >= 1, "a trigger's count is at least 1");
         let place = shared.lock().watches.set(watch);
         Self { shared: Arc::clone(shared), place }
     }

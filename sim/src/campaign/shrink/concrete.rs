@@ -143,6 +143,6 @@ mod tests {
             panic!("{waiting:?}")
         };
         assert_eq!(times.from_micros(), 1_000_000);
-        assert!(matches!(victims, Victims::One(NodeChoice::Named(_))), "the seed has chosen");
+        assert!(matches!(victims, Victims::One(NodeChoice::Named(_))), "the schedule has resolved every random choice");
     }
 }

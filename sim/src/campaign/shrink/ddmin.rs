@@ -49,7 +49,7 @@ pub(super) fn ddmin(count: usize, first_failing: &mut dyn FnMut(&[Vec<usize>]) -
 
 /// `count` items cut into `parts` parts of nearly equal length, none empty.
 fn ranges(count: usize, parts: usize) -> Vec<Range<usize>> {
-    assert!((1..=count).contains(&parts), "{count} items cannot be {parts} parts");
+    assert!((1..=count).contains(&parts), "cannot split {count} items into {parts} parts");
     (0..parts).map(|part| count * part / parts..count * (part + 1) / parts).collect()
 }
 
@@ -59,7 +59,7 @@ mod tests {
 
     use super::*;
 
-    /// Minimizes where exactly these items must be together; also counts the candidates that were tried.
+    /// Minimizes a failure that needs exactly these items, and counts the candidates tried.
     fn minimized(count: usize, needed: &[usize]) -> (Vec<usize>, usize) {
         let mut tried = 0;
         let kept = ddmin(count, &mut |candidates| {

@@ -218,8 +218,8 @@ mod tests {
     #[test]
     fn less_time_drops_what_would_come_after_it_and_sooner_moves_everything() {
         let plan = plan("x.yaml", LINES);
-        assert_eq!(faults(&with_duration(&plan, 6_000_000).expect("nothing is listed")).len(), 3);
-        let every = faults(&with_duration(&plan, 15_000_000).expect("nothing is listed")).pop();
+        assert_eq!(faults(&with_duration(&plan, 6_000_000).expect("the workload lists no operations")).len(), 3);
+        let every = faults(&with_duration(&plan, 15_000_000).expect("the workload lists no operations")).pop();
         assert_eq!(every.as_deref(), Some("{ every: 2s..3s, from: 7s, until: 15s, for: 1s, isolate: { node: any } }"));
         assert_eq!(first_micros(&plan), 3_000_000);
         let sooner = sooner(&plan, 2_900_000);

@@ -162,13 +162,13 @@ pub struct Shrunk {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotShrunk {
     /// The scenario passes with this seed. Specify a failing seed.
-    #[error("it holds with seed {seed}: name the seed that fails, as in --seed 17")]
+    #[error("the scenario passes with seed {seed}; specify a failing seed, e.g. --seed 17")]
     Holds {
         /// The seed.
         seed: u64,
     },
     /// The run was inconclusive.
-    #[error("with seed {seed} it is {words}: there is no failure to shrink ({signature})")]
+    #[error("the run with seed {seed} is {words}: there is no failure to shrink ({signature})")]
     NoFailure {
         /// The seed.
         seed: u64,

@@ -25,7 +25,7 @@ pub(super) type Pass = (&'static str, fn(&mut Search<'_>));
 
 /// Every pass, in order.
 pub(super) const PASSES: [Pass; 17] = [
-    ("what the violation does not name", violation),
+    ("parts unrelated to the violation", violation),
     ("expectations", expectations),
     ("faults", faults),
     ("duration", duration),
@@ -200,7 +200,7 @@ fn clocks(search: &mut Search<'_>) {
 /// A plan with every setting at its default.
 fn defaults() -> Plan {
     let text = "name: defaults\nabout: defaults\nexpect: { linearizable: true }\n";
-    crate::scenario::parse("defaults", text).expect("what is required is there")
+    crate::scenario::parse("defaults", text).expect("all required keys are present")
 }
 
 fn extras(search: &mut Search<'_>) {

@@ -168,7 +168,7 @@ impl<'s> Search<'s> {
         }
         let (place, seed, trial) = found?;
         self.plan = Plan { seed, ..build(place)? };
-        self.target = trial.signature.clone().expect("what fails has a signature");
+        self.target = trial.signature.clone().expect("a failing run has a signature");
         self.trial = trial;
         self.tell();
         Some(place)

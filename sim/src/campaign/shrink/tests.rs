@@ -1,5 +1,5 @@
-//! The shrinker on failures that somebody made up, where the smallest is known: what it keeps, what it leaves out, that it
-//! does not take one failure for another, and that cores change nothing.
+//! Tests the shrinker on synthetic failures with a known minimum: what it keeps and removes, that it does not
+//! switch to a different failure, and that the result is independent of the number of jobs.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,7 @@ fn bounds(jobs: usize) -> Bounds {
     Bounds { runs: 20_000, deadline: None, jobs }
 }
 
-/// What a plan would send: what it lists, or a hundredth of what it would draw, spread over its keys and clients.
+/// A plan's operations: the listed ones, or 1% of the generated ones, spread over its keys and clients.
 fn sent(plan: &Plan) -> Vec<ListedOperation> {
     let workload = &plan.workload;
     if !workload.operations.is_empty() {
@@ -63,7 +63,7 @@ fn crashed(plan: &Plan, seed: u64) -> BTreeSet<NodeId> {
     victims.collect()
 }
 
-/// A write while two nodes are cut off from each other, and a read after that: lost. Needs two nodes.
+/// Loses a write that is made during a partition and read afterwards. Needs two nodes.
 fn cut(plan: &Plan, seed: u64) -> Trial {
     let cuts = fault_schedule(plan, seed);
     let cut = cuts.iter().find(|fault| matches!(fault.injection, Injection::Partition { .. }));
@@ -79,7 +79,7 @@ fn cut(plan: &Plan, seed: u64) -> Trial {
 
 #[test]
 fn of_much_weather_one_partition_one_write_and_one_read_are_left() {
-    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &cut, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &cut, &mut |_| ()).expect("the plan fails");
     let text = write(&shrunk.plan, &[]);
     assert_eq!((shrunk.after.faults, shrunk.after.operations), (1, 2), "{text}");
     assert!(shrunk.before.faults > 20 && shrunk.before.operations == 400, "{:?}", shrunk.before);
@@ -95,7 +95,7 @@ fn of_much_weather_one_partition_one_write_and_one_read_are_left() {
 #[test]
 fn however_many_cores_try_ahead_the_same_is_left_after_as_many_runs() {
     let shrunk = [1, 2, 5].map(|jobs| {
-        let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(jobs), &cut, &mut |_| ()).expect("it fails");
+        let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(jobs), &cut, &mut |_| ()).expect("the plan fails");
         (shrunk.plan, shrunk.runs)
     });
     assert_eq!(shrunk[0], shrunk[1]);
@@ -106,20 +106,20 @@ fn however_many_cores_try_ahead_the_same_is_left_after_as_many_runs() {
 fn faults_that_a_seed_draws_are_split_into_those_that_mattered() {
     // Two different nodes must crash.
     let two_crash = |plan: &Plan, seed: u64| trial(crashed(plan, seed).len() >= 2, "stale_reads", plan);
-    let shrunk = shrink(&plan("x.yaml", LINES), 3, &bounds(2), &two_crash, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan("x.yaml", LINES), 3, &bounds(2), &two_crash, &mut |_| ()).expect("the plan fails");
     assert_eq!((shrunk.after.faults, shrunk.plan.cluster.node_count), (2, 2), "{}", write(&shrunk.plan, &[]));
 }
 
 #[test]
 fn a_smaller_plan_that_fails_in_another_way_is_not_taken() {
-    // Without the partition something else is wrong, and with few nodes too.
+    // Removing the partition, or too many nodes, causes a different failure.
     let slippery = |plan: &Plan, seed: u64| {
         let partitions =
             |fault: &crate::scenario::ScheduledFault| matches!(fault.injection, Injection::Partition { .. });
         let cut = fault_schedule(plan, seed).iter().any(partitions);
         trial(true, if cut && plan.cluster.node_count >= 4 { "lost_writes" } else { "panic at x.rs:1" }, plan)
     };
-    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &slippery, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &slippery, &mut |_| ()).expect("the plan fails");
     assert_eq!(shrunk.signature, Signature::single("lost_writes"));
     assert_eq!((shrunk.after.faults, shrunk.after.nodes), (1, 4), "{}", write(&shrunk.plan, &[]));
 }
@@ -129,7 +129,7 @@ fn where_a_smaller_plan_fails_with_another_seed_only_that_seed_is_taken() {
     // With fewer than five nodes, only every third seed fails.
     let moody =
         |plan: &Plan, seed: u64| trial(plan.cluster.node_count == 5 || seed.is_multiple_of(3), "lost_writes", plan);
-    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &moody, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &moody, &mut |_| ()).expect("the plan fails");
     assert!(shrunk.plan.seed.is_multiple_of(3) && shrunk.after.nodes == 1, "{}", write(&shrunk.plan, &[]));
 }
 
@@ -142,17 +142,17 @@ fn a_bound_on_runs_is_kept_and_what_is_there_by_then_still_fails() {
             cut(plan, seed)
         };
         let bounds = Bounds { runs, ..bounds(1) };
-        let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds, &counting, &mut |_| ()).expect("it fails");
+        let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds, &counting, &mut |_| ()).expect("the plan fails");
         assert!(shrunk.bounded && shrunk.runs <= runs + 3, "{} of {runs}", shrunk.runs);
         assert_eq!(cut(&shrunk.plan, shrunk.plan.seed).judgement, Judgement::Fails);
-        // One worker may have begun one run more than was looked at, each time.
+        // Each time, one worker may have started a run whose result was not used.
         assert!(counted.into_inner() <= 2 * runs + 6);
     }
 }
 
 #[test]
 fn of_several_symptoms_the_most_telling_one_is_kept() {
-    // A write is lost wherever one is expected not to be; then the history is not linearizable either.
+    // Every plan that checks for lost writes loses one, which also makes the history non-linearizable.
     let symptoms = |plan: &Plan, _seed: u64| {
         let parts: Vec<&str> = plan
             .expect
@@ -173,7 +173,7 @@ fn of_several_symptoms_the_most_telling_one_is_kept() {
             evidence: Evidence::default(),
         }
     };
-    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &symptoms, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &symptoms, &mut |_| ()).expect("the plan fails");
     assert_eq!(shrunk.plan.expect.len(), 1);
     assert_eq!(shrunk.signature.to_string(), "lost_writes");
     assert_eq!(shrunk.signature_before.part_count(), 2);
@@ -182,7 +182,7 @@ fn of_several_symptoms_the_most_telling_one_is_kept() {
 #[test]
 fn what_holds_or_proves_nothing_is_refused() {
     let holds = |plan: &Plan, _seed: u64| trial(false, "", plan);
-    let refused = shrink(&plan("x.yaml", LINES), 17, &bounds(1), &holds, &mut |_| ()).expect_err("it holds");
+    let refused = shrink(&plan("x.yaml", LINES), 17, &bounds(1), &holds, &mut |_| ()).expect_err("the plan passes");
     assert_eq!(refused, NotShrunk::Holds { seed: 17 });
     let vacuous = |plan: &Plan, _seed: u64| Trial {
         judgement: Judgement::Vacuous,
@@ -194,7 +194,7 @@ fn what_holds_or_proves_nothing_is_refused() {
 
 #[test]
 fn a_coincidence_is_found_again_among_the_operations_that_the_violation_names() {
-    // Two operations must meet. Whether they do depends on all that is sent: after any change, one seed in fifty shows it.
+    // Two operations must race, which depends on the whole workload: after any change, one seed in fifty fails.
     let original = plan("x.yaml", LINES);
     let meets = |plan: &Plan, seed: u64| {
         let sent = sent(plan);
@@ -206,7 +206,8 @@ fn a_coincidence_is_found_again_among_the_operations_that_the_violation_names() 
         let evidence = Evidence { operations: named, keys: BTreeSet::from([3]), at_micros };
         Trial { evidence, ..trial(fails, "stale_reads", plan) }
     };
-    let shrunk = shrink(&original, 1, &Bounds { runs: 2_000, ..bounds(2) }, &meets, &mut |_| ()).expect("it fails");
+    let shrunk =
+        shrink(&original, 1, &Bounds { runs: 2_000, ..bounds(2) }, &meets, &mut |_| ()).expect("the plan fails");
     let Shrunk { before, after, plan, .. } = &shrunk;
     assert!(before.operations == 400 && after.operations <= 10, "{}", write(plan, &[]));
     assert_eq!(meets(&shrunk.plan, shrunk.plan.seed).judgement, Judgement::Fails);
@@ -214,7 +215,7 @@ fn a_coincidence_is_found_again_among_the_operations_that_the_violation_names() 
 
 #[test]
 fn of_symptoms_that_no_single_expectation_shows_those_that_are_gone_stay_gone() {
-    // Whoever does not ask about one of the two is told about it by the fault budget, which is another failure.
+    // A plan that drops one of the two expectations fails the fault budget check instead, a different failure.
     let told = |plan: &Plan, _seed: u64| {
         let mut parts = vec!["lost_writes"];
         parts.extend((plan.cluster.node_count > 3).then_some("converged"));
@@ -223,14 +224,14 @@ fn of_symptoms_that_no_single_expectation_shows_those_that_are_gone_stay_gone() 
         let signature = Signature::of(&crate::campaign::specimen::facts(unmet));
         Trial { signature, ..trial(true, "", plan) }
     };
-    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &told, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &told, &mut |_| ()).expect("the plan fails");
     assert_eq!((shrunk.signature_before.part_count(), shrunk.signature.to_string()), (2, "lost_writes".to_string()));
     assert_eq!((shrunk.after.nodes, shrunk.after.faults, shrunk.plan.expect.len()), (1, 0, 1));
 }
 
 #[test]
 fn a_time_that_may_not_move_becomes_the_event_that_it_stood_for() {
-    // The crash must come while the write is synced.
+    // The crash must happen during the write's sync.
     let during_sync = |plan: &Plan, _seed: u64| {
         let written = sent(plan).iter().find(|operation| operation.kind == OperationKind::Write)?.at_micros;
         let strikes = |fault: &FaultPlan| match fault.times {
@@ -254,7 +255,7 @@ fn a_time_that_may_not_move_becomes_the_event_that_it_stood_for() {
         through: None,
     };
     let plan = with_operations(&plan("x.yaml", lines), vec![write]);
-    let shrunk = shrink(&plan, 1, &bounds(2), &tried, &mut |_| ()).expect("it fails");
+    let shrunk = shrink(&plan, 1, &bounds(2), &tried, &mut |_| ()).expect("the plan fails");
     let text = crate::scenario::write(&shrunk.plan, &[]);
     assert_eq!(shrunk.after.faults, 1, "{text}");
     assert!(text.contains("when: { node: ") && text.contains("operation: sync, file: wal"), "{text}");

@@ -127,7 +127,7 @@ impl Content {
 
     /// Truncates the file. `views` belong to its pending syncs.
     pub(super) fn truncate<'a>(&mut self, length: usize, views: impl Iterator<Item = &'a mut View>) {
-        assert!(length <= self.bytes.len(), "a file was cut to more than it holds");
+        assert!(length <= self.bytes.len(), "cannot truncate a file beyond its length");
         self.durable.before_cut(&self.bytes, length);
         for view in views {
             view.before_cut(&self.bytes, length);
@@ -292,7 +292,7 @@ fn survive(common: usize, old: &[u8], new: &[u8], rng: &mut Rng, report: &mut Po
 mod tests {
     use super::*;
 
-    /// A file with `synced` durable bytes of 1 and `unsynced` bytes of 2 behind them.
+    /// A file with `synced` durable bytes of 1, followed by `unsynced` bytes of 2.
     fn file(synced: usize, unsynced: usize) -> Content {
         let mut content = Content::default();
         content.extend(&vec![1; synced]);

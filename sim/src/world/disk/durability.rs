@@ -286,16 +286,16 @@ mod tests {
     use super::*;
     use crate::world::disk::settings::DiskSettings;
 
-    /// Does something to files of a few names, so that they meet.
+    /// Applies an operation to files with only a few names, so that operations collide.
     fn act(files: &mut FileSystem, open: &mut Vec<Inode>, rng: &mut Rng) {
         let mut path = || Path::new(["a", "b", "c", "d/a", "d/b"][rng.below(5) as usize]);
         let (one, other) = (path(), path());
-        // What is refused changes nothing.
+        // A rejected operation changes nothing.
         match rng.below(8) {
             0 | 1 => {
                 if let Ok(inode) = files.create(one) {
                     open.push(inode);
-                    files.append(inode, &[vec![1; rng.below(100) as usize].into()]).expect("there is room");
+                    files.append(inode, &[vec![1; rng.below(100) as usize].into()]).expect("the write succeeds");
                 }
             }
             2 => _ = files.link(one, other),
@@ -304,7 +304,8 @@ mod tests {
             5 => open.extend(files.open(one)),
             6 if !open.is_empty() => files.close(open.swap_remove(rng.below(open.len() as u64) as usize)),
             _ => {
-                let sync = files.begin_sync_dir(Path::new(["", "d"][rng.below(2) as usize])).expect("it is a folder");
+                let sync =
+                    files.begin_sync_dir(Path::new(["", "d"][rng.below(2) as usize])).expect("the path is a directory");
                 assert!(files.complete_sync(sync));
             }
         }
@@ -316,7 +317,7 @@ mod tests {
         for seed in 0..50 {
             let mut rng = Rng::from_seed(seed);
             let mut files = FileSystem::new(DiskSettings::default(), rng.fork("files"));
-            files.create_dir(Path::new("d")).expect("there is none");
+            files.create_dir(Path::new("d")).expect("the directory does not exist yet");
             let mut open = Vec::new();
             for _ in 0..200 {
                 let before = files.things.len();
@@ -327,6 +328,6 @@ mod tests {
                 assert_eq!(found, (files.things.keys().copied().collect(), files.used_bytes), "seed {seed}");
             }
         }
-        assert!(dropped > 100, "only {dropped} files were dropped, which shows little");
+        assert!(dropped > 100, "only {dropped} files were dropped, too few for a meaningful test");
     }
 }

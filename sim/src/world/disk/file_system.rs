@@ -92,7 +92,7 @@ impl FileSystem {
     fn names_mut(&mut self, folder: Inode) -> &mut Names {
         match self.things.get_mut(&folder) {
             Some(Thing::Folder { now, .. }) => now,
-            _ => unreachable!("a folder that was found is a folder"),
+            _ => unreachable!("the resolved path is a directory"),
         }
     }
 

@@ -116,14 +116,14 @@ impl DiskImage {
             let bytes = if file.is_durable() {
                 file.shared()
             } else {
-                meet(file, *fates.next().expect("there is a fate for each unsynced file"))
+                meet(file, *fates.next().expect("each unsynced file has a crash outcome"))
             };
             files.things.insert(*inode, Thing::File(Content::all_durable(bytes)));
         }
         for (inode, durable) in &self.folders {
             files.things.insert(*inode, Thing::Folder { now: Names::new(), durable: durable.clone() });
         }
-        assert_eq!(survivor.names.len(), self.changes.len(), "there is an answer for each change of names");
+        assert_eq!(survivor.names.len(), self.changes.len(), "each directory change has a crash outcome");
         for (change, _) in self.changes.iter().zip(&survivor.names).filter(|(_, kept)| **kept) {
             files.apply(&change.kind);
         }

@@ -233,10 +233,10 @@ mod tests {
     #[test]
     fn a_stale_block_is_read_until_the_power_goes_and_is_then_what_it_was_before_while_later_ones_are_kept() {
         let mut files = FileSystem::new(DiskSettings::default(), Rng::from_seed(1));
-        let inode = files.create(Path::new("log")).expect("there is none");
+        let inode = files.create(Path::new("log")).expect("the file does not exist yet");
         let write = |files: &mut FileSystem, byte: u8, length: usize| {
-            files.append(inode, &[vec![byte; length].into()]).expect("there is room");
-            let sync = files.begin_sync(inode).expect("the disk says Ok");
+            files.append(inode, &[vec![byte; length].into()]).expect("the write succeeds");
+            let sync = files.begin_sync(inode).expect("the disk reports success");
             assert!(files.complete_sync(sync));
         };
         write(&mut files, 1, 1_000);
@@ -247,9 +247,9 @@ mod tests {
         assert_eq!(files.take_down(id), 1);
 
         let written = [vec![1; 1_000], vec![2; 1_000], vec![3; 6_000]].concat();
-        assert_eq!(files.content(inode).expect("it is there").bytes(), written);
+        assert_eq!(files.content(inode).expect("the file exists").bytes(), written);
         files.power_loss(Survival::Nothing);
         let left = [vec![1; 1_000], vec![0; BLOCK_BYTES - 1_000], vec![3; 8_000 - BLOCK_BYTES]].concat();
-        assert_eq!(files.content(inode).expect("it is there").bytes(), left);
+        assert_eq!(files.content(inode).expect("the file exists").bytes(), left);
     }
 }

@@ -112,7 +112,7 @@ impl Queue {
         let timer = {
             let mut inner = self.lock();
             let timer = inner.timers.pop();
-            let Reverse(timer) = timer.expect("a task waits for something that nothing will ever bring");
+            let Reverse(timer) = timer.expect("deadlock: a task is blocked and no event is pending");
             inner.now_nanos = inner.now_nanos.max(timer.due_nanos);
             timer
         };

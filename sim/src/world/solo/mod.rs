@@ -87,7 +87,7 @@ impl SoloMachine {
 
     /// Advances the clock while no process runs.
     pub fn rest(&self, duration: Duration) {
-        let nanos = u64::try_from(duration.as_nanos()).expect("nobody rests for centuries");
+        let nanos = u64::try_from(duration.as_nanos()).expect("a sleep is shorter than centuries");
         self.now_nanos.fetch_add(nanos, Ordering::Relaxed);
     }
 

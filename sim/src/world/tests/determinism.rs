@@ -1,4 +1,4 @@
-//! Determinism: the same seed is the same run, another seed is another run, and what does not come from the seed is caught.
+//! Determinism: the same seed gives the same run, another seed a different one, and unseeded inputs are detected.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use engine::world::{Access, Clock, Disk, File, Tasks, World};
 
 use super::*;
 
-/// A small cluster in bad weather: every side of the seam, and every kind of event.
+/// A small cluster under faults that uses every part of the I/O abstraction and every kind of event.
 fn storm(seed: u64) -> Sealed<()> {
     storm_with(seed, |_laboratory| ())
 }
@@ -137,7 +137,7 @@ fn the_clock_and_the_entropy_of_libc_are_the_same_in_every_run() {
     let run = || {
         storm_with(1, |laboratory| {
             let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_nanos() as u64;
-            #[allow(clippy::disallowed_types, reason = "the entropy behind it is what this looks at")]
+            #[allow(clippy::disallowed_types, reason = "this test examines the underlying entropy source")]
             let hash = std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 7);
             laboratory.trace("safety net", &[now, hash]);
         })

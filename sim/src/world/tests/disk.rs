@@ -1,4 +1,4 @@
-//! The disk: what a process sees, what a kill leaves, and what a power loss takes, keeps and tears.
+//! The disk: what a process sees, and what survives a kill or a power loss.
 
 use std::future::poll_fn;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ use engine::world::{Access, Disk, DiskErrorKind, File, TaskHandle, World};
 
 use super::*;
 
-/// Runs `body` as a client whose disk is its own.
+/// Runs `body` as a client with its own disk.
 fn on_a_disk<T: Send + 'static>(
     seed: u64,
     body: impl AsyncFnOnce(Laboratory, SimulatedDisk) -> T + Send + 'static,
@@ -138,12 +138,12 @@ fn a_full_disk_refuses_and_reads_on_and_a_failing_one_says_so() {
             assert_eq!(world.disk().space(path("log")).await.unwrap().available_bytes, 3);
             assert_eq!(kind(file.append(vec![frame("6789")]).await), DiskErrorKind::NoSpace);
             assert_eq!(kind(file.append(vec![frame("6")]).await), DiskErrorKind::Poisoned);
-            assert_eq!(file.read_at(0, 9).await.unwrap(), frame("12345678"), "as far as there was room");
+            assert_eq!(file.read_at(0, 9).await.unwrap(), frame("12345678"), "written until the disk was full");
             control.set(DiskSettings { read_error_ppm: 1_000_000, ..control.settings() });
             assert_eq!(kind(file.read_at(0, 9).await), DiskErrorKind::InputOutput);
         });
         task.join().await.unwrap();
-        assert_eq!(node.counters().disk.faults_injected, 2, "no room, and a failed read");
+        assert_eq!(node.counters().disk.faults_injected, 2, "one out-of-space error and one failed read");
     });
 }
 
@@ -163,7 +163,7 @@ fn a_slow_disk_takes_as_many_times_as_long() {
     });
 }
 
-/// Writes a synced and an unsynced part, ends the process by `end`, and returns what the next one finds.
+/// Writes a synced and an unsynced part, ends the process with `end`, and returns what the next process reads.
 fn after(seed: u64, end: impl Fn(&SimulatedNode) + Send + 'static) -> (Option<Bytes>, Vec<String>) {
     run_sealed(seed, async move |laboratory: Laboratory| {
         let node = laboratory.node(N1, NodeSettings::default());
@@ -342,7 +342,7 @@ fn who_reads_while_somebody_appends_sees_the_first_half_of_it() {
                 Poll::Ready(())
             });
             seen.await;
-            // The read takes effect while the append is under way.
+            // The read takes effect while the append is in progress.
             assert_eq!(reader.read_at(0, 100).await.unwrap(), frame("whole half"));
             assert_eq!(append.await.unwrap(), 6);
         }

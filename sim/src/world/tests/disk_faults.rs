@@ -1,10 +1,10 @@
-//! What a running disk does wrong when it is told to, and that a power loss at a boundary can leave what its image says.
+//! Faults injected into a running disk, and the post-crash states that its image allows at an I/O boundary.
 
 use engine::world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, World};
 
 use super::*;
 
-/// Runs `body` as a process on a machine whose disk is in the laboratory's hand; returns what it returns, the machine's
+/// Runs `body` as a process on a machine whose disk the test harness controls. Returns its result, the machine's
 /// faults, and the microseconds it took.
 fn on_a_machine<T: Send + 'static>(
     settings: DiskSettings,
@@ -213,5 +213,5 @@ fn an_image_survives_as_each_fate_of_its_files_and_names_says() {
     assert_eq!(found(Fate::Cut(512), true), (512, [500, 12, 0]));
     assert_eq!(found(Fate::Hole(1), true), (1_500, [500, 488, 512]));
     assert_eq!(found(Fate::Hole(0), true), (1_500, [500, 988, 12]));
-    assert_eq!(found(Fate::Torn(3), true).1[0].max(500), found(Fate::Torn(3), true).1[0], "what was synced is whole");
+    assert_eq!(found(Fate::Torn(3), true).1[0].max(500), found(Fate::Torn(3), true).1[0], "synced data is intact");
 }

@@ -1,4 +1,4 @@
-//! Rules of the disk strike the calls they are about, as often as they say and no others; disks that are replaced.
+//! Disk rules affect only matching operations, as often as configured. Also tests disk replacement.
 
 use engine::world::{Access, Disk, DiskErrorKind, File, Rng, TaskHandle, World};
 
@@ -13,7 +13,7 @@ fn quick() -> NodeSettings {
     NodeSettings { disk, ..NodeSettings::default() }
 }
 
-/// Runs `body` as a process on a machine, under a rule; returns what it returns and how many calls the rule struck.
+/// Runs `body` as a process under a disk rule. Returns its result and the number of operations that the rule hit.
 fn under<T: Send + 'static>(
     fault: DiskFault,
     file: Option<FileKind>,
@@ -57,7 +57,7 @@ fn the_third_sync_of_a_log_fails_and_syncs_of_tables_do_not() {
             node.power_loss(Survival::Everything);
             (failures, node.disk().content(path(WAL)).unwrap())
         });
-    assert_eq!(syncs, (vec![3], frame("a!!\0")), "the failed page is clean, and gone");
+    assert_eq!(syncs, (vec![3], frame("a!!\0")), "the failed page is marked clean, and lost");
     assert_eq!(struck, 1);
 }
 
@@ -156,13 +156,13 @@ fn rot_flips_one_bit_in_each_of_so_many_bytes_of_a_kind_and_nowhere_else() {
         let zeros = "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0";
         let (_log, _table) = (file(&world, WAL, zeros).await, file(&world, TABLE, zeros).await);
         let mut rng = Rng::from_seed(3);
-        assert_eq!(node.disk().rot_kind(Some(FileKind::Manifest), 2, &mut rng), 0, "there is none");
+        assert_eq!(node.disk().rot_kind(Some(FileKind::Manifest), 2, &mut rng), 0, "there is no manifest");
         assert_eq!(node.disk().rot_kind(Some(FileKind::Table), 1, &mut rng), 1);
         let bits =
             |name: &str| node.disk().content(path(name)).unwrap().iter().map(|byte| byte.count_ones()).sum::<u32>();
         assert_eq!((bits(WAL), bits(TABLE)), (0, 1));
         assert_eq!(node.disk().rot_kind(None, 200, &mut rng), 200);
-        assert!(bits(WAL) > 10 && bits(TABLE) > 10, "both kinds rot");
+        assert!(bits(WAL) > 10 && bits(TABLE) > 10, "both file types are corrupted");
     });
 }
 
@@ -180,7 +180,7 @@ fn a_disk_comes_back_as_its_copy_was_or_with_nothing_and_no_process_may_be_there
         assert_eq!(node.disk().content(path(WAL)).unwrap(), frame("old"));
         assert_eq!(node.disk().content(path(TABLE)), None);
         node.power_loss(Survival::Nothing);
-        assert_eq!(node.disk().content(path(WAL)).unwrap(), frame("old"), "all of a copy is durable");
+        assert_eq!(node.disk().content(path(WAL)).unwrap(), frame("old"), "the whole copy is durable");
         assert_eq!(node.disk().replace(None), 1);
         let world = node.start(|world| async { world }).join().await.unwrap();
         assert_eq!(world.disk().list(path("/")).await.unwrap(), []);

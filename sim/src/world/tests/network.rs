@@ -1,4 +1,4 @@
-//! The network: loss, duplication, delay, partitions in each direction, and frames that die with either end.
+//! The network: loss, duplication, delay, partitions in each direction, and frames lost when either end crashes.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::*;
 
 const STEADY: LinkSettings = LinkSettings::reliable(Latency::fixed(100));
 
-/// Receives whatever arrives until the laboratory's time is `until`, and counts the frames by sender.
+/// Receives frames until simulated time `until`, and counts them by sender.
 async fn received(laboratory: &Laboratory, world: &NodeWorld, until: u64) -> BTreeMap<Peer, u64> {
     let mut counts = BTreeMap::new();
     loop {
@@ -54,7 +54,7 @@ fn frames_are_lost_and_doubled_about_as_often_as_asked_and_overtake_each_other()
         while order.len() < laboratory.counters().messages_delivered as usize {
             order.push(other.network().recv().await.1);
         }
-        assert!(!order.is_sorted(), "nothing was overtaken");
+        assert!(!order.is_sorted(), "no frames were reordered");
         laboratory.counters()
     })
     .value;

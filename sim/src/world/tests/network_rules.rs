@@ -1,4 +1,4 @@
-//! Rules of the network: what becomes of the frames they are about, and that the others pass.
+//! Network rules: their effect on matching frames, and that other frames pass.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use super::*;
 
 const STEADY: LinkSettings = LinkSettings::reliable(Latency::fixed(100));
 
-/// Two clients on a steady network, a rule from the one to the other, and what `body` makes of it.
+/// Runs `body` with two clients on a constant-latency network and a rule on the link from one to the other.
 fn under<T: Send + 'static>(
     verdict: NetworkVerdict,
     message: Option<MessageKind>,
@@ -31,7 +31,7 @@ fn send(from: &ClientWorld, to: &ClientWorld, text: &'static str) {
     from.network().send(to.network().identity(), frame(text));
 }
 
-/// What arrives until the laboratory's time is `until`, with the times.
+/// The frames received until simulated time `until`, with their arrival times.
 async fn arrivals(laboratory: &Laboratory, world: &ClientWorld, until: u64) -> Vec<(u64, Bytes)> {
     let mut arrived = Vec::new();
     loop {

@@ -1,12 +1,12 @@
-//! The real disk and both simulated ones give the same answers to the same calls, whatever the calls.
+//! The real disk and both simulated disks return the same results for any sequence of calls.
 //!
 //! ```text
-//!   proptest ──▶ calls ──┬─▶ real disk, a folder of its own      ─┐
-//!                        ├─▶ simulated disk, in the sealed world ─┼─▶ answers, equal one by one
+//!   proptest ──▶ calls ──┬─▶ real disk, in its own directory     ─┐
+//!                        ├─▶ simulated disk, in the simulator    ─┼─▶ results, compared call by call
 //!                        ╰─▶ simulated disk of a solo process    ─┘
 //! ```
 //!
-//! The sequences are the same at each `cargo test`; the variable PROPTEST_CASES asks for more of them. A difference is told
+//! Every `cargo test` uses the same sequences; set PROPTEST_CASES for more. A difference is reported
 //! with the shortest sequence that proptest finds.
 
 use std::path::Path;
@@ -22,7 +22,7 @@ use tokio::runtime::{Builder, Runtime};
 use super::*;
 
 const SEQUENCES: u32 = 1_000;
-/// On average: a sequence may be shorter, so that proptest can shorten one that shows a difference.
+/// An average: sequences may be shorter, so that proptest can shrink a failing one.
 const CALLS: usize = 100;
 const SLOTS: usize = 6;
 
@@ -31,7 +31,7 @@ fn name() -> impl Strategy<Value = Name> {
     prop_oneof![1 => parts(0), 30 => parts(1), 20 => parts(2), 4 => parts(3)]
 }
 
-/// Lengths of an append's chunks: mostly short, now and then longer than a real disk writes in one go.
+/// Chunk lengths of an append: mostly short, occasionally longer than a real disk writes at once.
 fn chunks() -> impl Strategy<Value = Vec<usize>> {
     prop_oneof![30 => vec(0..900_usize, 0..4), 1 => vec(100_000..300_000_usize, 1..3)]
 }
@@ -139,10 +139,10 @@ fn the_same_calls_give_the_same_answers_on_the_real_disk_and_on_both_simulated_o
     held.unwrap_or_else(|failure| panic!("{failure}"));
     let seen = seen.into_inner();
     let missing: Vec<_> = MET.iter().filter(|kind| !seen.contains_key(**kind)).collect();
-    assert!(missing.is_empty(), "no sequence met {missing:?}: {seen:#?}");
+    assert!(missing.is_empty(), "no sequence covered {missing:?}: {seen:#?}");
 }
 
-/// A call and how it ended, in words.
+/// Describes a call and its result.
 fn kind_of(operation: &Operation, answer: &Answer) -> String {
     let word = |text: String| text.chars().take_while(|char| char.is_alphanumeric()).collect::<String>();
     match answer {
@@ -152,7 +152,7 @@ fn kind_of(operation: &Operation, answer: &Answer) -> String {
     }
 }
 
-/// Every call, and every error that it can give without a crash, a full disk or a lack of rights.
+/// Every call, and every error that it can return without a crash, a full disk or missing permissions.
 const MET: [&str; 58] = [
     "Create",
     "Create NotFound",

@@ -1,5 +1,5 @@
-//! Processes: a dead one has no effect and never completes anything, a new one begins when the old is gone, and a run
-//! leaves no memory behind.
+//! Processes: a killed process has no effect and completes nothing, its successor starts after it has ended, and a run
+//! leaks no memory.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -71,7 +71,7 @@ fn calls_of_a_dead_process_never_complete_and_change_nothing_for_the_next() {
             assert_eq!(before, after);
             assert!(node.disk().content(path("ghost")).is_none());
             ghost.cancel();
-            assert!(ghost.join().await.is_err(), "a call of the dead completed");
+            assert!(ghost.join().await.is_err(), "a killed process completed a call");
             assert_eq!(completed.load(Ordering::Relaxed), 0);
         });
     }
@@ -121,7 +121,7 @@ fn joining_a_task_of_a_killed_process_says_cancelled() {
         laboratory.sleep_micros(10).await;
         node.kill();
         assert_eq!(task.join().await, Err(TaskEnd::Cancelled));
-        assert_eq!(node.kill(), Casualties::default(), "the dead are not killed again");
+        assert_eq!(node.kill(), Casualties::default(), "a dead process is not killed again");
         assert_eq!(laboratory.counters().kills, 1);
     });
 }
@@ -192,7 +192,7 @@ fn random_streams_differ_by_node_start_and_label_and_agree_otherwise() {
     assert_eq!(all.len(), 16);
 }
 
-/// Three busy nodes, each with a megabyte that a run which is not wound up would keep.
+/// Three busy nodes, each holding a megabyte that would leak if the run were not torn down.
 fn a_run_with_ballast(seed: u64) {
     run_sealed(seed, async |laboratory: Laboratory| {
         for id in [N1, N2, N3] {

@@ -1,4 +1,4 @@
-//! Time and tasks: microseconds exist, order holds, nothing is early, clocks are wrong as asked.
+//! Time and tasks: microsecond resolution, ordering, no early wake-ups, and injected clock errors.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -134,7 +134,7 @@ fn a_task_gives_its_result_also_when_it_ended_long_ago_and_goes_on_when_its_hand
 }
 
 #[test]
-#[should_panic(expected = "every task waits for something that will never come")]
+#[should_panic(expected = "every task is blocked and no event is pending")]
 fn a_run_in_which_nothing_can_happen_any_more_says_so() {
     run_sealed(1, async |_laboratory: Laboratory| std::future::pending::<()>().await);
 }

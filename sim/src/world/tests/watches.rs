@@ -1,4 +1,4 @@
-//! Triggers fire at the moment they name, once, and see neither what came before nor what they are not about.
+//! Triggers fire once, at the specified moment, and ignore earlier and non-matching events.
 
 use cluster::wire::{self, Body};
 use cluster::world::{ClusterWorld, Network};
@@ -19,7 +19,7 @@ fn the_third_sync_of_a_log_fires_before_it_is_durable() {
         let (machine, control) = (node.clone(), laboratory.clone());
         let striker = laboratory.spawn(async move {
             let fired = watch.fired().await;
-            assert_eq!(fired, control.now_micros(), "it fires at the very moment");
+            assert_eq!(fired, control.now_micros(), "the trigger fires without delay");
             machine.power_loss(Survival::Nothing);
         });
         drop(laboratory.spawn(async move {
