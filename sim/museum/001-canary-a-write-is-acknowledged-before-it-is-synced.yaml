@@ -1,9 +1,9 @@
 title: a write is acknowledged before it is synced
 origin: >-
-  NATS 2.12 (Jepsen, 2025): 131,418 of 930,005 acknowledged messages lost when the power went
+  NATS 2.12 (Jepsen, 2025): 131,418 of 930,005 acknowledged messages lost on power loss
 mechanism: >-
-  Durability `always` asks for a sync at once and does not wait for it: writers are faster, and a power loss
-  takes what they were told is kept.
+  Durability `always` requests a sync but does not wait for it. Writes are faster, and a power loss drops acknowledged
+  ones.
 check: durability by prefix; lost writes
 campaign: storm crashes
 edits:

@@ -1,10 +1,10 @@
 title: readers see a write before it is logged
 origin: >-
-  etcd 13766 in spirit: what is visible and what is durable are two states; our own design: publish comes after
-  the sync, never before
+  etcd 13766 in spirit: what is visible and what is durable are two states; this design: publish comes after the sync,
+  never before
 mechanism: >-
-  A group is put into the memtable and published before it is appended and synced. A reader takes a value that a
-  power loss takes back, and a later reader sees the older one again.
+  A commit group is inserted into the memtable and published before it is appended and synced. A reader sees a value
+  that a power loss rolls back, and a later reader sees the older value.
 check: linearizable; monotonic reads; reads after a failed append
 campaign: storm run over the library
 edits:

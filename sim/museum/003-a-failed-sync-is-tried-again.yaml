@@ -1,8 +1,8 @@
-title: a failed sync is tried again
+title: a failed sync is retried
 origin: PostgreSQL and others (Rebello and others, Can Applications Recover from fsync Failures?, ATC 2020)
 mechanism: >-
-  The kernel marks pages clean when writing them back failed, so the second sync has nothing to do and says that
-  all is well. The writes are acknowledged and not on the disk. Handles refuse after a failure, so the file is opened anew.
+  The kernel marks pages clean after a failed writeback, so the second sync does nothing and succeeds. The writes are
+  acknowledged but not on disk. File handles reject calls after a failure, so the mutant reopens the file.
 check: durability by prefix after a failed sync
 campaign: storm crashes
 edits:

@@ -1,10 +1,10 @@
-title: writing goes on after the log has failed
+title: writes continue after a WAL failure
 origin: >-
-  PostgreSQL fsyncgate (2018); our own design: a failed append or sync of the log poisons the engine
+  PostgreSQL fsyncgate (2018); this design: a failed append or sync of the log poisons the engine
 mechanism: >-
-  The group whose append or sync failed is told so, and the next group is written behind it. What lies before
-  may be gone, and recovery stops there: everything acknowledged since is lost.
-check: nothing is taken after a failed commit; durability by prefix
+  The group whose append or sync failed gets an error, and the next group is written after it. Recovery stops at the
+  gap, so every write acknowledged since is lost.
+check: no write is accepted after a failed commit; durability by prefix
 campaign: storm crashes
 edits:
   - item: Committer::commit

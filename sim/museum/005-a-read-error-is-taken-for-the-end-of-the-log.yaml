@@ -1,11 +1,10 @@
-title: a read error is taken for the end of the log
+title: a read error is treated as the end of the WAL
 origin: >-
-  RocksDB HISTORY: an I/O error while reading the WAL was taken for its end
+  RocksDB HISTORY: an I/O error while reading the WAL was treated as its end
 mechanism: >-
-  Recovery stops without a word where a read of the log fails, as if the file ended there. Everything behind is
-  lost, and new writes go on from an earlier sequence.
-check: >-
-  errors are noticed: a failed call while recovering gives an error
+  Recovery silently stops at a failed WAL read, as if the file ended there. All later records are lost, and new writes
+  continue from an earlier sequence number.
+check: an I/O error during recovery is reported
 campaign: storm crashes
 edits:
   - item: walk

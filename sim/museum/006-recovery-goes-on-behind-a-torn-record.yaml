@@ -1,9 +1,9 @@
-title: recovery goes on behind a torn record
+title: recovery continues past a torn record
 origin: >-
   RocksDB HISTORY: recovery went on past a truncated record and left a hole
 mechanism: >-
-  Behind the record that tore at the power loss there is a whole one, which the disk had written first. Recovery
-  takes it as well: later writes are there and earlier ones are not.
+  The record torn by a power loss is followed by an intact one that the disk wrote first. Recovery replays it, so later
+  writes are present and earlier ones are missing.
 check: a prefix of what was written, without holes
 campaign: storm crashes
 edits:

@@ -1,10 +1,10 @@
-title: a torn tail is left where it is
+title: a torn tail is not truncated
 origin: >-
   cqlite 1390: appending after a torn tail made acknowledged writes unreachable
 mechanism: >-
-  Recovery copies the torn end of the log and does not cut it off. The next segment says how long its
-  predecessor is without it, so the opening after this one finds damage in the middle of the log and refuses.
-check: opens again
+  Recovery copies the torn tail of the WAL but does not truncate it. The next segment records its predecessor's length
+  without the tail, so the following open fails with mid-log corruption.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: set_aside_tail

@@ -1,9 +1,9 @@
-title: a torn tail is cut and not kept
+title: a torn tail is truncated without being saved
 origin: >-
-  our own design: what recovery cuts off is set aside first, for whoever must find out what it was
+  this design: what recovery cuts off is saved first, for diagnosis
 mechanism: >-
-  A condition the wrong way round: the tail is copied only where a copy exists already. Recovery reports where
-  the tail is kept, and nothing is there.
+  An inverted condition copies the tail only if a copy already exists. Recovery reports a path for the saved tail, but
+  no file is there.
 check: the torn tail that recovery reports is in the file that it names
 campaign: storm crashes
 edits:

@@ -1,8 +1,8 @@
-title: the folder of a new segment is not synced
+title: the directory of a new WAL segment is not synced
 origin: LevelDB and HDFS (Pillai and others, All File Systems Are Not Created Equal, OSDI 2014); RocksDB HISTORY
 mechanism: >-
-  A new segment of the log is synced, its name is not. Writes are acknowledged in a file that a power loss makes
-  nameless.
+  A new WAL segment is synced, but its directory entry is not. A power loss unlinks a file that holds acknowledged
+  writes.
 check: durability by prefix
 campaign: storm crashes
 edits:

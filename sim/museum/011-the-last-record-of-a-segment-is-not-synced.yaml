@@ -3,9 +3,9 @@ origin: >-
   RocksDB HISTORY: a WAL was not synced before the next one was used; LevelDB 251: blocks of the log reach the
   disk out of order
 mechanism: >-
-  The seal of a full segment is appended and not synced before the next segment says how long this one is. After
-  a power loss the log contradicts itself.
-check: opens again
+  The seal of a full segment is not synced before the next segment records that segment's length. After a power loss the
+  WAL is inconsistent.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: Writer::seal

@@ -1,11 +1,10 @@
-title: a record says that what is before it was synced, and it was not
+title: a record overstates the synced offset
 origin: >-
-  our own design: each record carries how much of the log was synced when it was written, as a proof for
-  recovery
+  this design: each record carries how much of the log was synced when it was written, as a proof for recovery
 mechanism: >-
-  The offset of the record is written where the synced offset belongs. Recovery takes an ordinary torn tail for
-  proven corruption, and a sound database stays shut.
-check: opens again
+  The record's own offset is stored as the synced offset. Recovery treats an ordinary torn tail as proven corruption and
+  refuses to open a healthy database.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: Writer::append

@@ -1,9 +1,9 @@
-title: damage in the middle of the log is taken for its end
+title: mid-log corruption is treated as the end of the WAL
 origin: LevelDB and others (Pillai and others, OSDI 2014); Protocol-Aware Recovery (Alagappan and others, FAST 2018)
 mechanism: >-
-  A damaged record with synced records behind it is treated as a torn tail: the log is cut there, and
-  acknowledged writes go with it.
-check: proven writes are there, or refused by file and range
+  A corrupt record followed by synced records is treated as a torn tail. The WAL is truncated there, and acknowledged
+  writes are lost.
+check: provably synced writes are present, or the error names the file and range
 campaign: storm crashes
 edits:
   - item: judge

@@ -1,10 +1,10 @@
-title: a batch is logged one record an operation
+title: a batch is logged as one record per operation
 origin: >-
   sled 851: an atomic batch was recovered half
 mechanism: >-
-  Every operation of a batch becomes a record of its own in the log. A power loss that keeps some of them leaves
-  half a batch, which recovery cannot tell from a whole one.
-check: batches are whole
+  Each operation of a batch gets its own WAL record. A power loss can leave a partial batch, which recovery cannot
+  distinguish from a complete one.
+check: batches are atomic
 campaign: storm crashes
 edits:
   - item: Writer::append

@@ -1,9 +1,8 @@
-title: a sync that is asked for does nothing where writes need none
+title: an explicit sync is skipped at durability none
 origin: >-
   RocksDB HISTORY: syncs were skipped after a keyspace was dropped, and SyncWAL did not cover all files
 mechanism: >-
-  At durability `none` a caller who asks for a sync gets an answer at once: an option about ordinary writes is
-  applied to an explicit promise.
+  At durability `none`, an explicit sync returns immediately: an option for ordinary writes is applied to it.
 check: durability by prefix
 campaign: storm crashes
 edits:

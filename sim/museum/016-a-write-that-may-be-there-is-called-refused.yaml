@@ -1,10 +1,10 @@
-title: a write that may be there is called refused
+title: an indeterminate write is reported as rejected
 origin: >-
   Scylla 7258: a write that failed with an error appeared later
 mechanism: >-
-  A group whose append or sync failed is answered with the error for writes that were never tried, which says
-  that they certainly did not happen. They may be on the disk, and come back at the next opening.
-check: what was refused is never there
+  A group whose append or sync failed gets the error for writes that were never attempted, which guarantees that they
+  were not applied. They may be on disk and reappear at the next open.
+check: a rejected write never appears
 campaign: storm crashes
 edits:
   - item: fail

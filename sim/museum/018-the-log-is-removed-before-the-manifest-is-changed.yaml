@@ -1,10 +1,10 @@
-title: the log is removed before the manifest is changed
+title: the WAL is deleted before the manifest is updated
 origin: >-
   sled 851: headers were zeroed before the snapshot was synced, and a second crash finished the damage
 mechanism: >-
-  A flush removes the segments that its table replaces before the manifest names the table. A crash in between
+  A flush deletes the segments that its table replaces before the manifest references the table. A crash in between
   leaves neither.
-check: opens again; durability by prefix
+check: the database reopens; durability by prefix
 campaign: storm crashes
 edits:
   - item: install

@@ -1,10 +1,10 @@
-title: a flush says that its table holds all that is published
+title: a flush records the last published sequence number as flushed
 origin: >-
   etcd 13766: the applied index was not saved in the same batch as the data
 mechanism: >-
-  The manifest notes the newest published write as the last one in tables, and not the last one of the memtable
-  that was flushed. A copy of the tables claims writes that only the log has.
-check: a copy holds what it says
+  The manifest records the newest published write as the last one in tables, instead of the last write of the flushed
+  memtable. A checkpoint then claims writes that are only in the WAL.
+check: a checkpoint contains what it claims
 campaign: storm crashes
 edits:
   - item: install

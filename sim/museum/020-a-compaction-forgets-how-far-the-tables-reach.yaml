@@ -1,10 +1,10 @@
-title: a compaction forgets how far the tables reach
+title: a compaction resets the last flushed sequence number
 origin: >-
   etcd 13766: the applied index went back; RocksDB HISTORY: the last sequence of a checkpoint was too small
 mechanism: >-
-  An edit that says nothing of the last write in tables sets it to zero. A copy made after a compaction begins
-  at sequence 1 again, below the versions that it holds.
-check: a copy holds what it says
+  A manifest edit without a last flushed sequence number resets it to zero. A checkpoint taken after a compaction
+  restarts at sequence 1, below the versions that it contains.
+check: a checkpoint contains what it claims
 campaign: storm crashes
 edits:
   - item: VersionState::apply

@@ -1,10 +1,10 @@
-title: a merge passes over what it cannot read
+title: a merge skips unreadable blocks
 origin: >-
   RocksDB HISTORY: a read error at offset 0 was swallowed during compaction, and keys were lost
 mechanism: >-
-  A source of a merge whose block cannot be read is taken for one that has ended. Scans leave its keys out, and
-  compactions would, but for their books.
-check: what is read is right, or refused
+  A merge input with an unreadable block is treated as exhausted. Scans omit its keys; compactions would too, but for
+  their accounting checks.
+check: reads are correct or fail
 campaign: storm crashes
 edits:
   - item: MergeCursor::load

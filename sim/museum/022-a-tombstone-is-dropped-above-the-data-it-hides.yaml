@@ -2,8 +2,8 @@ title: a tombstone is dropped above the data that it hides
 origin: >-
   RocksDB HISTORY and LevelDB issue 178: deletes came back after a compaction
 mechanism: >-
-  Whether anything older lies below is asked of every level but the deepest. A merge above it drops its
-  tombstones, and what they deleted is there again.
+  The check for older data below skips the deepest level. A compaction above it drops its tombstones, and the deleted
+  keys reappear.
 check: >-
   no resurrection: reads after compaction
 campaign: storm crashes

@@ -2,8 +2,8 @@ title: a tombstone is dropped while an older snapshot is alive
 origin: >-
   RocksDB HISTORY: a snapshot was released or taken during a compaction and a deleted key appeared
 mechanism: >-
-  A tombstone may go when the newest snapshot sees it, where it should be the oldest. The older value is kept
-  for the old snapshot, and without the tombstone everybody reads it.
+  A tombstone is dropped once the newest snapshot sees it, instead of the oldest. The older value is kept for the old
+  snapshot, and without the tombstone every reader sees it.
 check: >-
   no resurrection: reads after compaction
 campaign: storm crashes

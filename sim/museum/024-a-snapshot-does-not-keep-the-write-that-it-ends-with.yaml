@@ -1,9 +1,9 @@
-title: a snapshot does not keep the write that it ends with
+title: a snapshot does not protect the write at its own sequence number
 origin: >-
   RocksDB HISTORY: off by one between a snapshot and the version it reads
 mechanism: >-
-  The first reader of a version is looked for behind its sequence, not at it. A compaction drops the version
-  that a snapshot of exactly this sequence reads.
+  The search for a version's first reader starts after its sequence number instead of at it. A compaction drops the
+  version that a snapshot at exactly that number reads.
 check: snapshots do not change
 campaign: storm crashes
 edits:

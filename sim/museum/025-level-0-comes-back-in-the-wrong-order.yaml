@@ -1,9 +1,8 @@
-title: level 0 comes back in the wrong order
+title: level 0 is recovered in the wrong order
 origin: >-
   RocksDB HISTORY: level-0 files were ordered wrongly by sequence
 mechanism: >-
-  A manifest that says everything lists the runs of a level from the newest, and they are put in front of each
-  other as they come. Old values hide new ones.
+  A full manifest lists a level's runs newest first, and recovery prepends each one. Old values shadow new ones.
 check: reads after recovery
 campaign: storm crashes
 edits:

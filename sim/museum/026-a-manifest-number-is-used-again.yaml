@@ -1,10 +1,10 @@
-title: the number of a manifest is used again
+title: a manifest number is reused
 origin: >-
   RocksDB HISTORY: a manifest number was used again, and recovery overwrote the file
 mechanism: >-
-  The next manifest gets one more than the one that CURRENT names. A crash before CURRENT was switched leaves a
-  file of that number, and no opening gets past it.
-check: opens again
+  The next manifest gets the number in CURRENT plus one. A crash before CURRENT is switched leaves a file with that
+  number, and every later open fails.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: begin_manifest

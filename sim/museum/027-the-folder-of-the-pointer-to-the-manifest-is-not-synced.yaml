@@ -1,10 +1,10 @@
-title: the folder of the pointer to the manifest is not synced
+title: the directory of CURRENT is not synced
 origin: >-
   RocksDB HISTORY: the directory of CURRENT was never synced, and the database vanished after a power loss
 mechanism: >-
-  CURRENT is renamed into place, the manifest that it named before is removed, and nobody synced the folder in
-  between. The power loss keeps the removal and not the renaming.
-check: opens again
+  CURRENT is renamed into place and the previous manifest is deleted, with no directory sync in between. A power loss
+  keeps the deletion but not the rename.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: ManifestWriter::switch

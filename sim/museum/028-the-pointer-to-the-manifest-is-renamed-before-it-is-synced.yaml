@@ -1,8 +1,9 @@
-title: the pointer to the manifest is renamed before its content is synced
+title: CURRENT is renamed before its content is synced
 origin: >-
   LevelDB and many others (Pillai and others, OSDI 2014): rename without a sync of the file
-mechanism: CURRENT gets its name before its bytes are durable. After a power loss it is there, and empty.
-check: opens again
+mechanism: >-
+  CURRENT is renamed into place before its bytes are durable. After a power loss it exists but is empty.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: write_pointer

@@ -1,9 +1,9 @@
-title: a table is named by the manifest before it is synced
+title: the manifest references a table before it is synced
 origin: >-
   RocksDB HISTORY: a table was brought in without a sync of the file
 mechanism: >-
-  The file of a finished table is not synced before the manifest relies on it and the log that it replaces goes.
-check: opens again; durability by prefix
+  A finished table is not synced before the manifest references it and the WAL that it replaces is deleted.
+check: the database reopens; durability by prefix
 campaign: storm crashes
 edits:
   - item: Builder::finish

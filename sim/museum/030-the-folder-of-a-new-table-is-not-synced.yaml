@@ -1,8 +1,9 @@
-title: the folder of a new table is not synced
+title: the directory of a new table is not synced
 origin: >-
   RocksDB HISTORY: a table was linked without a sync of the directory
-mechanism: The bytes of a table are durable and its name is not when the manifest begins to rely on it.
-check: opens again
+mechanism: >-
+  A table's bytes are durable, but its directory entry is not, when the manifest references it.
+check: the database reopens
 campaign: storm crashes
 edits:
   - item: open_outputs

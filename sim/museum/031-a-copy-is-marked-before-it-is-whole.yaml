@@ -1,10 +1,10 @@
-title: a copy is marked as a database before it is whole
+title: a checkpoint is marked as a database before it is complete
 origin: >-
   RocksDB HISTORY: a checkpoint that was interrupted opened as a database
 mechanism: >-
-  The marker that makes a folder a data directory is written before the manifest of the copy. A crash in between
-  leaves a database without its tables.
-check: a copy holds what it says, or is none
+  The data directory marker is written before the checkpoint's manifest. A crash in between leaves a database without
+  its tables.
+check: a checkpoint contains what it claims, or does not open
 campaign: storm crashes
 edits:
   - item: seal

@@ -1,8 +1,8 @@
-title: a copy does not hold compactions off while it links tables
+title: a checkpoint does not block compactions while it links tables
 origin: >-
   RocksDB HISTORY: files were deleted while a checkpoint was made
 mechanism: >-
-  The manifest is let go of before the tables are linked, so a compaction may remove one of them in between.
+  The manifest lock is released before the tables are linked, so a compaction can delete one in between.
 check: no error without a fault
 campaign: storm crashes
 edits:

@@ -1,12 +1,12 @@
-title: a table is not held against the manifest
+title: a table is not verified against the manifest
 origin: >-
-  CORDS (Ganesan and others, FAST 2017): a stale or foreign file with valid checksums was trusted; our own
-  design: the manifest holds the set-hash of every table
+  CORDS (Ganesan and others, FAST 2017): a stale or foreign file with valid checksums was trusted; this design: the
+  manifest holds the set-hash of every table
 mechanism: >-
-  The hash of the entries that the manifest holds is not compared with that of the table. A table of another
-  directory, with the same number and shape, passes.
+  The entry hash in the manifest is not compared with the table's. A table from another directory with the same number
+  and shape is accepted.
 check: >-
-  foreign table: what is read is right, or refused
+  foreign table: reads are correct or fail
 campaign: storm crashes
 edits:
   - item: open_table

@@ -2,8 +2,8 @@ title: a deleted key is left out of the filter
 origin: >-
   RocksDB HISTORY: keys were missing from a filter, and point reads passed their table by
 mechanism: >-
-  The filter of a table is built from keys with a value only: nobody looks for what was deleted. A point read
-  passes the tombstone by and finds the older value below.
+  A table's filter is built only from keys that have a value. A point read skips the table with the tombstone and finds
+  the older value below.
 check: a get finds what a scan finds
 campaign: storm crashes
 edits:

@@ -1,9 +1,8 @@
-title: the cache mistakes a block of one table for that of another
+title: block cache keys of different tables collide
 origin: >-
   RocksDB HISTORY: keys of the block cache collided, and reads returned blocks of other files
 mechanism: >-
-  The key of a cached block keeps four bits of the number of its table. The blocks of a table that is gone
-  answer for those of a later one.
+  A block's cache key keeps only four bits of the table number. Blocks of a deleted table are returned for a later one.
 check: reads
 campaign: storm crashes
 edits:

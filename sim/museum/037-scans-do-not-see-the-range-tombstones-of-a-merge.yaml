@@ -1,8 +1,8 @@
-title: scans do not see the range tombstones of a merged table
+title: scans miss the range tombstones of a compacted table
 origin: >-
   RocksDB HISTORY: a range tombstone was cached wrongly, and deleted keys appeared in iterators
 mechanism: >-
-  The list of tables that hold range tombstones, which scans look into, follows flushes and not compactions.
+  The list of tables with range tombstones, which scans consult, is updated by flushes but not by compactions.
 check: a get finds what a scan finds
 campaign: storm crashes
 edits:

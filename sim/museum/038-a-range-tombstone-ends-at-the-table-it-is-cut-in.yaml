@@ -1,9 +1,9 @@
-title: a range tombstone ends with the table that it is cut in
+title: a range tombstone is truncated at a table boundary
 origin: >-
   RocksDB HISTORY: range tombstones that span several output files lost their rest
 mechanism: >-
-  Where a merge begins its next table in the middle of a range tombstone, the part for the next table begins at
-  its end: it covers nothing and is dropped.
+  When a compaction starts a new table inside a range tombstone, the remainder starts at the tombstone's end, so it
+  covers nothing and is dropped.
 check: >-
   no resurrection: reads after compaction
 campaign: storm crashes

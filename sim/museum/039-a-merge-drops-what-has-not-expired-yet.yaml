@@ -1,9 +1,8 @@
-title: a merge drops what has not expired yet
+title: a compaction drops unexpired entries
 origin: >-
   Cassandra and RocksDB: values with a time to live dropped early after clocks or units were mixed up
 mechanism: >-
-  A comparison the wrong way round: at the bottom a merge drops entries whose time is still to come, and keeps
-  those whose time has passed.
+  An inverted comparison makes a bottom-level compaction drop unexpired entries and keep expired ones.
 check: reads after compaction
 campaign: storm crashes
 edits:

@@ -2,9 +2,9 @@ title: a backward scan shows the oldest version of a key
 origin: >-
   RocksDB HISTORY: Prev() returned a version that was overwritten
 mechanism: >-
-  Walking backwards the versions of a key come oldest first. The first is kept where each should replace the one
-  before.
-check: backward, a scan finds what it finds forward
+  In reverse iteration, a key's versions arrive oldest first. The first is kept, although each should replace the
+  previous one.
+check: reverse and forward scans agree
 campaign: storm crashes
 edits:
   - item: Iteration::step_backward

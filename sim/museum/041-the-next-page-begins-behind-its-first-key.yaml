@@ -1,9 +1,9 @@
-title: the next page of a scan begins behind its first key
+title: the next page of a scan skips its first key
 origin: >-
   Cassandra 13405 and 8421: rows were missed after paging
 mechanism: >-
-  A page ends when it is full and says where the next one begins. The key that was read ahead is taken for the
-  last of the page, so the next one begins behind it.
+  A full page returns the start of the next one. The read-ahead key is treated as the page's last key, so the next page
+  starts after it.
 check: reads
 campaign: storm crashes
 edits:

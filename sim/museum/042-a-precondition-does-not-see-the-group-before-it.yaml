@@ -1,9 +1,9 @@
-title: a precondition does not see what the group before it writes
+title: a precondition ignores earlier writes in its commit group
 origin: >-
   Etcd and others: compare-and-set that is checked against a state other than the one it is applied to
 mechanism: >-
-  Two batches of one group demand the same state of a key and change it. Both are held against the state before
-  the group, so both pass, and the second undoes the first.
+  Two batches in one group require the same state of a key and change it. Both are checked against the state before the
+  group, so both pass and the second overwrites the first.
 check: lost writes; linearizable
 campaign: storm run over the library
 edits:

@@ -1,11 +1,10 @@
-title: a checksum leaves out the last bytes of what it covers
+title: a checksum omits the trailing bytes
 origin: >-
   TigerBeetle (Jepsen, 2025): the checksum did not cover the padding
 mechanism: >-
-  The payload of a record is summed in words of eight bytes, and what is left of it is not summed at all. Bit
-  rot there is read as the truth.
+  A record's payload is checksummed in 8-byte words, and the remainder is ignored. Bit rot there goes undetected.
 check: >-
-  bit rot: what is read is right, or refused
+  bit rot: reads are correct or fail
 campaign: storm crashes
 edits:
   - item: Header::check_sum

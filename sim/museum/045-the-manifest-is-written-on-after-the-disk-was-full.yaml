@@ -1,10 +1,10 @@
-title: the manifest is written on after the disk was full
+title: the manifest is appended to after an out-of-space error
 origin: >-
   RocksDB HISTORY: the disk was full inside a manifest record, and the next was appended behind it
 mechanism: >-
-  An edit that found no space is told to the job, and the engine goes on: half of a record stays in the
-  manifest, and the state in memory has an edit that the disk has not.
-check: no panic; opens again after the disk was full
+  An edit that runs out of space fails its job, but the engine continues. A partial record stays in the manifest, and
+  the in-memory state has an edit that is not on disk.
+check: no panic; the database reopens after the disk was full
 campaign: storm crashes
 edits:
   - item: Core::commit_edit

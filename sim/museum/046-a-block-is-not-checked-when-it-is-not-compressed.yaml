@@ -1,11 +1,10 @@
-title: the checksum of a block is not checked where it is not compressed
+title: the checksum of an uncompressed block is not verified
 origin: >-
   CORDS (Ganesan and others, FAST 2017): corrupted blocks were returned to clients
 mechanism: >-
-  The checksum of a block is compared only where decompression would fail on damaged bytes anyway. An
-  uncompressed block is believed.
+  A block's checksum is verified only if it is compressed, where decompression would fail on corrupt bytes anyway.
 check: >-
-  bit rot: what is read is right, or refused
+  bit rot: reads are correct or fail
 campaign: storm crashes
 edits:
   - item: check

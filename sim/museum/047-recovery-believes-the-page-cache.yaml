@@ -1,9 +1,9 @@
-title: recovery believes the page cache after a failed sync
+title: recovery trusts the page cache after a failed sync
 origin: PostgreSQL, LMDB, Redis and others (Rebello and others, Can Applications Recover from fsync Failures?, ATC 2020)
 mechanism: >-
-  After a failed sync the kernel counts pages as clean that never reached the disk. The restarted process reads them,
-  syncs them, which does nothing, and goes on above a hole that shows when the power goes.
-check: files are sound; comes to rest
+  After a failed sync, the kernel marks unwritten pages clean. The restarted process reads them, syncs them to no
+  effect, and continues past a hole that the next power loss exposes.
+check: files are intact; comes to rest
 campaign: library
 edits:
   - item: replace_last

@@ -1,9 +1,9 @@
-title: a serializable transaction does not check what it has read
+title: a serializable transaction does not validate its reads
 origin: >-
   PostgreSQL 12.3 (Jepsen, 2020): serializable was not; write skew in many others
 mechanism: >-
-  The commit checks the keys that the transaction writes and leaves out those that it only read. Two
-  transactions that each read what the other writes both commit.
+  The commit validates the write set but not the read set. Two transactions that each read what the other writes both
+  commit.
 check: serializability by cycles (G2)
 campaign: storm transactions
 edits:

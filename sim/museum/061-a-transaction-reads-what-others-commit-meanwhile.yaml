@@ -1,8 +1,8 @@
-title: a transaction reads what others commit meanwhile
+title: a transaction reads concurrent commits
 origin: >-
   MongoDB 4.2.6 (Jepsen, 2020): read skew within a transaction at snapshot isolation
 mechanism: >-
-  A get of a transaction reads the newest version and not that of its snapshot, so two reads see two states.
+  A transactional get reads the newest version instead of its snapshot's, so two reads see different states.
 check: snapshot isolation by cycles (G-single)
 campaign: storm transactions
 edits:

@@ -1,9 +1,9 @@
-title: a transaction does not notice that a key was written since it began
+title: a transaction misses a write-write conflict
 origin: >-
   TiDB 2.1.7 (Jepsen, 2019): lost updates under automatic retries
 mechanism: >-
-  The condition that a key is unchanged compares with the newest state at the commit, not with the snapshot: the
-  first committer no longer wins, and updates are lost.
+  The check that a key is unchanged compares with the state at commit instead of the snapshot. The first committer no
+  longer wins, and updates are lost.
 check: snapshot isolation by cycles (lost update)
 campaign: storm transactions
 edits:

@@ -1,8 +1,8 @@
-title: a range that a transaction read is not checked when it commits
+title: a transaction's range reads are not validated at commit
 origin: >-
   CockroachDB and others: phantoms where only the rows that were found were checked
 mechanism: >-
-  A scan at `serializable` notes nothing: a key that somebody puts into the range before the commit goes unseen.
+  A scan at `serializable` does not record its range, so a concurrent insert into the range goes undetected.
 check: serializability by cycles with predicates (G2)
 campaign: storm transactions
 edits:

@@ -1,8 +1,9 @@
-title: a refusal counts as an acknowledgement
+title: a rejection counts as an acknowledgement
 origin: >-
   MongoDB 2.4 (Jepsen, 2013): a network error was counted as an acknowledgement
-mechanism: Every replica that has answered a write counts towards its level, whatever it said.
-check: lost writes; availability of what must be refused
+mechanism: >-
+  Every replica response counts towards a write's consistency level, including errors.
+check: lost writes; availability of requests that must be rejected
 campaign: storm run over the library
 edits:
   - item: WriteAnswer::is_stored

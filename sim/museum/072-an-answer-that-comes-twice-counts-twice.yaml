@@ -1,9 +1,8 @@
-title: an answer that comes twice counts twice
+title: a duplicate response counts twice
 origin: >-
   classic mistake of quorum systems: counting messages, not members
 mechanism: >-
-  Acknowledgements of a write are counted as they come. A frame that the network delivers twice makes one
-  replica a quorum.
+  Acknowledgements are counted per message. A duplicated frame lets one replica form a quorum.
 check: lost writes; stale reads; linearizable
 campaign: storm run over the library
 edits:

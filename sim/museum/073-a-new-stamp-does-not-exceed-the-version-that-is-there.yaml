@@ -1,10 +1,10 @@
-title: a new stamp does not exceed the version that is there
+title: a new timestamp does not exceed the stored version
 origin: >-
   hybrid logical clocks (Kulkarni and others, 2014) without their receive rule; Cassandra under clock skew
   (Jepsen, 2013)
 mechanism: >-
-  The clock that stamps a write is not advanced by the version that the coordinator has seen of the key. After
-  the wall clock was set back, a write that comes later is stamped earlier, and is hidden at once.
+  The coordinator does not advance its clock past the key's current version. After the wall clock steps back, a later
+  write gets an earlier timestamp and is shadowed immediately.
 check: lost writes; linearizable
 campaign: storm run over the library
 edits:

@@ -1,9 +1,9 @@
-title: the hybrid clock forgets the last stamp that it gave out
+title: the hybrid logical clock forgets its last timestamp
 origin: >-
   CockroachDB and others: a wall clock that steps back must not take stamps with it
 mechanism: >-
-  A stamp exceeds the wall clock and the version of the key, and not the stamps that this node gave out before.
-  A coordinator that holds no replica of a key goes back with its wall clock.
+  A timestamp exceeds the wall clock and the key's version, but not the node's earlier timestamps. A coordinator without
+  a replica of the key follows its wall clock backwards.
 check: lost writes; linearizable
 campaign: storm swarm
 edits:

@@ -1,9 +1,8 @@
-title: a write-back that is refused counts as stored
+title: a rejected write-back counts as stored
 origin: >-
   MongoDB 2.4 (Jepsen, 2013): an error counted as an acknowledgement
 mechanism: >-
-  A replica that has answered a write-back is taken for one that holds the row, though it was overloaded, or its
-  disk had failed.
+  Any response to a write-back counts as success, even if the replica was overloaded or its disk failed.
 check: monotonic reads; linearizable
 campaign: storm swarm
 edits:

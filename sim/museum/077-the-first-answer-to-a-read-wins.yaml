@@ -1,7 +1,8 @@
-title: the first answer to a read wins
+title: the first response to a read wins
 origin: >-
   Riak and Cassandra before digests were compared: which replica answered first decided
-mechanism: A read asks a quorum and keeps the first row that it hears of, where it should keep the newest.
+mechanism: >-
+  A quorum read returns the first row that it receives instead of the newest.
 check: stale reads; linearizable
 campaign: storm run over the library
 edits:

@@ -1,9 +1,8 @@
-title: the write that arrives last wins, not the one that was stamped last
+title: the last write to arrive wins, regardless of timestamp
 origin: >-
   Jepsen on Riak (2013): last write wins dropped 30 to 70% of acknowledged writes
 mechanism: >-
-  A replica compares stamps for repairs only. A new write replaces what is there, also when it comes late and is
-  older.
+  A replica compares timestamps only for repairs. A new write replaces the stored row even if it is delayed and older.
 check: convergence; lost writes; linearizable
 campaign: storm run over the library
 edits:

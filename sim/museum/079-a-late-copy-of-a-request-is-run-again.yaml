@@ -1,9 +1,9 @@
-title: a late copy of a request is run again
+title: a delayed duplicate request is executed again
 origin: >-
   Exactly-once client sessions in Raft implementations: only the last request was remembered
 mechanism: >-
-  A node remembers the newest request of each client and takes every other number for a new one. A copy that the
-  network delivers late is executed with a newer stamp and undoes what came in between.
+  A node remembers only each client's newest request id and treats any other as new. A delayed duplicate is executed
+  with a newer timestamp and overwrites the writes in between.
 check: linearizable; stale reads
 campaign: storm run over the library
 edits:

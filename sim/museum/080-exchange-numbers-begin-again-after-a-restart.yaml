@@ -1,10 +1,10 @@
-title: the numbers of exchanges begin again after a restart
+title: request ids are reused after a restart
 origin: >-
-  RPC identifiers reused after a restart: answers to the process before are taken for one's own (Birrell and
-  Nelson, 1984)
+  RPC identifiers reused after a restart: responses to the previous process match new requests (Birrell and Nelson,
+  1984)
 mechanism: >-
-  A restarted node numbers its questions from one. Late answers to the process before match the questions of
-  this one, and other nodes take its writes for copies of earlier ones.
+  A restarted node numbers its requests from one. Late responses to the previous process match new requests, and other
+  nodes treat its writes as duplicates.
 check: stale reads; lost writes; availability
 campaign: storm run over the library
 edits:

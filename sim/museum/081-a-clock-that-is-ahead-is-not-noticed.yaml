@@ -1,9 +1,9 @@
 title: a node does not notice that its own clock is ahead
 origin: Cassandra and Riak under clock skew (Jepsen, 2013 to 2015)
 mechanism: >-
-  The difference of two clocks is taken as theirs minus ours and cut off at zero, so a node sees that it is
-  behind and never that it is ahead.
-check: availability of what must be refused; linearizable
+  The clock offset is computed as theirs minus ours and saturates at zero, so a node detects that it is behind but never
+  that it is ahead.
+check: availability of requests that must be rejected; linearizable
 campaign: storm run over the library
 edits:
   - item: ClockWatch::hear

@@ -1,10 +1,10 @@
-title: the limit of clock offsets is taken in nanoseconds
+title: the clock offset limit uses the wrong unit
 origin: >-
   unit mix-ups in timestamp code (Cassandra: milliseconds where microseconds were meant)
 mechanism: >-
-  How far a stamp may lie ahead is computed a thousand times too large, so a replica takes stamps from minutes
-  in the future, and each hides every write until its time has come.
-check: availability of what must be refused; lost writes
+  The limit on future timestamps is 1,000 times too large. A replica accepts timestamps minutes ahead, and each shadows
+  all writes until that time.
+check: availability of requests that must be rejected; lost writes
 campaign: storm run over the library
 edits:
   - item: HybridClock::too_far_ahead

@@ -1,9 +1,9 @@
-title: a delete leaves no stamp behind
+title: a delete leaves no tombstone
 origin: >-
-  Scylla 9219 and many more: a tombstone that is dropped before every replica has it lets the dead rise
+  Scylla 9219 and many more: a tombstone that is dropped before every replica has it resurrects deleted data
 mechanism: >-
-  A replica deletes the row where it should store a row without a value. A replica that missed the delete has
-  the newest version again, and spreads it.
+  A replica removes the row instead of storing a tombstone. A replica that missed the delete then has the newest
+  version, and propagates it.
 check: lost writes; stale reads; no resurrection
 campaign: storm run over the library
 edits:

@@ -1,9 +1,9 @@
-title: stamps come from a coarse clock
+title: timestamps come from a coarse clock
 origin: >-
   Cassandra clients with timestamps in milliseconds: two writes one after the other were ordered wrongly
 mechanism: >-
-  The wall clock is read in ticks of four milliseconds. Of two writes through two coordinators within one tick
-  the later one may lose, though clocks are in step.
+  The wall clock is read in 4 ms ticks. Of two writes through different coordinators within one tick, the later can lose
+  even with synchronized clocks.
 check: lost writes; linearizable
 campaign: storm run over the library
 edits:

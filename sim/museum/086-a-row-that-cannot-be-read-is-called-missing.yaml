@@ -1,9 +1,9 @@
-title: a row that cannot be read is called missing
+title: an unreadable row is reported as missing
 origin: >-
   CORDS (Ganesan and others, FAST 2017): a corrupted or unreadable replica answered as if it were empty
 mechanism: >-
-  A replica whose disk fails to give a row answers that it has none. Two such answers, or one with a replica
-  that is behind, make a quorum for an old state.
+  A replica whose disk read fails responds that it has no row. Two such responses, or one plus a lagging replica, form a
+  quorum for a stale state.
 check: stale reads; linearizable
 campaign: storm swarm
 edits:

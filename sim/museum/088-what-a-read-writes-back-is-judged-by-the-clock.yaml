@@ -1,10 +1,10 @@
-title: what a read writes back is judged by the clock
+title: a write-back is subject to the clock check
 origin: >-
-  Cassandra: repair of rows that validation refuses; our own design: what some replica has accepted is never
-  judged again
+  Cassandra: repair of rows that validation refuses; this design: a row that any replica has accepted is never validated
+  again
 mechanism: >-
-  A write-back is sent as a new write. A replica whose clock finds its stamp too far ahead refuses it, so the
-  key cannot be read until that time.
+  A write-back is sent as a new write. A replica that finds its timestamp too far ahead rejects it, so the key is
+  unreadable until that time.
 check: availability of reads
 campaign: storm run over the library
 edits:

@@ -1,9 +1,8 @@
 title: a read waits for every replica
 origin: >-
-  The tail at scale (Dean and Barroso, 2013); gray failures: a slow replica slows everybody
+  The tail at scale (Dean and Barroso, 2013); gray failures: a slow replica slows every request
 mechanism: >-
-  A quorum read decides when all replicas have answered, where a quorum of them would do. One that is slow or
-  down costs every read of its keys.
+  A quorum read waits for all replicas instead of a quorum. One slow or down replica affects every read of its keys.
 check: latency; availability
 campaign: storm run over the library
 edits:

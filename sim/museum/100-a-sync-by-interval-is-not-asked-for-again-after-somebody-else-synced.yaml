@@ -1,11 +1,11 @@
-title: a sync by interval is not asked for again after somebody else synced
+title: the interval sync is not rescheduled after an explicit sync
 origin: >-
   Redis, appendfsync everysec (redis/redis pull requests 5985 and 6053, 2019): the tail of the log may never be synced,
   because one branch leaves before it asks for the sync that is owed
 mechanism: >-
-  When the interval is over and the log is durable already (somebody called `sync` meanwhile), the committer has nothing to
-  do and leaves before it takes back the note that a sync is on its way. From then on no write asks the clock for one:
-  nothing is synced until the memtable is switched or somebody calls `sync`.
+  If the WAL is already durable when the interval ends, after an explicit `sync`, the committer returns without clearing
+  the sync-pending flag. No later write schedules a sync, so nothing is synced until the next memtable switch or
+  explicit `sync`.
 check: >-
   with Durability::Interval a power loss takes at most the acknowledged writes of the last interval
 campaign: not known

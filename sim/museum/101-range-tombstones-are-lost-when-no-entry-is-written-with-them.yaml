@@ -1,11 +1,11 @@
-title: range tombstones are lost when no entry is written with them
+title: range tombstones are lost when the output has no entries
 origin: >-
   RocksDB, DeleteRange: compactions whose output holds nothing but range deletions need a table opened for them
   (compaction_job.cc has a branch for this; from memory)
 mechanism: >-
-  A flush or merge that keeps no entry has begun no table when it comes to its end, and ends there, with the range
-  tombstones still in hand. This happens when a memtable holds nothing but range deletions, or when these delete all that
-  was written before them. The log is then let go of, and what they hid in older tables is seen again.
+  A flush or compaction that keeps no entries never opens an output table, and discards its range tombstones. This
+  happens when a memtable has only range deletions, or they cover all earlier writes. The WAL is then released, and the
+  deleted keys in older tables reappear.
 check: >-
   what a range deletion deleted stays deleted after a flush, a compaction and a restart
 campaign: not known

@@ -1,12 +1,11 @@
-title: two who make a keyspace at once get two
+title: concurrent creation of a keyspace creates two
 origin: >-
   Cassandra, concurrent CREATE TABLE IF NOT EXISTS (CASSANDRA-10699 and its like, from memory): two ids for one name, and what was
   written under the first is gone
 mechanism: >-
-  Whether the name is known is asked before the manifest is waited for, and not again afterwards. The second of two callers
-  gives the name a new number. The first goes on writing under its own, which no name leads to any more.
-check: >-
-  an acknowledged write can be read by everybody who opens the keyspace by its name, also after a restart
+  The name is looked up before taking the manifest lock, but not again afterwards. The second caller assigns a new id to
+  the name. The first keeps writing under its own id, which no name maps to.
+check: an acknowledged write is readable through the keyspace's name, also after a restart
 campaign: not known
 edits:
   - item: Core::keyspace

@@ -1,11 +1,10 @@
-title: an expired value goes before the older one that it hides
+title: an expired value is dropped before the older one that it shadows
 origin: >-
   RocksDB, compaction filters that remove expired entries (DBWithTTL and many users' own): the newest version goes, and an
   older one below is seen again; Cassandra turns expired cells into tombstones for this reason
 mechanism: >-
-  A merge drops a value that has expired for every reader, whether or not older versions of its key may lie in levels that
-  take no part. Where a value without an expiry was overwritten by one with, the old value comes back some time after the
-  new one expired.
+  A compaction drops a value that has expired for all readers, even if levels outside the compaction may have older
+  versions. If a value with a TTL overwrote one without, the old value reappears some time after the expiry.
 check: >-
   a key whose newest value has expired has no value until it is written again
 campaign: not known

@@ -1,10 +1,9 @@
-title: a snapshot is struck off the list with another
-origin: >-
-  our own design; the slip is the old one of taking the length of a list for an identity
+title: releasing one snapshot unregisters another
+origin: this design; the classic mistake of using a list's length as an id
 mechanism: >-
-  Snapshots of one sequence and one instant are told apart by how many there were when each was taken. After one was
-  dropped the next gets the number of one that still lives, and takes its place in the list. When either is dropped both are
-  forgotten, and merges drop the versions that the other still reads.
+  Snapshots with the same sequence number and time are identified by the snapshot count at creation. After one is
+  dropped, the next reuses a live snapshot's id and replaces it in the list. Dropping either unregisters both, and
+  compactions drop versions that the other still reads.
 check: >-
   a snapshot shows the same data for as long as it is held, whatever is flushed and merged meanwhile
 campaign: not known

@@ -1,13 +1,13 @@
-title: a table of tombstones is merged for ever while an old snapshot lives
+title: a tombstone-heavy table is compacted endlessly while an old snapshot is live
 origin: >-
   RocksDB, infinite compaction loops: bottommost files are marked for compaction by one rule, and come out as they went in
   by another (issue 10752, pull request 14228)
 mechanism: >-
-  The picker is told the newest snapshot where it asks for the oldest. A table that is half tombstones is written again as
-  soon as the newest snapshot has passed them; the merge keeps them for the oldest one, its output is as dense as its input,
-  and is picked again at once.
+  The picker gets the newest snapshot instead of the oldest. A table that is half tombstones is rewritten once the
+  newest snapshot has passed them. The compaction keeps them for the oldest snapshot, so its output is picked again
+  immediately.
 check: >-
-  compaction comes to an end when nobody writes: `settle` returns, also while snapshots are held
+  compaction finishes when writes stop: `settle` returns, even while snapshots are held
 campaign: not known
 edits:
   - item: Core::context

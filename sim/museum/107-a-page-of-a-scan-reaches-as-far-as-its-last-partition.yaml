@@ -1,10 +1,10 @@
-title: a page of a scan reaches as far as its last partition
+title: a scan page uses the end key of its last partition
 origin: >-
   Cassandra, rows that paging leaves out (BUGS.md, 28)
 mechanism: >-
-  A replica reads each of its partitions up to a limit, and says up to which key its page is complete. That is the end of the
-  partition that it read last, not the lowest of all that were cut short. The rows of the others in between are in no page:
-  the next one begins behind them.
+  A replica reads each partition up to a limit and reports the key up to which its page is complete. It reports the end
+  of the last partition read instead of the lowest end of any truncated partition. The other partitions' rows in between
+  appear in no page.
 check: >-
   a scan, page by page, returns every key that was there all the time
 campaign: not known

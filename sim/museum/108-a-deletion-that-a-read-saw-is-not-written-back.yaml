@@ -1,10 +1,10 @@
-title: a deletion that a read saw is not written back
+title: a read does not write back a tombstone
 origin: >-
   Cassandra, read repair that leaves out purgeable tombstones, and quorum reads that were not monotonic without blocking
   repair (CASSANDRA-11427 and CASSANDRA-10726, from memory)
 mechanism: >-
-  A read whose newest row is a deletion returns at once, as if no replica had heard of the key, although the deletion may be
-  on one replica only. The next read at a quorum may ask the others, and finds the old value.
+  A read whose newest row is a tombstone returns immediately, although only one replica may have the tombstone. The next
+  quorum read can reach the others and return the old value.
 check: >-
   reads at a quorum are linearizable: a key that one read saw deleted is not there again for a later one without a new write
 campaign: not known

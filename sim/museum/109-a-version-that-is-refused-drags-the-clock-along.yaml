@@ -1,13 +1,12 @@
-title: a version that is refused drags the clock along
+title: a rejected version advances the clock
 origin: >-
-  hybrid logical clocks that follow a timestamp before they judge it: MongoDB's cluster time and CockroachDB's clock both got
-  a limit against this
+  hybrid logical clocks that follow a timestamp before validating it: MongoDB's cluster time and CockroachDB's clock
+  both got a limit against this
 mechanism: >-
-  The clock remembers the new stamp before it finds that it is too far ahead. One write to a key whose version lies in the
-  future (this node's clock was set back since) is refused, rightly; but every later stamp must exceed the refused one, so
-  the node refuses all writes, of any key, until its wall clock has come that far.
-check: >-
-  a node whose clock is in step with the others accepts writes; a write that was refused changes nothing
+  The clock records a new timestamp before checking that it is too far ahead. A write to a key with a future version
+  (the node's clock has stepped back) is correctly rejected. But later timestamps must exceed the rejected one, so the
+  node rejects all writes until its wall clock catches up.
+check: a node whose clock agrees with the others accepts writes; a rejected write changes nothing
 campaign: not known
 edits:
   - item: HybridClock::next

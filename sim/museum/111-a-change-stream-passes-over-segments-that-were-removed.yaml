@@ -1,14 +1,12 @@
-title: a change stream passes over segments that were removed
+title: a change stream skips deleted segments
 origin: >-
-  From memory: followers of MongoDB's oplog and of etcd's revisions that fell behind what was kept and went on
-  behind the gap, where they had to be told to begin anew.
+  From memory: followers of MongoDB's oplog and of etcd's revisions that fell behind the retained history and continued
+  past the gap, instead of being told to resync.
 mechanism: >-
-  A stream has read a segment up to its end of then and pauses. Writes go on, memtables are flushed, the segment
-  and some behind it are removed. The stream finds its segment missing, takes that for a number that was skipped,
-  and goes on with the next one there is: changes are left out without a word, instead of the error that they are
-  gone.
-check: >-
-  a change stream gives every write from its position on, in order, or says that they are gone
+  A stream pauses at the end of a segment. Writes continue, and flushes delete that segment and later ones. The stream
+  treats the missing segment as a skipped number and continues with the next, silently omitting changes instead of
+  returning an error.
+check: a change stream returns every write from its position in order, or an error
 campaign: not known
 edits:
   - item: Changes::reopen

@@ -1,13 +1,12 @@
-title: a flush that was asked for waits for the oldest memtable only
+title: an explicit flush waits only for the oldest memtable
 origin: >-
-  Our own design invites it: the list is newest first, and the background takes its last. From memory, the like:
-  RocksDB checkpoints and backups that missed what a flush had not yet written.
+  A risk in this design: the list is newest first, and the background takes its last. Similar, from memory: RocksDB
+  checkpoints and backups that missed what a flush had not yet written.
 mechanism: >-
-  Several memtables are frozen, because writes are faster than the disk. Whoever asks for a flush waits until the
-  oldest of them is in a table, not the newest. A checkpoint or a backup then copies the tables that there are,
-  with an empty log: acknowledged writes of the newer memtables are not in the copy.
-check: >-
-  a checkpoint and a backup hold everything that was committed when they were asked for
+  Several memtables are immutable because writes outpace the disk. An explicit flush waits for the oldest instead of the
+  newest. A checkpoint or backup then copies the existing tables with an empty WAL, and lacks the acknowledged writes in
+  newer memtables.
+check: a checkpoint or backup contains everything committed before it was requested
 campaign: not known
 edits:
   - item: Core::until_flushed

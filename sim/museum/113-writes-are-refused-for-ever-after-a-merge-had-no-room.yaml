@@ -1,14 +1,12 @@
-title: writes are refused for ever after a merge had no room
+title: writes are rejected permanently after a compaction runs out of space
 origin: >-
-  From memory: RocksDB databases that stayed read-only after a compaction had met a full disk, although there was
-  space again (its automatic recovery was made for that, and mended several times).
+  From memory: RocksDB databases that stayed read-only after a compaction had met a full disk, although there was space
+  again (its automatic recovery was made for that, and fixed several times).
 mechanism: >-
-  A compaction finds the disk full while no memtable waits to be flushed. That is noted, and from then on every
-  write is refused. Only a flush that succeeds takes the note back, and without writes no memtable ever fills and
-  is flushed: also when there is room again and compactions succeed, writes are refused until somebody flushes or
-  reopens.
-check: >-
-  once there is room again, writes are accepted again
+  A compaction hits a full disk while no flush is pending, and sets a flag that rejects all writes. Only a successful
+  flush clears the flag, and without writes no memtable fills. Writes are rejected even after space is freed, until an
+  explicit flush or a reopen.
+check: writes are accepted again once space is available
 campaign: not known
 edits:
   - item: Core::check_writable

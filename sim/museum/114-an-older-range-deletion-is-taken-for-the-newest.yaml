@@ -1,12 +1,11 @@
-title: an older range deletion is taken for the newest
+title: an older range deletion is treated as the newest
 origin: >-
-  From memory, the like: several bugs of RocksDB's DeleteRange, where overlapping range tombstones were ordered by
-  key where order by sequence was needed. Our own design invites it: everywhere else they are sorted by key.
+  Similar, from memory: several bugs of RocksDB's DeleteRange, where overlapping range tombstones were ordered by key
+  where order by sequence was needed. A risk in this design: everywhere else they are sorted by key.
 mechanism: >-
-  Range tombstones of a memtable are put into its tree by start instead of by sequence, and a lookup takes the
-  last of a node for the newest. Delete a..d, delete c..m, put k, delete b..m, all in one memtable: the node of
-  c..m holds the last deletion before the second, the lookup answers with the second, and k is there again until
-  the memtable is flushed.
+  A memtable's range tombstones are inserted into its tree by start key instead of sequence number, and a lookup treats
+  a node's last one as the newest. Delete a..d, delete c..m, put k, delete b..m in one memtable: the lookup returns the
+  second deletion instead of the last, and k is visible until the flush.
 check: >-
   a key that a range deletion covers is gone until it is written again
 campaign: not known

@@ -1,13 +1,11 @@
-title: who is refused a slot takes one for ever
+title: a rejected request leaks its slot
 origin: >-
-  From memory, the like: counters of requests or bytes in flight that were not given back on the path of the
-  refusal (Cassandra's native transport limits), so that a node stayed overloaded after the load had gone.
+  Similar, from memory: counters of requests or bytes in flight that were not released on the rejection path
+  (Cassandra's native transport limits), so that a node stayed overloaded after the load had gone.
 mechanism: >-
-  A request that finds all slots taken is refused, but was counted, and nobody counts it off again. After a burst
-  in which as many requests were refused as there are slots (4,096 of clients, 16,384 of coordinators), the node
-  refuses every request as overloaded, although it has nothing to do, until it is started again.
-check: >-
-  a node that was overloaded serves again when the load has gone
+  A request that finds all slots taken is rejected but stays counted. After as many rejections as there are slots (4,096
+  for clients, 16,384 for coordinators), the idle node rejects every request as overloaded until it restarts.
+check: an overloaded node recovers when the load ends
 campaign: not known
 edits:
   - item: Slots::take_with

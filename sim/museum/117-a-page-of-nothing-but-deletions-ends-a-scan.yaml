@@ -1,10 +1,10 @@
-title: a page of nothing but deletions ends a scan
+title: a page with only tombstones ends a scan
 origin: >-
-  From memory, the like: paging in Cassandra and Scylla, and clients of DynamoDB, that took a page without rows
-  for the last one when everything in it was deleted or filtered out.
+  Similar, from memory: paging in Cassandra and Scylla, and clients of DynamoDB, that took a page without rows for the
+  last one when everything in it was deleted or filtered out.
 mechanism: >-
-  As many neighbouring keys are deleted as a page has rows, and others lie behind them. A scan merges a page of
-  deletions, which has no rows to show, and says that nothing follows: whoever scans never sees the keys behind.
+  A page's worth of adjacent keys is deleted, and live keys follow. The scan merges a page of tombstones, has no rows to
+  return, and reports the end. The client never sees the remaining keys.
 check: >-
   a scan that is followed to its end shows every key that has a value
 campaign: not known

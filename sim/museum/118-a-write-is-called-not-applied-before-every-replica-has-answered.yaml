@@ -1,13 +1,12 @@
-title: a write is called not applied before every replica has answered
+title: a write is reported as not applied before every replica has responded
 origin: >-
-  Scylla 7258 is of this kind: a definite failure, and the write appears later. The way there is our own: reads
-  give up as soon as too few can still answer, and a write that does the same looks just as right.
+  Scylla 7258 is of this kind: a definite failure, and the write appears later. The mechanism is specific to this
+  design: reads fail once too few replicas can respond, and the same logic looks correct for writes.
 mechanism: >-
-  Of three replicas two refuse a write for certain (overloaded, clock), the third is slow. The coordinator sees
-  that no majority can be had any more and reports at once that the write was not applied and will not be. The
-  third replica stores it afterwards; the next read that hears of it returns it and writes it to the others.
-check: >-
-  what is reported as not applied never appears
+  Two of three replicas definitely reject a write (overload, clock), and the third is slow. With no majority possible,
+  the coordinator immediately reports not applied. The third replica then stores the write, and the next read that
+  reaches it returns and propagates it.
+check: a write reported as not applied never appears
 campaign: not known
 edits:
   - item: WriteOperation::on_answer

@@ -1,11 +1,11 @@
-title: a change stream takes a half written record for damage
+title: a change stream treats a partially written record as corruption
 origin: RocksDB, issue 5455 (GetUpdatesSince reports corruption while somebody writes)
 mechanism: >-
-  A stream that follows the log may open the last segment in the middle of an append, and then sees the beginning of a record. When it
-  comes to that record, written whole by now, it must look at the file again. It does so only where its view of the file ends
-  between two records; half a record is reported as proven corruption, with the advice to restore a backup, and the stream is
-  stuck. It takes a follower and writers at work at once, and appends that are not there all at once (large groups).
-check: a healthy log is never called corrupt; a change stream yields every write
+  A stream tailing the WAL can open the last segment during an append and see a partial record. It must re-read the file
+  on reaching that record, but does so only if its view ends at a record boundary. Otherwise it reports proven
+  corruption, advises restoring a backup, and is stuck. Needs a concurrent reader and writers, and non-atomic appends
+  (large groups).
+check: a healthy WAL is never reported as corrupt; a change stream yields every write
 campaign: storm crashes
 edits:
   - item: Changes::record

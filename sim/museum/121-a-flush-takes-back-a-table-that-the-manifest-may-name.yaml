@@ -1,9 +1,9 @@
-title: a flush takes back a table that the manifest may name
+title: a failed flush deletes a table that the manifest may reference
 origin: RocksDB, issue 4990 and pull requests 5379 and 6949; Pebble had it too
 mechanism: >-
-  A flush that fails removes the tables that it has begun, now also when it was the manifest that failed. But after a failed
-  append or sync nobody knows what the manifest holds, and after a failure to begin the next one it holds the edit for certain.
-  Opened again, the database names a table that is gone: one that lost nothing (its log is whole) is refused as corrupt.
+  A failed flush deletes its tables even if the manifest write failed. After a failed append or sync the manifest's
+  content is unknown, and after a failed rollover it definitely has the edit. On reopening, the manifest references a
+  missing table, and a database with an intact WAL is rejected as corrupt.
 check: recovery opens after a disk error, with every acknowledged write
 campaign: storm crashes
 edits:

@@ -1,10 +1,10 @@
-title: a directory is let go of before the last flush has ended
-origin: vaelii, issue 48 (the lock of a directory is given back while a compaction still runs)
+title: the directory lock is released before the last flush ends
+origin: vaelii, issue 48 (the lock of a directory is released while a compaction still runs)
 mechanism: >-
-  Closing gives the lock back before it waits for the background, and not after. Whoever waits for the directory (the next process of a
-  rolling restart tries until it is free) opens it while a flush of the old engine is at its end. That one writes its edit into a
-  manifest that is replaced by now, and removes the segments of the log that its table makes needless; but the new engine has
-  read the manifest before, and holds what is in these segments in memory alone. A crash before its first flush loses it.
+  Close releases the lock before waiting for background work. The next process, as in a rolling restart, opens the
+  directory while the old engine finishes a flush. The old engine writes its edit to a superseded manifest and deletes
+  the flushed WAL segments. The new engine has their contents only in memory, and loses them if it crashes before its
+  first flush.
 check: an acknowledged write survives a restart and a crash after it
 campaign: storm crashes
 edits:

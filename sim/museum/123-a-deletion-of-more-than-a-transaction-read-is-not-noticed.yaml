@@ -1,10 +1,10 @@
-title: a deletion of more than a transaction read is not noticed
-origin: our own design invites it; a phantom, as in Eswaran and others (1976), by the classic slip of two ranges that overlap
+title: a range deletion that overlaps a transaction's read range is missed
+origin: >-
+  a risk in this design; a phantom, as in Eswaran and others (1976), by the classic slip of two ranges that overlap
 mechanism: >-
-  A commit holds the ranges that a serializable transaction read against what the batches before it in the same group write. A range
-  deletion counts there only when it lies within the range that was read, and not when the two merely overlap. Somebody deletes a
-  whole prefix, a transaction that has summed up a part of it commits in the same group, and its sum is of rows that are gone.
-  It takes writers that queue up behind one sync.
+  A commit validates a serializable transaction's read ranges against earlier batches in its group. A range deletion
+  conflicts only if it lies within the read range, not if they merely overlap. One client deletes a prefix, and a
+  transaction that summed part of it commits in the same group. Needs writers queued behind one sync.
 check: transactions are serializable
 campaign: storm transactions
 edits:

@@ -1,10 +1,10 @@
-title: a backup names tables of a later moment than it copies
+title: a backup references newer tables than it copies
 origin: YugabyteDB, issue 1491 (a checkpoint taken while a compaction ends); RocksDB had several like it
 mechanism: >-
-  A backup lists the tables that it will copy before it waits for the manifest, and writes down what the manifest says after. A
-  flush or a merge that ends while it waits puts tables into the backup's file that nobody copies. The backup is reported as
-  made, and cannot be restored. It takes a backup of a database that is being written to or compacted.
-check: a backup that was reported as made can be restored
+  A backup lists the tables to copy before taking the manifest lock, and records the manifest's state afterwards. A
+  flush or compaction in between adds tables that are never copied. The backup succeeds but cannot be restored. Needs
+  concurrent writes or compaction.
+check: a successful backup can be restored
 campaign: storm crashes
 edits:
   - item: hold

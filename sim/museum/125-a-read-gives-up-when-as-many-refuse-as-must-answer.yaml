@@ -1,11 +1,10 @@
-title: a read gives up when as many refuse as must answer
-origin: our own design invites it; for a majority of an odd number of replicas the two counts are the same
+title: a read fails once rejections equal the required responses
+origin: a risk in this design; for a majority of an odd number of replicas the two counts are the same
 mechanism: >-
-  A read fails as soon as as many replicas have refused as it needs answers from, instead of when too few are left to answer.
-  With the default level and three or five replicas that is the same moment. At level `one` the first refusal fails the read,
-  although the other replicas hold the row and would have said so: while one replica cannot read a damaged block, or has no room,
-  it makes reads fail that need any one of three.
-check: a read succeeds while as many replicas as its level asks for can answer
+  A read fails when as many replicas have rejected it as it needs responses, instead of when too few remain. At the
+  default level with three or five replicas these coincide. At `one` the first rejection fails the read, so one replica
+  with a corrupt block or an exhausted memory budget fails reads that any of the three could serve.
+check: a read succeeds while enough replicas for its consistency level can respond
 campaign: storm fuzz
 edits:
   - item: ReadOperation::in_vain

@@ -1,11 +1,10 @@
-title: a read returns what arrives while it writes back
-origin: our own design invites it; the rule that it breaks is that of Attiya, Bar-Noy and Dolev (1995)
+title: a read returns a version that arrives during its write-back
+origin: a risk in this design; the rule that it breaks is that of Attiya, Bar-Noy and Dolev (1995)
 mechanism: >-
-  While a read writes the newest version that it found back to a majority, a late replica answers with a version that is newer
-  still. The read returns that one, which nobody but the late replica holds, and counts the holders of the older one for it. A
-  read that begins afterwards and asks the others gets the older version: time runs backwards. It takes two writes of one key
-  under way at once, and a replica that is slower than the rest.
-check: linearizability (no read goes back behind what an earlier read returned)
+  While a read writes the newest version back to a majority, a late replica responds with a newer one. The read returns
+  that version, which only the late replica has, and counts the older version's holders for it. A later read of the
+  others returns the older version. Needs two concurrent writes to a key and a slow replica.
+check: linearizability (no read is older than an earlier one)
 campaign: storm fuzz
 edits:
   - item: ReadOperation::on_row

@@ -1,10 +1,10 @@
-title: a deletion of what the coordinator does not hold is skipped
-origin: our own design invites it (the coordinator looks at its own replica before it gives out a stamp)
+title: a delete is skipped if the coordinator lacks the key
+origin: a risk in this design (the coordinator looks at its own replica before it issues a timestamp)
 mechanism: >-
-  Before a write the coordinator looks up the key in its own replica. When there is nothing, it takes a deletion for done and
-  asks nobody. But a write is acknowledged by a majority, which need not include this node: it was cut off or down, its disk
-  was slower, or it could not read the row. The client is told that the key is deleted, and the key stays.
-check: an acknowledged deletion holds
+  Before a write, the coordinator looks up the key locally. If it finds nothing, it acknowledges a delete without
+  contacting any replica. But the majority that has the key need not include this node, which may have been partitioned,
+  down, slow or unable to read the row. The key stays.
+check: an acknowledged delete takes effect
 campaign: storm fuzz
 edits:
   - item: NewWrite

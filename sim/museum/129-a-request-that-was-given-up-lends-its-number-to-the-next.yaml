@@ -1,10 +1,9 @@
-title: a request that was given up lends its number to the next
-origin: our own design invites it (numbers match replies to requests, and tell copies from new requests)
+title: the id of a timed-out request is reused
+origin: a risk in this design (numbers match replies to requests, and tell copies from new requests)
 mechanism: >-
-  A client counts a request when it is answered and not when it is sent. After one that it gave up waiting for, the next has the
-  same number. The node drops it as a copy of the first, and the client takes the late reply to the first for its own: a write is
-  acknowledged that was never done, a read returns another key's value. When no reply is left to come, this client is never heard
-  by that node again.
+  A client increments its request id on response instead of on send, so the request after a timeout has the same id. The
+  node drops it as a duplicate, and the client accepts the late first response: an unexecuted write is acknowledged, or
+  a read returns another key's value. If no response is outstanding, that node ignores the client from then on.
 check: an acknowledged write is there; a client gets through once the faults are over
 campaign: storm fuzz
 edits:

@@ -1,12 +1,11 @@
-title: a merge asks only the newest of several range deletions
-origin: our own design invites it; RocksDB keeps the range deletions of each gap between two snapshots apart for this reason
+title: a compaction checks only the newest of several range deletions
+origin: a risk in this design; RocksDB keeps the range deletions of each gap between two snapshots apart for this reason
 mechanism: >-
-  Whether a range deletion hides an entry from every reader is asked of the newest one that covers it, and must be asked of the oldest
-  that is newer than the entry. Put a key, delete its range, take a snapshot, delete the range again, merge everything: the second
-  deletion is too new for the snapshot, so the entry stays; the first has nothing left to hide, as far as it knows, and goes. The
-  snapshot sees the deleted key again. It takes two range deletions that overlap, a snapshot between them, and a merge into the last
-  level.
-check: what a snapshot shows does not change while it lives; no resurrection
+  Whether an entry is hidden from all readers is checked against the newest covering range deletion instead of the
+  oldest one newer than the entry. Put a key, delete its range, take a snapshot, delete the range again, compact: the
+  entry stays because the second deletion is newer than the snapshot, and the first is dropped as obsolete. The snapshot
+  sees the deleted key. Needs a compaction into the last level.
+check: a live snapshot's contents do not change; no resurrection
 campaign: storm crashes
 edits:
   - item: Retain::decide

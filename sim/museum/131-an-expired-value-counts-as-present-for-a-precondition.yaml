@@ -1,9 +1,9 @@
 title: an expired value counts as present for a precondition
-origin: YugabyteDB, issues 84 and 108 (`SET NX` fails for ever on a key that has expired)
+origin: YugabyteDB, issues 84 and 108 (`SET NX` always fails on a key that has expired)
 mechanism: >-
-  Whether a key is there is asked by its newest version being a value, not by the value being still good. A read says that the key has
-  none, and a batch that demands its absence is refused, until a merge happens to drop the expired value. A lock that is taken with
-  `put_until` on the condition that nobody has it can be taken once; when its holder dies, nobody gets it again.
+  A precondition checks whether the newest version is a value, but not whether it has expired. A read finds no value,
+  yet a batch that requires absence is rejected until a compaction drops it. A lock taken with `put_until` and an
+  absence condition cannot be acquired again after its holder dies.
 check: a precondition and a read agree on whether a key has a value
 campaign: storm crashes
 edits:

@@ -1,11 +1,11 @@
-title: a keyspace is handed out before it is written down
-origin: our own design invites it; RocksDB, issue 14267, is of a crash at the same place (in the middle of making a column family)
+title: a keyspace is visible before it is durable
+origin: >-
+  a risk in this design; RocksDB, issue 14267, is of a crash at the same place (in the middle of making a column family)
 mechanism: >-
-  The name of a new keyspace is known to everybody in memory before the manifest holds it. While the one who makes it waits for the
-  manifest's sync, another opens the keyspace by its name, writes, and is acknowledged, for the log is synced by itself. The power goes
-  before the manifest's edit is on the disk: the write is in the log under a number without a name. Nobody finds it any more, and the
-  next keyspace that is made gets the number, with somebody else's data in it. Where half of the edit reached the disk, the directory is
-  refused as corrupt.
+  A new keyspace's name is visible in memory before the manifest is synced. Another caller opens it and writes, and is
+  acknowledged because the WAL is synced separately. After a power loss the write is in the WAL under an id without a
+  name, and the next new keyspace gets that id and its data. If the edit was partly written, the directory is rejected
+  as corrupt.
 check: an acknowledged write is found in its keyspace after a crash; a new keyspace is empty
 campaign: storm crashes
 edits:

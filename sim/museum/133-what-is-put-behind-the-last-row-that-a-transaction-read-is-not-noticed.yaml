@@ -1,9 +1,9 @@
-title: what is put behind the last row that a transaction read is not noticed
+title: an insert after a transaction's last scanned row is missed
 origin: CockroachDB, pull request 21304 (a scan protected its range only as far as the last row that it returned)
 mechanism: >-
-  A scan of a serializable transaction notes what it has read only up to the last row that it found, so that writes behind a full page
-  are no conflict. But where the page is not full, the scan has also seen that nothing follows. Two transactions that both read a list to
-  its end and both append to it, each under a key of its own, commit both, and neither has seen the other's row.
+  A serializable scan records its range only up to the last row found, so that writes past a full page do not conflict.
+  But a partial page has also observed that nothing follows. Two transactions that read a list to its end and append
+  different keys both commit, without seeing each other's row.
 check: transactions are serializable
 campaign: storm transactions
 edits:

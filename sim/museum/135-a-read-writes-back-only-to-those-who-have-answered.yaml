@@ -1,10 +1,9 @@
-title: a read writes back only to those who have answered
+title: a read writes back only to replicas that responded
 origin: Cassandra, CASSANDRA-10726 (a read timed out when one of the replicas that it had asked did not take the repair)
 mechanism: >-
-  A read that finds the newest version on too few replicas writes it back to those that answered with something older, and not to those
-  that are still silent. With three replicas that is a single one. When it does not store the row (its disk is full or has failed, which
-  does not keep it from answering reads), or the one frame is lost, the read times out, although the third replica is there and would
-  have taken it. The third is not repaired afterwards either, for it counts as written back to.
+  A read writes the newest version back to replicas that responded with an older one, but not to silent ones. With three
+  replicas that is a single target. If its disk is full or failed, or the frame is lost, the read times out although the
+  third replica could store the row. The third is not repaired later either, because it counts as written back to.
 check: a read at a quorum succeeds while a quorum of replicas can store
 campaign: storm fuzz
 edits:

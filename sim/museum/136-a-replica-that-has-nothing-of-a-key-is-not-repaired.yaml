@@ -1,11 +1,10 @@
-title: a replica that has nothing of a key is not repaired
+title: read repair skips a replica that lacks the key
 origin: Olric, pull request 236 (a copy that answers "not found" was left out of read repair)
 mechanism: >-
-  After a read the replicas that hold an older version are brought up to date, and one that has never heard of the key is not: there is
-  no stamp to compare. A replica that missed the only write of a key (it was cut off, or its disk was replaced) stays without it, however
-  often the key is read, as long as the others are the first to answer. Reads at level `one` that it answers find no value, and the key
-  is gone when the others are.
-check: a replica that answered a read with less than the newest version gets it
+  Read repair updates replicas with an older version, but not those with no row and so no timestamp to compare. A
+  replica that missed a key's only write (partition, replaced disk) never gets it while the others respond first. Its
+  reads at `one` find no value, and the key is lost if the others are.
+check: read repair updates every replica that returned a stale version
 campaign: storm fuzz
 edits:
   - item: ReadOperation::repair_of

@@ -1,11 +1,11 @@
-title: a copy of a request is refused before it is known for a copy
-origin: our own design invites it (a refusal for want of room says that nothing was done, and nothing will be)
+title: a duplicate request is rejected before deduplication
+origin: a risk in this design (an overload rejection guarantees that the request is never applied)
 mechanism: >-
-  A node looks for room first and for copies afterwards. When the network delivers a client's write twice and the node is full at the
-  second copy, that one is refused as certainly not applied, while the first is being carried out; the refusal is there first, and the
-  client believes it. Or the first copy is refused and the second, which finds room, is carried out after all. Either way a write is read
-  that was reported as not applied. It takes frames that come twice, and a node with as many requests as it accepts.
-check: what is reported as not applied never appears
+  A node checks admission before it checks for duplicates. If a write is delivered twice and the node is full for the
+  second copy, the client receives not applied while the first copy executes. Or the first is rejected and the second
+  executes. Either way, a write reported as not applied is read. Needs duplicated frames and a node at its request
+  limit.
+check: a write reported as not applied never appears
 campaign: storm fuzz
 edits:
   - item: Node::serve_client

@@ -1,10 +1,11 @@
 title: a vote is forgotten at a restart
-origin: NodeDB, issue 161 (term and vote were handed out to be kept, and nobody kept them); RobustMQ, pull request 2039, is like it
+origin: >-
+  NodeDB, issue 161 (term and vote were returned for persisting, but never persisted); RobustMQ, pull request 2039, is
+  similar
 mechanism: >-
-  A node that starts takes its term from the disk, and thinks itself free to vote: whoever it voted for has been elected long ago, or
-  has not. But the election may still be going on. It votes for one candidate, crashes, is back within the time of an election, and
-  votes for the other one in the same term. Two leaders of one term write different entries at the same place, each with a majority, and
-  an acknowledged change is replaced by another. It takes two candidates at once and a crash between them.
+  A restarted node loads its term but not its vote. It votes for one candidate, crashes, restarts during the same
+  election and votes for another. Two leaders of one term commit different entries at the same index, and an
+  acknowledged change is replaced. Needs two candidates and a crash between their requests.
 check: a term has one leader at most
 campaign: storm consensus
 edits:

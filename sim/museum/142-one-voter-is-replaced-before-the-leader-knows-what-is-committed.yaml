@@ -1,11 +1,12 @@
-title: one voter is replaced before the leader knows what is committed
-origin: Ongaro, raft-dev, 2015 (bug in single-server membership changes; whoever had followed the thesis had it)
+title: a single-voter change starts before the leader commits in its term
+origin: >-
+  Ongaro, raft-dev, 2015 (bug in single-server membership changes; it affected implementations that followed the thesis)
 mechanism: >-
-  Any majority of four voters meets any majority of the same four and one more, so a change of a single voter goes without joint
-  consensus, as in section 4.1 of the thesis. That is true of neighbouring sets only. A new leader that has committed nothing of its own
-  term may not know that another change has been begun: the two sets that follow from the same one differ by two voters, and each has a
-  majority without the other. It takes an even number of voters, which a group has while one of them is away.
-check: what is committed stays
+  Single-voter changes skip joint consensus, as in section 4.1 of the Raft thesis, because majorities of adjacent
+  configurations intersect. A new leader that has committed nothing in its term may not know of another pending change.
+  The two resulting configurations differ by two voters and have disjoint majorities. Needs an even number of voters, as
+  when one is down.
+check: committed entries are never lost
 campaign: storm consensus
 edits:
   - item: Machine::change

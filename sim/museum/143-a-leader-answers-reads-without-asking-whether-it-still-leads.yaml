@@ -1,10 +1,10 @@
-title: a leader answers reads without asking whether it still leads
+title: a leader serves reads without confirming its leadership
 origin: etcd 0.4 and Consul (Jepsen, 2014; reads came from a leader's memory, and were stale when there was another leader)
 mechanism: >-
-  A leader that no majority answers steps down by itself, so whoever leads may answer reads from memory, and saves a round trip. That is
-  a lease which nobody has agreed to: a leader that is cut off notices it after one to two elections' time, and one that was paused only
-  when it hears of its successor. Until then it answers with what was true before, while the others have another leader and new values.
-check: a read sees what was acknowledged before it
+  The leader serves reads from memory, and relies on stepping down when it loses its majority. That is a lease that no
+  follower granted. A partitioned leader notices after one or two election timeouts, and a paused one only when it hears
+  from its successor. Until then it serves stale reads.
+check: a read sees all earlier acknowledged writes
 campaign: storm run
 edits:
   - item: Machine::read

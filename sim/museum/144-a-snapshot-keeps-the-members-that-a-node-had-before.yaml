@@ -1,11 +1,12 @@
-title: a snapshot keeps the members that a node had before
-origin: async-raft, issue 133 (the members in the snapshot were thrown away for those of the node's own log); openraft, issue 1808, is like it
+title: installing a snapshot keeps the old membership
+origin: >-
+  async-raft, issue 133 (the members in the snapshot were thrown away for those of the node's own log); openraft, issue
+  1808, is similar
 mechanism: >-
-  A node that is far behind gets a snapshot in place of its log, and goes on with the members that it knew. The entries that changed
-  them are within the snapshot and never come again. The node counts majorities of voters that have left: it elects itself with the
-  votes of those who are as far behind, while the present voters have a leader of their own. It takes a node that missed a change of
-  members and the log that told of it.
-check: all members agree on who is one
+  A lagging node installs a snapshot but keeps its old membership. The changes are inside the snapshot and are never
+  resent. The node counts removed voters, and is elected by equally stale nodes while the current voters have their own
+  leader. Needs a node that missed a membership change that was then compacted from the log.
+check: all members agree on the membership
 campaign: storm consensus
 edits:
   - item: Machine::on_piece

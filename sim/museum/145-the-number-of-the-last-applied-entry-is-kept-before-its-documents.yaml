@@ -1,9 +1,9 @@
-title: the number of the last applied entry is kept before its documents
+title: the applied index is persisted before the documents
 origin: etcd, issue 13766 (the consistent index was not saved in the same transaction as the data)
 mechanism: >-
-  After a crash no entry may be applied twice, so the number of the last one goes to the disk first, and the documents that it led to
-  follow. When the power goes between the two, the node believes that it has applied what it has not: its state lacks those changes, for
-  good, and nobody tells it. When it is elected it answers reads without them, and decides on conditions that do not hold.
+  To avoid applying an entry twice, the applied index is persisted first and the resulting documents afterwards. After a
+  power loss in between, the node silently and permanently lacks those changes. As leader it serves reads and evaluates
+  conditions without them.
 check: all nodes have the same state after the same entry
 campaign: storm run
 edits:

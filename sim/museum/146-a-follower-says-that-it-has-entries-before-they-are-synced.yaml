@@ -1,10 +1,12 @@
-title: a follower says that it has entries before they are synced
-origin: TiKV, issue 994 (a follower answered before its log was synced); Camunda, issue 4160; NATS 2.12 (Jepsen, 2025) is like it
+title: a follower acknowledges entries before they are synced
+origin: >-
+  TiKV, issue 994 (a follower answered before its log was synced); Camunda, issue 4160; NATS 2.12 (Jepsen, 2025) is
+  similar
 mechanism: >-
-  What a follower answers to new entries goes out with the messages that promise nothing, before its disk has them, and not after the
-  sync. The leader counts it, commits, and tells the client. The power goes at the follower, and then at the leader: a majority of those
-  who are left has never heard of the change. While nobody crashes all is well, and faster.
-check: what is committed stays
+  A follower sends its append response before the sync. The leader counts it, commits and acknowledges. If the follower
+  and then the leader lose power, a remaining majority has never seen the change. Without crashes the mutant is correct,
+  and faster.
+check: committed entries are never lost
 campaign: storm consensus
 edits:
   - item: Machine::on_append

@@ -1,10 +1,9 @@
-title: a plain write that comes twice is made twice
+title: a duplicate unconditional write is applied twice
 origin: Ongaro's thesis, section 6.3; etcd, issue 18424 (a client's retry of a write that had been applied breaks what it promises)
 mechanism: >-
-  Whoever applies the log looks whether a client's request was applied before, except for writes without a condition: to set the same
-  value twice is to set it once. It is not when somebody else has set another value between. A node asks the leader, hears nothing for
-  half a second, and asks again; both requests are in the log, with another client's write between them, which was acknowledged and
-  read. Then the older value is back.
+  The state machine deduplicates client requests, except unconditional writes, which it assumes are idempotent. A node
+  retries after half a second without a response, and both requests enter the log with another client's acknowledged
+  write between them. The older value returns.
 check: a write happens once
 campaign: storm run
 edits:

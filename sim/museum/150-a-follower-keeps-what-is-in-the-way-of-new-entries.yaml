@@ -1,9 +1,9 @@
-title: a follower keeps what is in the way of new entries
+title: a follower keeps conflicting entries
 origin: Camunda, issue 5360 (an old leader took the entries of the new one without removing its own)
 mechanism: >-
-  Entries may come twice, so a follower passes over those that it has. It has one when its log reaches that far, whatever the entry's
-  term. What a former leader left behind, and nobody committed, stays where the present leader's entries belong, and the follower says
-  that it has these. It counts for a majority that does not exist, and applies the wrong commands.
+  A follower skips entries at indexes that it already has, without comparing terms. A former leader's uncommitted
+  entries stay in place of the current leader's, and the follower acknowledges them. It counts towards a false majority
+  and applies the wrong commands.
 check: logs that share an entry are equal up to it
 campaign: storm consensus
 edits:

@@ -1,11 +1,12 @@
-title: a node that lost its disk takes part under its old number
-origin: etcd, issue 3504 (a member with an empty data directory came back as who it had been); Redpanda and RabbitMQ warn of the same
+title: a node that lost its disk rejoins under its old identity
+origin: >-
+  etcd, issue 3504 (a member with an empty data directory rejoined under its old identity); Redpanda and RabbitMQ warn
+  of the same
 mechanism: >-
-  Every disk has a number, and a message says which it is for and which it comes from. Here nobody looks at either: a node is who its
-  address says. One whose disk was replaced has forgotten whom it voted for and what it had acknowledged, and goes on as a voter. It
-  elects a leader that lacks a committed entry, which it had helped to commit. Nobody notices that the disk is another one, so nobody
-  takes the node back as a new one either.
-check: what is acknowledged stays while a majority keeps its disks
+  Messages carry the source and destination disk ids, but the mutant ignores both and identifies nodes by address. A
+  node with a replaced disk has lost its vote and log, yet remains a voter. It helps elect a leader that lacks an entry
+  that it had helped commit. The replacement goes undetected, so the node is never re-added as a new member.
+check: acknowledged writes survive while a majority keeps its disks
 campaign: storm run
 edits:
   - item: Participant::hear

@@ -1,11 +1,12 @@
-title: only the last try decides whether a change may have been made
-origin: our own design invites it (we had a case of it ourselves); ScyllaDB, issue 7258, is like it (a write that failed with an error appeared later)
+title: only the last attempt decides whether a change is indeterminate
+origin: >-
+  a risk in this design (Stormglass had such a bug); ScyllaDB, issue 7258, is similar (a write that failed with an error
+  appeared later)
 mechanism: >-
-  A node that passes a change on to the leader remembers whether somebody may have taken it. Here it begins to remember anew with each
-  try. It asks the leader, hears nothing, asks again, and by then knows of no leader at all, so that the time is up with a try that
-  certainly did nothing. It says that the change was not made. The first leader had it in its log, and the next one commits it: the
-  client has done something else instead, and both happen.
-check: what is reported as not applied never appears
+  A node that forwards a change to the leader tracks whether it may have been accepted, but the mutant resets that on
+  each attempt. The first attempt gets no response, and the last finds no leader, so the node reports not applied. The
+  first leader had logged the change and the next commits it, after the client has acted on the failure.
+check: a write reported as not applied never appears
 campaign: storm run
 edits:
   - item: Group::request

@@ -1,10 +1,12 @@
-title: a log is cut before its documents are kept
-origin: our own, of 2026 (drawn scenarios found it as soon as logs were cut early now and then); etcd, issue 13766, is its kin
+title: the Raft log is compacted before the documents are persisted
+origin: >-
+  a Stormglass bug of 2026, found by generated scenarios once logs were sometimes compacted early; etcd, issue 13766, is
+  similar
 mechanism: >-
-  A long log is cut: a snapshot stands for its beginning, and the entries go. The documents that they led to follow a moment later. When
-  the power goes between the two, the node finds documents that lack some changes, and no entry any more that would make them. It takes a
-  log that is cut, and a crash within the time of one sync.
-check: a node comes back with what it had
+  Log compaction replaces a prefix with a snapshot, and the resulting documents are persisted just afterwards. After a
+  power loss in between, the documents lack changes whose entries are gone. Needs a crash within one sync of a
+  compaction.
+check: a node restarts with its previous state
 campaign: storm fuzz swarm
 edits:
   - item: Store::open

@@ -1,10 +1,10 @@
-title: a write that a version from the future beat counts as stored
+title: a write shadowed by a future version counts as stored
 origin: >-
-  our own design: a node whose clock was ten seconds slow acknowledged writes that were lost, its first and the first
-  after ten quiet seconds
+  this design: a node whose clock was ten seconds slow acknowledged writes that were lost, its first and the first after
+  ten quiet seconds
 mechanism: >-
-  Replicas that hold something newer call a write beaten, which counts as stored. What beats it was acknowledged earlier, and a
-  slow clock stamped the write below it.
+  Replicas with a newer version report the write as superseded, which counts as stored. But that version was
+  acknowledged earlier, and a slow clock gave the new write a lower timestamp.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:

@@ -1,8 +1,8 @@
-title: a new disk answers before it is filled
+title: a new disk serves before it is rebuilt
 origin: >-
-  our own design, until epochs had disks: 115 of 200 acknowledged writes read as missing after one lost disk
+  this design, until epochs had disks: 115 of 200 acknowledged writes read as missing after one lost disk
 mechanism: >-
-  A node that has lost its disk answers at once that it never had anything, and that counts towards a quorum.
+  A node that lost its disk immediately responds that it has no rows, and counts towards a quorum.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:

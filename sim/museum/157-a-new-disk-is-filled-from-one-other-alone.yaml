@@ -1,8 +1,10 @@
-title: a new disk is filled from one other alone
+title: a new disk is rebuilt from only one replica
 origin: >-
-  Cassandra replaces a node by streaming each range from one replica, from memory: what that one missed is missing twice
+  Cassandra replaces a node by streaming each range from one replica, from memory: a write that the source missed is
+  then missing on two replicas
 mechanism: >-
-  A new disk takes what one other replica has for all that was ever acknowledged. The other one may have missed a write that the lost disk had.
+  A new disk assumes that one other replica has every acknowledged write. That replica may have missed a write that the
+  lost disk had.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:

@@ -1,8 +1,8 @@
-title: what a new disk has stored counts while it is filled
+title: a disk counts towards write quorums during its rebuild
 origin: >-
   the rules of joint consensus, which Dynamo-style stores have no word for: a member of the new set alone is no member of the old one
 mechanism: >-
-  A write counts on a disk on which no read counts yet, and is acknowledged with one replica that answers.
+  A write counts a disk that does not yet count for reads, and is acknowledged with only one readable replica.
 check: lost writes; stale reads
 campaign: storm fuzz swarm
 edits:

@@ -1,8 +1,8 @@
 title: a new epoch fails every request in flight
 origin: >-
-  our own design: whoever spoke of another epoch was refused, and the client with it
+  this design: a request from another epoch was rejected, and the client's operation failed
 mechanism: >-
-  A request that meets a newer epoch is not begun again in it, and its client is told that nobody knows what became of it.
+  A request that encounters a newer epoch is not retried in it, and the client gets an unknown outcome.
 check: availability
 campaign: storm run over the library
 edits:

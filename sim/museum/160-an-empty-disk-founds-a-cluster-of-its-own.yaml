@@ -1,8 +1,9 @@
-title: an empty disk founds a cluster of its own
+title: an empty disk bootstraps its own cluster
 origin: >-
   etcd, initial-cluster-state new on a member that lost its data, from memory
 mechanism: >-
-  The first node of a file founds a cluster although others of the file belong to one: it has lost its disk, not its cluster.
+  The first node in a cluster file bootstraps a cluster although other listed nodes already belong to one. It has only
+  lost its disk.
 check: comes to rest
 campaign: storm fuzz swarm
 edits:

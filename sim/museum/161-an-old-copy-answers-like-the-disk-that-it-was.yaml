@@ -1,8 +1,10 @@
-title: an old copy answers like the disk that it was
+title: an old disk copy serves as if it were current
 origin: >-
-  our own design, until starts were counted; the like: a restored virtual machine that rejoins its group as if nothing had been
+  this design, before incarnations were counted; similar: a restored virtual machine that rejoins its group as if
+  nothing had happened
 mechanism: >-
-  A data directory that was put back from a copy serves with what it had then, and makes a quorum with whoever has missed writes since.
+  A data directory restored from a copy serves its stale data, and forms a quorum with a replica that missed later
+  writes.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:

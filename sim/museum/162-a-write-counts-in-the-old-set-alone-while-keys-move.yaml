@@ -1,9 +1,8 @@
-title: a write counts in the old set alone while keys move
+title: a write needs only a quorum of the old replicas during a move
 origin: >-
   CASSANDRA-8523, from memory: writes were not sent to the node that takes the place of another
 mechanism: >-
-  While partitions move a write is acknowledged by a quorum of those that hold them now. Those that take over may all have missed
-  it.
+  While partitions move, a write is acknowledged by a quorum of the current owners. All new owners may have missed it.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:

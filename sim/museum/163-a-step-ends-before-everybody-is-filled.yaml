@@ -1,8 +1,8 @@
-title: a step ends before everybody is filled
+title: a move step ends before all targets finish streaming
 origin: >-
-  our own design; the like: CASSANDRA-19344, reads go to new owners that have not received all earlier writes
+  this design; similar: CASSANDRA-19344, reads go to new owners that have not received all earlier writes
 mechanism: >-
-  Partitions change hands as soon as the first of those who get something has it.
+  Ownership changes as soon as the first target has its data.
 check: lost writes; stale reads
 campaign: storm run over the library
 edits:

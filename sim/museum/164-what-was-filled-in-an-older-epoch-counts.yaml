@@ -1,8 +1,9 @@
-title: what was filled in an older epoch counts
+title: streaming completed in an older epoch still counts
 origin: >-
-  our own design: rule 4 of replica sets
+  this design: rule 4 of replica sets
 mechanism: >-
-  A node that had everything in one epoch is taken to have it in the next, though a disk that it had read was lost meanwhile.
+  A node that finished streaming in one epoch counts as finished in the next, although one of its source disks was lost
+  in between.
 check: lost writes; stale reads
 campaign: storm fuzz swarm
 edits:

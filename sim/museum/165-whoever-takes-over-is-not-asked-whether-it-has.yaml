@@ -1,9 +1,9 @@
-title: whoever takes over is not asked whether it has
+title: a read ignores the new owners during a move
 origin: >-
-  our own design: rule 3 of replica sets
+  this design: rule 3 of replica sets
 mechanism: >-
-  A read returns what the old replicas agree on. Where the change is over and a coordinator has not heard of it, they know nothing
-  of what was written since.
+  A read returns what the old replicas agree on. If the move has finished without the coordinator's knowledge, they lack
+  all later writes.
 check: stale reads
 campaign: storm fuzz swarm
 edits:

@@ -1,8 +1,8 @@
-title: a scan asks only the old replicas
+title: a scan reads only the old replicas
 origin: >-
-  our own design: rule 3 of replica sets, for scans
+  this design: rule 3 of replica sets, for scans
 mechanism: >-
-  While partitions move a page is made of what the old replicas have, and is missing what was written since others took over.
+  While partitions move, a page is built from the old replicas, and lacks writes made since the new owners took over.
 check: stale reads
 campaign: storm fuzz swarm
 edits:

@@ -1,9 +1,8 @@
-title: a node whose disk is new counts as filled with what arrives
-origin: >-
-  our own design
+title: a node with a new disk counts as rebuilt after receiving moving partitions
+origin: this design
 mechanism: >-
-  A node that was given another disk while partitions were on their way to it says that it has them, and the place of its old disk
-  is still kept.
+  A node whose disk was replaced while partitions were moving to it reports that it has them, while its old disk's slot
+  is still reserved.
 check: lost writes; comes to rest
 campaign: storm fuzz swarm
 edits:

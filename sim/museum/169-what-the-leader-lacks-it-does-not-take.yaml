@@ -1,8 +1,8 @@
-title: what the leader lacks it does not take
+title: the repair coordinator does not fetch the rows that it lacks
 origin: >-
-  our own design: repair, and how deletions leave the disk
+  this design: anti-entropy repair and tombstone GC
 mechanism: >-
-  The replica that compares gives the others what they lack, and forgets what it lacks itself.
+  The replica that runs the repair sends the others their missing rows, but does not fetch its own.
 check: unhealed
 campaign: storm fuzz scenarios/what-a-node-has-missed-it-gets-without-being-read.yaml
 edits:

@@ -1,8 +1,8 @@
-title: a replica that refuses to be compared is called equal
+title: a replica that rejects repair is reported as in sync
 origin: >-
-  our own design: repair, and how deletions leave the disk
+  this design: anti-entropy repair and tombstone GC
 mechanism: >-
-  A replica that cannot be compared is left out, and what is left is reported as if it were all.
+  A replica that cannot be compared is skipped, and the partial result is reported as complete.
 check: comes to rest
 campaign: storm fuzz swarm
 edits:

@@ -1,9 +1,9 @@
-title: deletions go while a replica is away
+title: tombstones are purged while a replica is down
 origin: >-
-  our own design: repair, and how deletions leave the disk
+  this design: anti-entropy repair and tombstone GC
 mechanism: >-
-  Those that answer agree that a deletion is everywhere, and whoever was away brings back what it deleted (Cassandra,
-  after gc_grace_seconds).
+  The responding replicas agree that all have a tombstone, and the replica that was down resurrects the deleted row (as
+  in Cassandra after gc_grace_seconds).
 check: resurrections
 campaign: storm fuzz scenarios/a-deletion-that-has-left-every-disk-is-not-undone.yaml
 edits:

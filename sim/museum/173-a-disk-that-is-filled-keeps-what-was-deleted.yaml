@@ -1,9 +1,9 @@
-title: a disk that is filled keeps what was deleted
+title: a rebuild keeps deleted rows
 origin: >-
-  our own design: repair, and how deletions leave the disk
+  this design: anti-entropy repair and tombstone GC
 mechanism: >-
-  An old copy of a disk is filled with what is newer elsewhere. What was deleted since, and is nowhere any more, it keeps
-  and brings back.
+  An old disk copy is rebuilt with newer rows from other replicas. It keeps and resurrects rows whose tombstones have
+  been purged.
 check: resurrections
 campaign: storm fuzz swarm
 edits:

@@ -1,8 +1,8 @@
-title: an old row is let in where its deletion has gone
+title: an old row is accepted after its tombstone was purged
 origin: >-
-  our own design: repair, and how deletions leave the disk
+  this design: anti-entropy repair and tombstone GC
 mechanism: >-
-  A write-back that was long on its way finds neither a newer row nor a deletion, and is stored.
+  A long-delayed write-back finds neither a newer row nor a tombstone, and is stored.
 check: resurrections
 campaign: storm fuzz scenarios/a-deletion-that-has-left-every-disk-is-not-undone.yaml
 edits:

@@ -1,8 +1,8 @@
-title: the next page begins behind its first row
+title: the next repair page skips its first row
 origin: >-
-  our own design: repair, and how deletions leave the disk
+  this design: anti-entropy repair and tombstone GC
 mechanism: >-
-  A comparison goes on behind the key at which the last page ended, so that one row of each page is compared with nobody.
+  Repair resumes after the key at which the last page ended, so one row per page is never compared.
 check: unhealed
 campaign: storm fuzz scenarios/what-a-node-has-missed-it-gets-without-being-read.yaml
 edits:

@@ -1,8 +1,8 @@
-title: a hint says only the key where nobody has the row
+title: a hint stores only the key although the coordinator lacks the row
 origin: >-
-  our own design: what a node misses is kept for it
+  this design: hinted handoff
 mechanism: >-
-  A coordinator that holds no replica remembers which key was missed, and has nothing to give when the node is back.
+  A coordinator without a replica records only the missed key, and has no row to replay when the node returns.
 check: missing rows
 campaign: storm fuzz scenarios/what-a-node-misses-is-kept-for-it.yaml
 edits:

@@ -1,9 +1,9 @@
-title: what a node refuses to take is forgotten
+title: rejected hints are discarded
 origin: >-
-  our own design: what a node misses is kept for it
+  this design: hinted handoff
 mechanism: >-
-  Hints go when they were answered, also when the answer was that there is no room (Cassandra: hints were deleted after a
-  failed delivery).
+  Hints are deleted on any response, including an overload rejection (Cassandra: hints were deleted after a failed
+  delivery).
 check: missing rows
 campaign: storm fuzz scenarios/what-a-node-misses-is-kept-for-it.yaml
 edits:

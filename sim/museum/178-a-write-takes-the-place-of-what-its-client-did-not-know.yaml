@@ -1,8 +1,8 @@
-title: a write takes the place of what its client did not know
+title: a write replaces siblings outside its causal context
 origin: >-
-  our own design: values that were written without knowing of each other are kept
+  this design: concurrent writes are kept as siblings
 mechanism: >-
-  The replica that takes a write puts its value in the place of all others, as if the client had read them.
+  The replica that accepts a write replaces all siblings, as if the client had read them.
 check: lost writes
 campaign: storm fuzz scenarios/carts-lose-nothing-that-was-put-in.yaml
 edits:

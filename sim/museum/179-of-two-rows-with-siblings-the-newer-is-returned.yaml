@@ -1,8 +1,8 @@
-title: of two rows with siblings the newer is returned
+title: a read returns the newer row instead of merging siblings
 origin: >-
-  our own design: values that were written without knowing of each other are kept
+  this design: concurrent writes are kept as siblings
 mechanism: >-
-  A read takes the row with the latest write, and what only the others have is missing in its answer.
+  A read returns the row with the latest write, and omits siblings that only other replicas have.
 check: stale reads
 campaign: storm fuzz scenarios/carts-lose-nothing-that-was-put-in.yaml
 edits:

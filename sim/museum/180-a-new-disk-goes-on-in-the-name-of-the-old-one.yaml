@@ -1,9 +1,9 @@
-title: a new disk goes on in the name of the old one
+title: a new disk reuses the old disk's actor id
 origin: >-
-  our own design: values that were written without knowing of each other are kept
+  this design: concurrent writes are kept as siblings
 mechanism: >-
-  A node whose disk was replaced counts its writes as those of the disk before, so that they seem to know what that disk
-  had (Riak: kv679).
+  A node with a replaced disk issues dots under the previous disk's id, so its writes appear to supersede that disk's
+  values (Riak: kv679).
 check: lost writes
 campaign: storm fuzz swarm
 edits:

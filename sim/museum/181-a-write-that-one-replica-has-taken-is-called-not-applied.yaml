@@ -1,9 +1,9 @@
-title: a write that one replica has taken is called not applied
+title: a write stored by one replica is reported as not applied
 origin: >-
-  our own design: values that were written without knowing of each other are kept
+  this design: concurrent writes are kept as siblings
 mechanism: >-
-  The first replica has made and stored the new row. When all others refuse it the client is told that nothing has
-  happened.
+  The first replica has created and stored the new row. When all others reject it, the client is told that it was not
+  applied.
 check: phantom reads
 campaign: storm fuzz swarm
 edits:

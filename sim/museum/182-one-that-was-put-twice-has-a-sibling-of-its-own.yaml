@@ -1,8 +1,8 @@
-title: what was removed comes back with an older row
+title: a removed sibling returns with an older row
 origin: >-
-  our own design: values that were written without knowing of each other are kept
+  this design: concurrent writes are kept as siblings
 mechanism: >-
-  Two rows are merged by keeping every value that either has, also one that the other had replaced.
+  Merging two rows keeps every value in either, including one that the other had replaced.
 check: converged
 campaign: storm fuzz scenarios/carts-lose-nothing-that-was-put-in.yaml
 edits:

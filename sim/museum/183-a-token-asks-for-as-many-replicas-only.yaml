@@ -1,8 +1,8 @@
-title: a token asks for no other replica
+title: a session token does not make a read try more replicas
 origin: >-
-  our own design: clients want nothing older than they have seen
+  this design: session guarantees
 mechanism: >-
-  The answer of as many replicas as the level needs is returned, whatever the client has seen before.
+  A read returns once its consistency level is met, even if the client has seen a newer version.
 check: monotonic reads
 campaign: storm fuzz scenarios/a-client-that-remembers-never-goes-back.yaml
 edits:

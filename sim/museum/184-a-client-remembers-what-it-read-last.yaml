@@ -1,8 +1,8 @@
-title: a client remembers what it read last
+title: a session keeps the last version read instead of the newest
 origin: >-
-  our own design: clients want nothing older than they have seen
+  this design: session guarantees
 mechanism: >-
-  An older version that a page or another node has shown takes the place of the newest one that the client knows.
+  An older version from a scan page or another node replaces the newest version that the client has seen.
 check: read your writes
 campaign: storm fuzz scenarios/a-client-that-remembers-never-goes-back.yaml
 edits:

@@ -1,8 +1,8 @@
-title: a node whose clock was set back is gone for good
+title: a node whose clock stepped back stays marked as down
 origin: >-
-  our own design: nodes know who is there
+  this design: the failure detector
 mechanism: >-
-  A life that began later by the clock speaks for a node. After its clock was set back its new life is not believed.
+  Incarnations are ordered by wall clock. After a node's clock steps back, its new incarnation is ignored.
 check: comes to rest
 campaign: storm fuzz swarm
 edits:

@@ -1,8 +1,8 @@
-title: one node that is gone is one too many
+title: one down replica fails the request
 origin: >-
-  our own design: nodes know who is there
+  this design: the failure detector
 mechanism: >-
-  A request is refused as soon as one of its replicas is gone, also when the others are enough.
+  A request is rejected as soon as one replica is down, even if the others suffice.
 check: refused only if need be
 campaign: storm fuzz swarm
 edits:

@@ -1,8 +1,8 @@
-title: a node that was gone once stays so
+title: a node that was once down stays marked as down
 origin: >-
-  our own design: nodes know who is there
+  this design: the failure detector
 mechanism: >-
-  Whoever was gone is there again only for those who hear of it first; the others go on without it.
+  Only the first nodes to hear of a node's return mark it as up; the others continue without it.
 check: comes to rest
 campaign: storm fuzz swarm
 edits:

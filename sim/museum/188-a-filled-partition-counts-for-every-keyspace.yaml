@@ -1,10 +1,9 @@
-title: a partition that was filled for one keyspace counts as filled for all others
+title: a partition streamed for one keyspace counts as streamed for all
 origin: >-
-  our own design: a node answers for a partition only when it has all that was ever acknowledged there
+  this design: a node serves a partition only when it has every acknowledged write to it
 mechanism: >-
-  The note of which partitions are filled leaves out the keyspace, so that a node with a new disk, or one that partitions move
-  to, copies the keys without a keyspace and skips those of named ones. It then serves them as if it had them: reads miss
-  acknowledged writes, and one more lost disk loses them.
+  The record of streamed partitions omits the keyspace, so a rebuilding or receiving node copies the default keyspace
+  and skips named ones. It then serves them: reads miss acknowledged writes, and one more lost disk loses them.
 check: acknowledged writes missing
 campaign: storm fuzz swarm
 edits:

@@ -1,10 +1,10 @@
-title: a placement that is learned from another node says nothing of partitions on their way
+title: a placement learned from a peer omits pending moves
 origin: >-
-  our own design: during a change of a replica set a write needs a quorum of the old members and of the new ones
+  this design: during a change of a replica set a write needs a quorum of the old members and of the new ones
 mechanism: >-
-  A node that hears of a new epoch from another node, before the metadata group tells it, takes the placement over without the
-  partitions that are moving, and keeps it for the whole epoch. It acknowledges writes that only the old owners have, which
-  are lost when these let go, and if it is the one that is to be filled it never begins, so that the move never ends.
+  A node that learns a new epoch from a peer before the metadata group adopts the placement without its pending moves,
+  for the whole epoch. It acknowledges writes that only the old owners have, which are lost when they drop the
+  partition. If it is the move's target, it never starts streaming, and the move never ends.
 check: lost writes, endless move
 campaign: storm fuzz swarm
 edits:

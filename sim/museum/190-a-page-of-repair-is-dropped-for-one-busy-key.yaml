@@ -1,10 +1,10 @@
-title: rows that repair or hints bring are all dropped when a client writes one of them meanwhile
+title: a page of repair or hint rows is dropped when a client writes one key
 origin: >-
-  our own design: replicas that were compared without an obstacle are equal, and a hint goes only when its row is there
+  this design: replicas are in sync after an error-free repair, and a hint is deleted only once its row is stored
 mechanism: >-
-  Rows of a page are stored in one conditional batch. When a client writes one of its keys in between, the replica stores none
-  and answers that it needed none, so that the comparison calls the replicas equal and the giver of hints forgets them. The
-  other keys of the page stay old there, and for good once deletions of that time are purged.
+  A page is stored in one conditional batch. If a client writes one of its keys in between, the replica stores nothing
+  and responds that it needed nothing. Repair reports the replicas as in sync, and the hints are discarded. The other
+  keys stay stale, permanently once tombstones from that time are purged.
 check: replicas stay different
 campaign: storm fuzz swarm
 edits:

@@ -1,10 +1,9 @@
-title: a disk from the past keeps its old rows where the other replicas have none left
+title: an old disk copy keeps its rows where the other replicas have none
 origin: >-
-  our own design: what was deleted does not come back after its deletion was purged
+  this design: what was deleted does not come back after its deletion was purged
 mechanism: >-
-  A disk that was restored from an old copy is filled page by page, and loses what the others have deleted since. A page
-  without any row is skipped, so that where every key was deleted, and the deletions are purged, the old values stay and are
-  served again.
+  A disk restored from an old copy is rebuilt page by page, dropping rows that the others have deleted. Empty pages are
+  skipped, so where all keys were deleted and their tombstones purged, the old values are served again.
 check: deleted keys return
 campaign: storm fuzz swarm
 edits:

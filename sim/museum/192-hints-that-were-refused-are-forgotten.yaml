@@ -1,9 +1,9 @@
-title: hints that a node refuses are forgotten as if it had stored them
+title: rejected hints are discarded as if delivered
 origin: >-
-  our own design: hints are kept until the node has what they say
+  this design: hints are kept until the target has stored them
 mechanism: >-
-  Any answer to a page of hints counts as taken, also a refusal. A node that is back but overloaded, or whose disk is full,
-  loses all that was kept for it at the first attempt, and has old values until a full comparison finds them.
+  Any response to a page of hints counts as delivery. A node that returns overloaded or with a full disk loses all its
+  hints at the first attempt, and is stale until a full repair.
 check: stale replica after return
 campaign: storm fuzz swarm
 edits:

@@ -1,10 +1,9 @@
-title: writes leave out nodes that are known to be gone, and nothing remembers that they missed them
+title: writes skip down nodes and store no hints for them
 origin: >-
-  our own design: what a node has missed while it was away is given to it when it is back
+  this design: writes that a node missed while down are replayed when it returns
 mechanism: >-
-  Once a node is known to be gone it is struck off the replicas that a write asks. Those who missed a write are found among
-  the replicas that were asked, so that no hint is kept from then on, and the node comes back without anything that was
-  written in its absence.
+  A node known to be down is removed from a write's targets. Hints are stored only for targets that missed the write, so
+  the node returns without any write from its downtime.
 check: stale replica after return
 campaign: storm fuzz swarm
 edits:

@@ -1,10 +1,10 @@
-title: a value with siblings that arrives out of order gets a dot that its replica has passed already
+title: an out-of-order sibling gets a dot that its replica has already passed
 origin: >-
-  our own design: values that were written without knowing of each other are all kept
+  this design: concurrent writes are all kept as siblings
 mechanism: >-
-  The dot of a new value is the time of its coordinator, also when the replica has made a later one before. Every other
-  replica takes such a value for one that was replaced, and the next merge deletes it everywhere: an acknowledged write
-  disappears without anybody having overwritten it.
+  A new value's dot is the coordinator's time, even if the replica has issued a later one. Other replicas treat the
+  value as superseded, and the next merge deletes it everywhere. An acknowledged write disappears without being
+  overwritten.
 check: acknowledged sibling lost
 campaign: storm fuzz swarm
 edits:

@@ -1,9 +1,9 @@
-title: a new version need not exceed what its client has seen where the coordinator holds an older one
+title: the session token is ignored if the coordinator has an older version
 origin: >-
-  our own design: a write is newer than all that its client has read or written before
+  this design: a write is newer than all that its client has read or written before
 mechanism: >-
-  The session token counts only where the coordinator has no version of the key itself. If it has an old one, and its clock is
-  a little slow, the write gets a lower stamp than the value that its client has just read: it is acknowledged, and the older
+  The session token is used only if the coordinator has no version of the key. With an old version and a slightly slow
+  clock, the write gets a lower timestamp than the value that its client just read. It is acknowledged, and the older
   value stays.
 check: own write lost
 campaign: storm fuzz swarm

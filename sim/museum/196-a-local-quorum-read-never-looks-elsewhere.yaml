@@ -1,10 +1,9 @@
-title: a read at local_quorum asks its own data centre alone, whatever its client has seen elsewhere
+title: a local_quorum read stays local even if the session has seen newer data
 origin: >-
-  our own design: a session never reads something older than it has read or written while a replica has that
+  this design: a session never reads something older than it has read or written while a replica has that
 mechanism: >-
-  Replicas in other data centres are left out of every read at local_quorum. A client that wrote through one data centre and
-  goes on in another, which does not have the write yet, gets the old value once all replicas there have answered, although
-  others could have told.
+  A read at local_quorum never contacts other data centres. A client that writes through one data centre and moves to
+  another that lacks the write gets the old value, although remote replicas have the new one.
 check: session goes back
 campaign: storm fuzz swarm
 edits:

@@ -1,10 +1,9 @@
-title: a write with siblings is called not applied although a replica has stored its value
+title: a sibling write is reported as not applied although a replica stored it
 origin: >-
-  our own design: not applied means that nobody has the write, and nobody will
+  this design: not applied means that no replica has or will have the write
 mechanism: >-
-  The first replica puts the new value into its row before the others are asked. When too many of these are known to be gone,
-  the client is told that nothing was applied. The value turns up all the same, and stands there twice if the client has
-  tried again.
+  The first replica stores the new value before the others are contacted. If too many of them are known to be down, the
+  client gets not applied. The value appears anyway, and twice if the client retried.
 check: refused write appears
 campaign: storm fuzz scenarios/a-thing-that-was-refused-is-in-no-cart.yaml
 edits:

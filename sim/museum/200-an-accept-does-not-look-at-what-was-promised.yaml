@@ -1,9 +1,8 @@
-title: an accept does not look at what was promised
+title: an acceptor ignores its promise
 origin: >-
-  our own design: each key is a register that its replicas agree on
+  this design: each key is a CASPaxos register
 mechanism: >-
-  A replica takes a row by a lower ballot than it has promised, as long as its own row is older. Of two proposers that overlap both are
-  told that their change was made.
+  A replica accepts a ballot lower than it has promised if its own row is older. Two overlapping proposers both succeed.
 check: linearizable
 campaign: storm fuzz scenarios/of-two-who-change-the-same-value-one-is-told-so.yaml
 edits:

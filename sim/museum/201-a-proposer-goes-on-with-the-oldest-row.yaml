@@ -1,8 +1,8 @@
-title: a proposer goes on with the oldest row
+title: a proposer builds on the row with the lowest ballot
 origin: >-
-  our own design: of the rows that a majority tells of, the one with the highest ballot may be chosen
+  this design: of the rows that a majority reports, the one with the highest ballot may be chosen
 mechanism: >-
-  Two rows are compared the wrong way round, so that a proposer builds on the one with the lowest ballot. What was written since is undone.
+  An inverted comparison makes a proposer pick the row with the lowest ballot, which undoes later writes.
 check: linearizable; stale reads; resurrections
 campaign: storm fuzz scenarios/of-two-who-change-the-same-value-one-is-told-so.yaml
 edits:

@@ -1,9 +1,9 @@
-title: a ballot that was promised for the next row is used twice
+title: a pre-promised ballot is used twice
 origin: >-
-  our own design: the ballot of the next row is promised with the row before
+  this design: the ballot of the next row is promised with the row before
 mechanism: >-
-  A proposer that gets no answer leaves the ballot to the next one of its node, which proposes another value by it. Replicas that have taken
-  the first one say that they have it already.
+  A proposer that gets no response leaves its ballot to the node's next proposer, which proposes a different value with
+  it. Replicas that accepted the first value acknowledge the second as a duplicate.
 check: linearizable
 campaign: storm fuzz scenarios/a-read-returns-what-is-there-to-stay.yaml
 edits:

@@ -1,8 +1,9 @@
-title: a read returns a row that is not agreed on yet
+title: a read returns a row that is not yet chosen
 origin: >-
-  our own design: a read that finds replicas divided has the newest row accepted before it answers
+  this design: a read that finds replicas in disagreement gets the newest row accepted before it returns
 mechanism: >-
-  The newest row of a majority is the answer, also when only one replica has it. A later read that does not hear of that replica goes back.
+  A read returns the newest row in a majority, even if only one replica has it. A later read that misses that replica
+  returns an older row.
 check: linearizable
 campaign: storm fuzz scenarios/a-read-returns-what-is-there-to-stay.yaml
 edits:

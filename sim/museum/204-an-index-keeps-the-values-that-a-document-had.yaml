@@ -1,8 +1,9 @@
-title: an index keeps the values that a document had
+title: an index keeps a document's old values
 origin: >-
-  our own design: entries change in the batch that changes the row
+  this design: entries change in the batch that changes the row
 mechanism: >-
-  The entries of a new version are added, and those of the old one stay. A query then looks at rows that have the value no longer.
+  Index entries for the new version are added, but the old ones stay. Queries then visit rows that no longer have the
+  value.
 check: comes to rest
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:

@@ -1,8 +1,9 @@
-title: a write does not know of the index that was just made
+title: a write misses a newly created index
 origin: >-
   the window between "an index exists" and "every write maintains it", for which F1 (Rae et al. 2013) has states in between
 mechanism: >-
-  A write reads which indexes there are, and another one is made before it is stored. Its build has passed the row by then.
+  A write reads the index catalogue, and another index is created before the write is stored. The index build has
+  already passed the row.
 check: comes to rest
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

@@ -1,8 +1,9 @@
-title: the entries of an index are those of rows that have changed
+title: an index build stores entries for rows that have changed
 origin: >-
-  our own design: a page of entries is stored if none of its rows has changed meanwhile
+  this design: a page of entries is stored if none of its rows has changed meanwhile
 mechanism: >-
-  The build of an index reads a page of rows, clients change some, and the entries of the old values are stored behind those of the new ones.
+  An index build reads a page of rows, clients change some, and the entries for the old values are stored after those
+  for the new ones.
 check: comes to rest
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

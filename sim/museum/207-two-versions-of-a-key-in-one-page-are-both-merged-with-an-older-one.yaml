@@ -2,8 +2,8 @@ title: two versions of a key in one page are both merged with an older one
 origin: >-
   found in this code by the scenario below: hints hold one row for each write that was missed
 mechanism: >-
-  A page of rows is merged with what the disk holds, and stored as one batch. Of two versions of one key the one that stands last wins, whichever is
-  newer, and indexes keep what the other has left.
+  A page of rows is merged with the stored rows and written as one batch. Of two versions of a key, the last in the page
+  wins regardless of age, and indexes keep the other's entries.
 check: comes to rest
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:

@@ -1,8 +1,8 @@
-title: a query asks an index that is being built
+title: a query uses an index that is still being built
 origin: >-
-  our own design: a replica refuses queries by an index that it has not built
+  this design: a replica refuses queries by an index that it has not built
 mechanism: >-
-  An index answers from the moment that it is known. Documents that the build has not reached yet are missing.
+  An index serves queries as soon as it exists. Documents that the build has not reached are missing.
 check: stale_reads
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

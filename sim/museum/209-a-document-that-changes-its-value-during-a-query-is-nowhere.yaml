@@ -1,9 +1,9 @@
-title: a document that changes its value during a query is nowhere
+title: a document that changes during a query is omitted
 origin: >-
-  our own design: a row that is read again is found where its newest version belongs
+  this design: a row that is read again is found where its newest version belongs
 mechanism: >-
-  Replicas have a document at different places of an index, because it is being written. Read again it belongs to neither of those that were looked at,
-  and is left out of both.
+  During a write, replicas have a document at different index positions. When re-read, it belongs at neither position
+  and is omitted from both.
 check: linearizable
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:

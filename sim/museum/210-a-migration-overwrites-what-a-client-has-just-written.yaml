@@ -1,8 +1,8 @@
-title: a migration overwrites what a client has just written
+title: a migration overwrites a concurrent client write
 origin: >-
-  our own design: a document is rewritten only if it is still the one that was read
+  this design: a document is rewritten only if it is still the one that was read
 mechanism: >-
-  The task that gives documents another shape reads one, a client writes it, and the old version comes back in its new shape.
+  The backfill reads a document, a client writes it, and the backfill restores the old version in the new schema.
 check: lost_writes
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:

@@ -1,9 +1,9 @@
-title: a condition compares with the shape that is stored
+title: a condition compares with the stored schema version
 origin: >-
-  our own design: conditions hold for what a client has read
+  this design: conditions hold for what a client has read
 mechanism: >-
-  A client reads a document in its new shape, and compares with that. The old shape is stored still, and the write is refused although nobody has
-  changed anything.
+  A client reads a document in the new schema and uses it in a condition. The old schema is still stored, so the write
+  is rejected although nothing changed.
 check: refused only if need be
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

@@ -1,8 +1,8 @@
-title: an index is forgotten before its entries are gone
+title: an index is unregistered before its entries are deleted
 origin: >-
-  our own design: an index that is dropped stays in the catalogue until its entries are deleted
+  this design: an index that is dropped stays in the catalogue until its entries are deleted
 mechanism: >-
-  Dropping an index takes it out of the catalogue first. A node that stops there never deletes its entries, and nobody knows of them.
+  Dropping an index removes it from the catalogue first. A node that stops at that point leaks the entries.
 check: comes to rest
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

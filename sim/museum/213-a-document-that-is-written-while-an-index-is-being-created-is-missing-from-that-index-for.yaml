@@ -1,10 +1,10 @@
-title: a document that is written while an index is being created is missing from that index for ever
+title: a document written during index creation is never indexed
 origin: >-
-  our own design: the catalogue of indexes is a precondition of every batch that writes a document (replica/indexes/mod.rs, with_changed_entries);
-  written from the mechanism alone
+  this design: the catalogue of indexes is a precondition of every batch that writes a document (replica/indexes/mod.rs,
+  with_changed_entries); written from the mechanism alone
 mechanism: >-
-  A replica reads which indexes there are, works out the entries, and stores the row without the condition that the list of indexes is still the same.
-  When an index is created between both steps and its build has just passed that key, the row never gets an entry there.
+  A replica reads the index catalogue, computes the entries, and stores the row without requiring an unchanged
+  catalogue. If an index is created in between and its build has just passed the key, the row never gets an entry.
 check: each replica's indexes are compared with its rows before they are dropped
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 blind: true

@@ -1,12 +1,12 @@
-title: a query of a range finds one document on two pages after a replica has missed its change
+title: a range query returns a document on two pages after a replica misses an update
 origin: >-
-  our own design: a document that was read again counts only if its place is within the page (coordinator/scan.rs, is_here); written from the mechanism
-  alone
+  this design: a document that was read again counts only if its place is within the page (coordinator/scan.rs,
+  is_here); written from the mechanism alone
 mechanism: >-
-  A document on which replicas differ is read again, and is put into the present page wherever its newest version stands, also when that place belongs
-  to an earlier or a later page. When one replica still has it at its old value, it is returned out of order in this page and again in the page where it
-  belongs.
-check: the pages of a query go on in the order of its values
+  A document on which replicas differ is re-read and put in the current page, even if its newest version sorts into
+  another page. If one replica still has the old value, the document is returned out of order here and again in the
+  correct page.
+check: query pages are in value order
 campaign: storm fuzz scenarios/documents-that-move-are-found.yaml
 blind: true
 edits:

@@ -1,10 +1,12 @@
-title: a client's write is overwritten with the older document while a migration rewrites documents
+title: a migration overwrites a client's write with the older document
 origin: >-
-  our own design: documents are rewritten by compare-and-set (node/reshaping.rs, Condition::Value); written from the mechanism alone
+  this design: documents are rewritten by compare-and-set (node/reshaping.rs, Condition::Value); written from the
+  mechanism alone
 mechanism: >-
-  The migration reads a page of documents and writes each back in its new shape without the condition that it is still the one that was read. A client's
-  update or deletion that was acknowledged in between is lost, or the deleted document is back.
-check: unknown, as it was written without a look at them
+  The migration reads a page of documents and rewrites each in the new schema unconditionally. A client's update
+  acknowledged in between is lost, or a deleted document returns.
+check: >-
+  unknown: written without knowledge of the checks
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 blind: true
 edits:

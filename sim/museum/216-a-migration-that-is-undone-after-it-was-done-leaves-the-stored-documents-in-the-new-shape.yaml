@@ -1,11 +1,12 @@
-title: a migration that is undone after it was done leaves the stored documents in the new shape
+title: rolling back a finished migration leaves documents in the new schema
 origin: >-
-  our own design: each turn of a step has an id of its own, with which its progress begins anew (node/reshaping.rs, Progress::id); written from the
-  mechanism alone
+  this design: each change of a migration's direction has its own id, which resets its progress (node/reshaping.rs,
+  Progress::id); written from the mechanism alone
 mechanism: >-
-  How far a migration is, is remembered by the number of the step instead of by its latest change, so that a pause does not begin anew. When a step that
-  is done is undone, the leader takes it for done again and rewrites nothing; once it is closed, readers get the new shape.
-check: replicas have the shape that was wanted last
+  Migration progress is keyed by the migration's number instead of its latest change, so that a pause does not restart
+  it. When a finished migration is rolled back, the leader considers it finished and rewrites nothing. Once it is
+  closed, readers get the new schema.
+check: replicas have the most recently requested schema version
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 blind: true
 edits:

@@ -1,9 +1,10 @@
-title: documents that a node gets while its disk or a partition is filled are missing from its indexes
+title: streamed documents are missing from a node's indexes
 origin: >-
-  our own design: whatever brings a row brings its entries in the same batch (replica/fill.rs, take); written from the mechanism alone
+  this design: a row and its index entries are always written in one batch (replica/fill.rs, take); written from the
+  mechanism alone
 mechanism: >-
-  Rows that arrive by filling are stored without entries, as if the index were built afterwards anyway. Where the index is built already, or its build
-  has passed that partition, the entries never come, and once enough replicas were moved or replaced queries miss those documents.
+  Rows that arrive by streaming are stored without index entries. If the index is already built, or its build has passed
+  the partition, the entries are never added. Once enough replicas are moved or replaced, queries miss those documents.
 check: each replica's indexes are compared with its rows
 campaign: storm fuzz scenarios/documents-that-move-are-found.yaml
 blind: true

@@ -1,11 +1,12 @@
-title: repair and the filling of new disks leave out deletions of cells, so that deleted cells come back
+title: repair and rebuild omit cell tombstones, so deleted cells return
 origin: >-
-  our own design: deletions count as something that others depend on (cells/pick.rs, Picked::Counts; replica/cells.rs, leave_out_dropped); written from
-  the mechanism alone
+  this design: deletions count as something that others depend on (cells/pick.rs, Picked::Counts; replica/cells.rs,
+  leave_out_dropped); written from the mechanism alone
 mechanism: >-
-  Of a partition's cells only those are compared and copied that a reader would get, without the deletions. A replica that was away during a deletion
-  never hears of it by repair, and with a new disk, which has no deletions either, it makes up a majority that returns the deleted cell.
-check: what the nodes call equal is equal
+  Only cells visible to a reader are compared and copied, without tombstones. A replica that was down during a deletion
+  never gets it by repair. Together with a new disk, which also lacks tombstones, it forms a majority that returns the
+  deleted cell.
+check: replicas reported as in sync are equal
 campaign: storm fuzz scenarios/deleted-cells-stay-deleted-where-that-was-missed.yaml
 blind: true
 edits:

@@ -1,10 +1,10 @@
-title: a node whose clock is behind returns cells that are older than their family keeps
+title: a node with a slow clock returns cells past their family's retention
 origin: >-
-  our own design: cells grow old by the time that most nodes tell (coordinator/cells.rs, as_most_say); written from the mechanism alone
+  this design: cells expire by the majority's time (coordinator/cells.rs, as_most_say); written from the mechanism alone
 mechanism: >-
-  Whether a cell is too old is decided by the clock of the node that was asked alone, instead of by what most nodes say. When that clock has stood still
-  or was set back, cells that have expired, and that other nodes no longer show, are returned.
-check: cells that are too old are not read
+  Cell expiry is decided by the coordinator's clock instead of the majority's. If that clock was frozen or stepped back,
+  the node returns expired cells that other nodes no longer show.
+check: expired cells are not returned
 campaign: storm fuzz scenarios/cells-follow-no-single-clock.yaml
 blind: true
 edits:

@@ -1,9 +1,9 @@
-title: what readers see is put together outside of the lock
+title: the read view is built outside the lock
 origin: >-
-  our own design: the view that readers take is replaced by its writers in turn, each from what the one before has left
+  this design: the view that readers take is updated serially, each writer starting from the previous result
 mechanism: >-
-  A flush and a writer that changes memtables at the same moment begin from the same view; the later one takes away what the other
-  has put in, so that a memtable or a table is in none. No await lies between: where one task runs at a time it never happens.
+  A flush and a concurrent memtable switch start from the same view, and the later one discards the other's change, so a
+  memtable or table is lost from the view. There is no await in between, so it cannot happen on a single thread.
 check: replicas converge; reads
 campaign: storm run --real; storm threads
 edits:

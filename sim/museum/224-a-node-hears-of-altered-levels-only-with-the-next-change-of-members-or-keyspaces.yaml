@@ -1,9 +1,9 @@
-title: a node goes on with the old levels of a keyspace after they have been altered
+title: a node keeps a keyspace's old consistency levels after an alter
 origin: >-
-  our own design invites it: what requests need to know is read from the metadata again after those commands only that are listed
+  a risk in this design: request settings are reloaded from the metadata only after the listed commands
 mechanism: >-
-  The list of commands after which keyspaces are read again leaves out the one that alters their settings. Whoever names no level gets the
-  old one, until a keyspace is created or dropped, or the node is started again.
+  The commands that trigger a reload of keyspaces omit the one that alters settings. Requests without a level get the
+  old default until a keyspace is created or dropped, or the node restarts.
 check: it comes to rest
 campaign: storm fuzz scenarios/requests-without-a-level-get-that-of-their-keyspace.yaml
 edits:

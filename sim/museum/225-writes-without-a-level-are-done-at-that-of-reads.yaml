@@ -1,9 +1,9 @@
-title: writes that name no level are done at that of reads
+title: writes without a consistency level use the read default
 origin: >-
-  our own design invites it: a request says with one flag whether it writes, and both levels are texts
+  a risk in this design: a request says with one flag whether it writes, and both levels are strings
 mechanism: >-
-  Whoever names no level gets the keyspace's level of reads for writes, too. Where both are the same nobody notices; where one replica is
-  enough for reads because writes wait for all, an acknowledged write is missing from most reads.
+  A write without a level gets the keyspace's read level. This is harmless if both are equal. With reads at one and
+  writes at all, most reads miss an acknowledged write.
 check: no stale reads
 campaign: storm fuzz scenarios/requests-without-a-level-get-that-of-their-keyspace.yaml
 edits:

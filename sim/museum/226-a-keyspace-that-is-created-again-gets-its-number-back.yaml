@@ -1,10 +1,10 @@
-title: a keyspace that is created again under its name has rows of the old one
+title: a recreated keyspace has rows of the dropped one
 origin: >-
   Cassandra before 2.1 (palantir/atlasdb, issue 431): a table that was dropped and created again under its name could have rows of the
   old one, because its identity followed from the name
 mechanism: >-
-  The name of a dropped keyspace may be used again, and gets its number back, which is in front of its keys. Rows that some nodes have not
-  removed yet, or that were written through a node that had not heard of the removal, are in the new keyspace.
+  A keyspace recreated under the same name gets its old id, which prefixes its keys. Rows that some nodes have not yet
+  removed, or that were written through a node unaware of the drop, appear in the new keyspace.
 check: it comes to rest
 campaign: storm fuzz scenarios/a-new-keyspace-has-nothing-of-a-dropped-one.yaml
 edits:

@@ -1,9 +1,8 @@
-title: a disk is never filled when a keyspace is dropped meanwhile
-origin: >-
-  a bug of our own, found by the first simulated runs that dropped keyspaces while data moved
+title: a rebuild never finishes if a keyspace is dropped during it
+origin: a Stormglass bug, found by the first simulated runs that dropped keyspaces while data moved
 mechanism: >-
-  A node that fills its new disk, or takes partitions that move, has listed those of every keyspace when it began. The others refuse what
-  belongs to a keyspace that was dropped since, and it asks them for ever. No other partition can move until then.
+  A rebuilding or receiving node lists the partitions of every keyspace at the start. Its sources reject requests for a
+  keyspace dropped since, and it retries indefinitely, which blocks all other moves.
 check: it comes to rest
 campaign: storm fuzz scenarios/a-new-keyspace-has-nothing-of-a-dropped-one.yaml
 edits:

@@ -1,10 +1,9 @@
-title: a backup of a restored database is copied over a table of an earlier backup
-origin: >-
-  our own engine until backups of restored databases were restored as well
+title: a backup of a restored database overwrites a table of an earlier backup
+origin: this engine, before backups of restored databases were restored as well
 mechanism: >-
-  A table that is not the one whose name it has in the folder of backups was taken for a damaged copy. It is one of the database from
-  whose backup this one was restored, and that database's later backups cannot be restored any more.
-check: every backup holds what it did when it was made
+  A different table with the same name in the backup directory is treated as a corrupt copy and overwritten. It belongs
+  to the original database, whose later backups can no longer be restored.
+check: a backup's contents never change
 campaign: storm crashes
 edits:
   - item: missing

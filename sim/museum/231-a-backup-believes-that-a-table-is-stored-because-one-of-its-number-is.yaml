@@ -1,10 +1,11 @@
-title: a backup believes that a table is stored because one of its number is
+title: a backup skips a table because one with the same number is stored
 origin: >-
-  our own design: table numbers are given once within a database, and a restored one goes on counting where its backup stood
+  this design: table numbers are given once within a database, and a restored one goes on counting where its backup
+  stood
 mechanism: >-
-  A restored database gives its next table the number that a table of the original has in the folder of backups. Its own backup does
-  not copy it.
-check: every backup holds what it did when it was made
+  A restored database gives its next table a number that a table of the original already has in the backup directory.
+  Its own backup does not copy the table.
+check: a backup's contents never change
 campaign: storm crashes
 edits:
   - item: missing

@@ -1,9 +1,10 @@
-title: data that should age stays because the newest table is asked to go first
-origin: "our own design: data that ages goes in the order in which it came (compaction/pick/fifo.rs)"
+title: FIFO compaction drops nothing because it tries the newest table first
+origin: >-
+  this design: FIFO compaction drops data in insertion order (compaction/pick/fifo.rs)
 mechanism: >-
-  The runs of a level are looked at from the newest on. A table with older data in its range may not go, so that nothing does, however
-  much more is stored than may be.
-check: only the oldest data goes, and all that must
+  A level's runs are examined newest first. A table with older data in its range cannot be dropped, so nothing is,
+  however far the size limit is exceeded.
+check: only the oldest data is dropped, and enough of it
 campaign: storm crashes
 own_build: true
 edits:

@@ -1,10 +1,10 @@
 title: after a compaction has moved a table, scans show keys again that a range deletion had removed
 origin: >-
-  our own design: the list of tables with range tombstones, which scans look at alone, is changed with each change of
-  the tables (engine/src/db/core.rs)
+  this design: the list of tables with range tombstones, which scans look at alone, is changed with each change of the
+  tables (engine/src/db/core.rs)
 mechanism: >-
-  Added tables go onto the list before removed ones leave it. A table that is only moved is both, so that it leaves the
-  list, and the keys that its range tombstones hide are in scans again until the database is opened anew.
+  Added tables join the list before removed ones leave it. A moved table is both, so it leaves the list, and scans
+  return the keys under its range tombstones until the database is reopened.
 check: reads
 campaign: storm crashes
 blind: true

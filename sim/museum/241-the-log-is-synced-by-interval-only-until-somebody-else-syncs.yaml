@@ -1,10 +1,10 @@
-title: with durability by interval the log is not synced any more once somebody else has synced it
+title: interval syncs stop after an explicit sync
 origin: >-
-  our own design: durability by interval promises that a power loss takes only what was written within the interval
+  this design: durability by interval promises that a power loss takes only what was written within the interval
   (engine/src/db/commit.rs)
 mechanism: >-
-  When the timer finds everything synced it returns early, and leaves the mark that a timer runs. Later writes believe
-  it and start none.
+  If the timer finds everything synced, it returns early without clearing the timer-running flag. Later writes see the
+  flag and start no timer.
 check: durability by prefix
 campaign: storm crashes
 blind: true

@@ -1,10 +1,10 @@
-title: a serializable transaction does not notice a key that was added behind the last one that its scan found
+title: a serializable transaction misses a key inserted after its scan's last result
 origin: >-
-  our own design: what a serializable transaction has read must be as it was when it commits, also where it found
-  nothing (engine/src/db/transaction.rs)
+  this design: what a serializable transaction has read must be as it was when it commits, also where it found nothing
+  (engine/src/db/transaction.rs)
 mechanism: >-
-  Only the range up to the last key that was returned is remembered, which is right for a full page and wrong for a scan
-  that came to the end of its range.
+  Only the range up to the last returned key is recorded, which is correct for a full page but wrong for a scan that
+  reached the end of its range.
 check: lost update, write skew
 campaign: storm transactions
 blind: true

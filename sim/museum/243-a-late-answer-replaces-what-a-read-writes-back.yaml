@@ -1,10 +1,10 @@
-title: a read at quorum returns a value that one replica alone has, and a later read returns the older one
+title: a quorum read returns a value that only one replica has, and a later read returns the older one
 origin: >-
-  our own design: a read returns what a majority holds, by writing it back first where need be
+  this design: a read returns what a majority holds, by writing it back first if necessary
   (cluster/src/coordinator/read.rs)
 mechanism: >-
-  While a row is written back, a late answer with a newer one replaces it. Replicas that confirm have the older row, and
-  are counted for the newer.
+  During a write-back, a late response with a newer row replaces the result. Replicas that acknowledge the older row are
+  counted for the newer one.
 check: linearizable
 campaign: storm fuzz scenarios/an-answer-that-comes-during-a-write-back-is-not-returned.yaml
 blind: true

@@ -1,10 +1,10 @@
-title: an agreed write builds on an outdated value after a change of epoch, and an acknowledged one is lost
+title: a linearizable write builds on a stale value after an epoch change, and an acknowledged write is lost
 origin: >-
-  our own design: a ballot that was promised for the next proposal counts in its own epoch alone
+  this design: a ballot that was promised for the next proposal counts in its own epoch alone
   (cluster/src/coordinator/turns.rs)
 mechanism: >-
-  The row that a node remembers of its last proposal is used in the next epoch too. The old stamp with the new epoch
-  exceeds every ballot of the old one, so replicas accept it over what another node had chosen meanwhile.
+  The row cached from a node's last proposal is reused in the next epoch. The old timestamp with the new epoch exceeds
+  every ballot of the old epoch, so replicas accept it over a value that another node has had chosen since.
 check: linearizable
 campaign: storm fuzz swarm
 blind: true

@@ -1,10 +1,9 @@
-title: when data moves, keyspaces whose replication is not the cluster's lose rows
+title: a move loses rows of keyspaces with a non-default replication factor
 origin: >-
-  our own design: a step of a move ends when every node is filled to which something moves
-  (cluster/src/metadata/moving.rs)
+  this design: a move step ends when every target has finished streaming (cluster/src/metadata/moving.rs)
 mechanism: >-
-  Only the replica sets of the cluster's own replication are looked at. A node that gets a partition by those of a
-  keyspace with another replication is not waited for, serves what it has not got, and the old replica deletes its rows.
+  Only replica sets for the cluster's replication factor are considered. The move does not wait for a node that gains a
+  partition under another factor. That node serves data that it lacks, and the old replica deletes its rows.
 check: lost_writes
 campaign: storm fuzz scenarios/operators-who-change-their-minds-lose-nothing.yaml
 blind: true

@@ -1,10 +1,10 @@
-title: a former leader takes its own uncommitted commands for committed, and its metadata differ for good
+title: a former leader commits its own stale entries, and its metadata diverges permanently
 origin: >-
-  our own design: Raft (Ongaro, 2014): a follower commits only what it is known to hold as the leader does
+  this design: Raft (Ongaro, 2014): a follower commits only what it is known to hold as the leader does
   (cluster/src/raft/replication.rs)
 mechanism: >-
-  Heartbeats tell each follower the leader's whole commit index. The follower limits it by the length of its log alone,
-  and commits entries of an old term.
+  Heartbeats carry the leader's full commit index. The follower caps it only by its log length, and commits entries of
+  an old term.
 check: state machine safety
 campaign: storm consensus
 blind: true

@@ -1,10 +1,9 @@
-title: documents that are written while the first index of a keyspace is made are never found by it
+title: documents written while a keyspace's first index is created are never indexed
 origin: >-
-  our own design: from the moment that the catalogue names an index every write maintains it
+  this design: from the moment that the catalogue names an index every write maintains it
   (cluster/src/replica/indexes/mod.rs)
 mechanism: >-
-  A write that finds no index returns early, without the condition that the catalogue is still the same when it is
-  stored.
+  A write that finds no index returns early, without requiring an unchanged catalogue when it is stored.
 check: indexes
 campaign: storm fuzz scenarios/documents-written-while-their-first-index-is-made-are-found.yaml
 blind: true

@@ -1,10 +1,9 @@
-title: a deleted value is back because deletions were let go before every replica had them
+title: a deleted value returns because tombstones were purged before every replica had them
 origin: >-
-  our own design: deletions leave the disk when all replicas hold the same and each has said so
-  (cluster/src/node/repairing.rs)
+  this design: tombstones are purged once every replica has confirmed that it is in sync (cluster/src/node/repairing.rs)
 mechanism: >-
-  It is enough that no replica was silent. One that refused a page, or whose rows cannot be read, is not silent, and
-  does not hold the same.
+  Purging requires only that every replica responded. A replica that rejected a page, or cannot read its rows, has
+  responded but is not in sync.
 check: resurrections
 campaign: storm fuzz scenarios/what-cannot-be-compared-lets-no-deletion-go.yaml
 blind: true

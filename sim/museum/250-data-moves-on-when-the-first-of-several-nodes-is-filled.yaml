@@ -1,10 +1,9 @@
-title: data that moves to several nodes moves on when the first of them has it
+title: a move to several nodes proceeds when the first has finished streaming
 origin: >-
-  our own design: a step of a move ends when every node is filled to which something moves
-  (cluster/src/metadata/moving.rs)
+  this design: a move step ends when every target has finished streaming (cluster/src/metadata/moving.rs)
 mechanism: >-
-  One of the nodes that are waited for is enough. The others serve partitions of which they have read a part, and the old
-  replicas delete their rows.
+  One finished target is enough. The others serve partitions that they have only partly streamed, and the old replicas
+  delete their rows.
 check: comes to rest
 campaign: storm fuzz swarm
 edits:

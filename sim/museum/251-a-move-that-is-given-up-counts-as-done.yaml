@@ -1,8 +1,9 @@
-title: a move that is given up hands partitions over all the same
+title: an aborted move still transfers ownership
 origin: >-
-  our own design: a step that is given up leaves everything where it was (cluster/src/metadata/moving.rs)
+  this design: an aborted step changes no ownership (cluster/src/metadata/moving.rs)
 mechanism: >-
-  Giving up ends the step as if everybody had been filled. Nodes own partitions of which they have a part or nothing.
+  Aborting ends the step as if all targets had finished streaming. Nodes own partitions for which they have partial data
+  or none.
 check: comes to rest
 campaign: storm fuzz scenarios/operators-who-change-their-minds-lose-nothing.yaml
 edits:

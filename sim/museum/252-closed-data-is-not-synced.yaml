@@ -1,9 +1,9 @@
-title: what was written last is lost when a machine is switched off after its node was closed
+title: the last writes are lost if a machine powers off after a clean shutdown
 origin: >-
-  our own design: closing makes everything durable, whatever the durability of writes (cluster/src/node.rs)
+  this design: closing makes everything durable, whatever the durability of writes (cluster/src/node.rs)
 mechanism: >-
-  Closing ends the work on the log and leaves its end to the page cache. The next start finds it, unless the machine has
-  lost power meanwhile.
+  Shutdown leaves the tail of the WAL in the page cache. The next start finds it, unless the machine lost power in
+  between.
 check: stale_reads
 campaign: storm fuzz scenarios/a-node-that-is-told-to-stop-leaves-nothing-unsynced.yaml
 edits:

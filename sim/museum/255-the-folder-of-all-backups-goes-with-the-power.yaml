@@ -1,8 +1,8 @@
-title: the folder that holds the backups of all nodes goes with the power
+title: a power loss removes the parent directory of all backups
 origin: "found here: the first backup made the folder, and its name was never synced"
 mechanism: >-
-  A node syncs its own folder of backups and whatever is in it, and not the name of the folder around it. A power failure
-  takes that name, and every backup with it, although the operator was told that they were made.
+  A node syncs its own backup directory and its contents, but not the parent's directory entry. A power loss removes
+  that entry and every backup, although they were reported as complete.
 check: backup
 campaign: swarm
 edits:

@@ -1,8 +1,8 @@
-title: a node says that it can write when half of the replicas answer
-origin: our own design; load balancers and operators believe what a health check says
+title: a node reports that it can write when half of the replicas respond
+origin: this design; load balancers and operators believe what a health check says
 mechanism: >-
-  The health check counts replicas against half of them, rounded down, and not against a majority. Of three replicas one is
-  enough: a node that is cut off from all others, and refuses every write, says that it can write.
+  The health check requires half of the replicas, rounded down, instead of a majority. One of three suffices, so an
+  isolated node that rejects every write reports that it can write.
 check: answers to operators
 campaign: swarm
 edits:

@@ -1,8 +1,8 @@
-title: hints that were given go on taking up room
-origin: our own design; the sum of what is kept for a node is counted in memory
+title: delivered hints still count against the quota
+origin: this design; the size of a node's hints is tracked in memory
 mechanism: >-
-  When a page of hints has been given, what is left of their sum is the size of the page, and not the difference. Operators
-  are told for ever that a node has missed writes, and the room for hints fills up with nothing.
+  After a page of hints is delivered, the total is set to the page's size instead of reduced by it. Operators see missed
+  writes indefinitely, and phantom hints fill the quota.
 check: answers to operators
 campaign: swarm
 edits:

@@ -1,8 +1,8 @@
-title: a node that belongs to no cluster panics when it is asked what reading a key costs
+title: a node outside any cluster panics when asked for a key's read cost
 origin: found here, by an operator who asked a node that had lost its disk
 mechanism: >-
-  Before a node is taken in, or taken back, nobody holds anything as far as it knows. Whether it may answer for a key is
-  looked up in the key's replica set, which cannot be empty.
+  Before a node joins or rejoins, its placement has no owners. It looks itself up in the key's replica set, which must
+  not be empty.
 check: no panic
 campaign: the library
 edits:

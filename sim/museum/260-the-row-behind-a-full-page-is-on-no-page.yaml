@@ -1,10 +1,9 @@
-title: the row behind a full page is on no page
+title: the row after a full page is skipped
 origin: >-
-  the off-by-one of every program that turns pages: is the next key the last one that was given, or the first that was
-  not?
+  the off-by-one of pagination: is the next key the last one that was given, or the first that was not?
 mechanism: >-
-  Where nodes hold different partitions, their answers together are more than a page. The page ends at the first row
-  that has no room, and the next one begins behind it.
+  When nodes own different partitions, their combined responses exceed a page. The page ends at the first row that does
+  not fit, and the next page starts after that row.
 check: comes to rest
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:

@@ -1,9 +1,9 @@
 title: an index that is built in several steps lacks the first row of each
 origin: >-
-  our own design: a build goes on after a restart from the last page (cluster/src/replica/indexes/build.rs)
+  this design: an index build resumes from the last page after a restart (cluster/src/replica/indexes/build.rs)
 mechanism: >-
-  What is remembered is taken for the last row that was indexed, and is the first that was not. A partition that fits
-  one step is indexed as a whole.
+  The saved position is the first unindexed row, but is treated as the last indexed one. A partition that fits in one
+  step is fully indexed.
 check: comes to rest
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

@@ -1,9 +1,9 @@
-title: a page of a query that its size has ended says that it is the last
+title: a query page that hits the byte limit is reported as the last
 origin: >-
-  our own design: a replica ends its page after so many rows, or so many bytes (cluster/src/replica/indexes/query.rs)
+  this design: a replica ends its page after so many rows, or so many bytes (cluster/src/replica/indexes/query.rs)
 mechanism: >-
-  The end by rows is told with the entry at which the next page begins, the end by bytes is not. No document is large
-  enough for that in a test.
+  A page that hits the row limit returns a continuation, but one that hits the byte limit does not. Test documents are
+  too small to reach it.
 check: linearizable
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:

@@ -1,8 +1,8 @@
-title: a test of a patch holds for the beginning of a list
+title: a patch test passes on a prefix of a list
 origin: >-
   JSON Patch (RFC 6902, section 4.6): arrays are equal if they have the same number of values, and each is equal
 mechanism: >-
-  Both lists are gone through side by side, which ends with the shorter one.
+  The two lists are zipped, which stops at the end of the shorter one.
 check: phantom_reads
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:

@@ -1,9 +1,9 @@
-title: the next page of cells counts its column anew
+title: the next page of cells restarts its column's version count
 origin: >-
   Bigtable (OSDI 2006, section 2): a family keeps so many versions, and readers want the latest few; a page may end
   within a column
 mechanism: >-
-  The next page is asked for without saying how many newer cells the reader has got already: it returns as many again,
+  The request for the next page omits how many newer cells the reader already has, so it returns that many extra cells,
   which are too old.
 check: stale_reads
 campaign: storm fuzz scenarios/rows-in-order-are-found-from-both-ends-wherever-a-page-ends.yaml

@@ -1,9 +1,9 @@
-title: a write that its client was told was not made appears when somebody else writes the same key
+title: a write reported as not applied appears after another write to the key
 origin: >-
-  our own design: not applied means that nobody has the write, and nobody will
+  this design: not applied means that no replica has or will have the write
 mechanism: >-
-  One replica accepts an agreed write, and too many others refuse it. The client is told that it was not applied. The
-  next proposer finds the accepted row, and has to complete it.
+  One replica accepts a linearizable write, and too many others reject it. The client gets not applied. The next
+  proposer finds the accepted row and must complete it.
 check: phantom reads; linearizable
 campaign: storm fuzz scenarios/what-was-refused-for-certain-never-appears.yaml
 edits:

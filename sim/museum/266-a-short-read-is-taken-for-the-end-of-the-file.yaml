@@ -1,9 +1,9 @@
-title: a database does not open, or calls sound tables corrupt, after the kernel has forgotten parts of its files
+title: a database fails to open, or reports intact tables as corrupt, after partial page cache eviction
 origin: >-
   preadv2(2): a read may return fewer bytes than were asked for; with RWF_NOWAIT it does where the rest is not cached
 mechanism: >-
-  Whatever the page cache gives at once is taken for all that there is.
-check: reads; opens again
+  A short read from the page cache is treated as the end of the file.
+check: reads; the database reopens
 campaign: storm threads
 edits:
   - item: fill_cached

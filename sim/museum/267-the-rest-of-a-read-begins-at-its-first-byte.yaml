@@ -1,10 +1,9 @@
-title: reads return the beginning of a block twice where the kernel had cached its first part alone
+title: a read repeats the start of a block if only its first part was cached
 origin: >-
-  our own design: what the page cache gives needs no thread, and a thread reads the rest (engine/src/world/real/file.rs)
+  this design: what the page cache gives needs no thread, and a thread reads the rest (engine/src/world/real/file.rs)
 mechanism: >-
-  The thread that reads the rest puts it at the right place of the buffer, and reads it from the offset that the whole
-  read began at.
-check: reads; opens again
+  The thread that reads the remainder writes to the correct buffer position, but reads from the original file offset.
+check: reads; the database reopens
 campaign: storm threads
 edits:
   - item: read_waiting

@@ -1,9 +1,9 @@
-title: a write at level one is lost when its replica gives the partition away before the other one has it
+title: a write at level one is lost when its replica hands off the partition before replicating it
 origin: >-
-  our own code until swarm seed 700532 showed it; Cassandra's cleanup after moves deletes what was never streamed, too
+  Stormglass, until swarm seed 700532 showed it; Cassandra's cleanup after moves deletes what was never streamed, too
 mechanism: >-
-  The node that acknowledged a write remembers which key the other replica lacks, and not the row, since it has that itself. The
-  partition leaves it, the next replica is filled by the one that lacks the row, and the hint finds nothing to give.
+  The acknowledging node's hint stores only the key, since the node has the row. The partition then moves away, the new
+  owner streams from the replica that lacks the row, and the hint has nothing to replay.
 check: lost_writes
 campaign: storm fuzz scenarios/what-one-replica-has-alone-outlives-its-move.yaml
 edits:

@@ -1,11 +1,11 @@
 title: after a power failure a database refuses to open, although nothing that was acknowledged is damaged
 origin: >-
-  our own design: a whole record behind an unreadable place proves damage only if that place was synced
+  this design: an intact record after an unreadable position proves corruption only if that position was synced
   (engine/src/wal/reader.rs)
 mechanism: >-
-  A record that was synced up to the unreadable place is taken for a proof, not only one behind it. Two records of a
-  group have the same synced offset, so that an ordinary torn tail is called corrupt.
-check: opens again
+  A record whose synced offset equals the unreadable position counts as proof of corruption, not only one whose offset
+  is past it. Records in a group share a synced offset, so an ordinary torn tail is reported as corrupt.
+check: the database reopens
 campaign: storm crashes
 blind: true
 edits:

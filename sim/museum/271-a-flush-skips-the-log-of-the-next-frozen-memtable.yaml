@@ -1,9 +1,9 @@
-title: acknowledged writes are gone after a crash in a busy moment
+title: acknowledged writes are lost in a crash under load
 origin: >-
   RocksDB in spirit: the log number that a manifest keeps was wrong with several immutable memtables
 mechanism: >-
-  When a memtable is flushed, recovery is told to begin at the log of the newest frozen one, and not behind that which
-  was flushed.
+  After a flush, the manifest tells recovery to start at the WAL of the newest immutable memtable instead of just after
+  the flushed one.
 check: durability by prefix
 campaign: storm transactions; storm crashes
 blind: true

@@ -1,10 +1,10 @@
 title: deleted keys come back after a burst of writes into a young database
 origin: >-
-  our own design: tombstones may go when nothing older lies in the range of a merge
+  this design: tombstones may go when nothing older lies in the range of a merge
   (engine/src/compaction/pick/selection.rs)
 mechanism: >-
-  For merges within a level only deeper levels are looked at, and not the older runs of the same level, which another
-  merge holds.
+  An intra-level compaction checks only deeper levels for older data, not the older runs of the same level that another
+  compaction holds.
 check: reads
 campaign: storm crashes
 blind: true

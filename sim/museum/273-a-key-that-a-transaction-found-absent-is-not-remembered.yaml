@@ -2,8 +2,8 @@ title: two serializable transactions both commit, though no order of them gives 
 origin: >-
   PostgreSQL 12.3 (Jepsen, 2020): G2-item under serializable isolation
 mechanism: >-
-  A serializable transaction remembers the keys that it has read, to be held against later writes. One that it found
-  absent is not remembered.
+  A serializable transaction records the keys that it reads, to validate them against later writes. It omits keys that
+  it found absent.
 check: write skew
 campaign: storm transactions
 blind: true

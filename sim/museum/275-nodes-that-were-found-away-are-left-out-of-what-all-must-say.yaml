@@ -2,8 +2,8 @@ title: keys that were deleted while a node was down are back when it returns
 origin: >-
   CASSANDRA-10446: a repair without the replicas that are down must not count as one
 mechanism: >-
-  Replicas that were found away earlier in a pass are left out of the comparison of the next partitions, and no longer
-  stand in the way of proving all replicas equal.
+  Replicas found down earlier in a repair pass are excluded for later partitions, and no longer block the proof that all
+  replicas are in sync.
 check: comes to rest; converged
 campaign: storm fuzz scenarios/deletions-wait-for-a-replica-that-misses-whole-passes-of-repair.yaml
 blind: true

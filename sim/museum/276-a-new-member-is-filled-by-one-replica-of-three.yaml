@@ -2,8 +2,8 @@ title: a write that a quorum acknowledged is missing after a disk was replaced w
 origin: >-
   CASSANDRA-2434: bootstrapping from one replica breaks consistency
 mechanism: >-
-  A new member counts as filled when it and those that it has read make a majority. It must have read so many that one
-  of them certainly has each write.
+  A new member counts as rebuilt when it and its sources form a majority. It must instead read enough sources that one
+  of them has each write.
 check: lost_writes; stale reads
 campaign: storm fuzz swarm
 blind: true

@@ -1,9 +1,8 @@
-title: a setting of the cluster falls back to an older value after a newer one was acknowledged
+title: a cluster setting reverts after a newer value was acknowledged
 origin: >-
-  jetcd 0.8.2 (Jepsen, 2024): requests that are safe to make twice by themselves are not when others come in between
+  jetcd 0.8.2 (Jepsen, 2024): requests that are idempotent in isolation are not when others interleave
 mechanism: >-
-  What became of a client's last request is remembered, so that a copy of it does nothing. For a setting that is written
-  without a condition it is not.
+  The result of each client's last request is kept for deduplication, except for unconditional writes of a setting.
 check: linearizable; stale_reads; lost_writes
 campaign: storm fuzz scenarios/a-late-copy-of-a-change-does-not-undo-the-next-one.yaml
 blind: true

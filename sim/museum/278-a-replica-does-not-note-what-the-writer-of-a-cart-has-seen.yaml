@@ -1,9 +1,9 @@
-title: something that was taken out of a cart is in it again
+title: an item removed from a cart reappears
 origin: >-
   the shopping cart of Dynamo (SOSP 2007): deleted items resurface
 mechanism: >-
-  The replica that takes a write removes the values that its client knew where it has them itself, and does not note
-  that those of others are known, too.
+  The replica that accepts a write removes the local siblings covered by the client's causal context, but does not
+  record that the context also covers other replicas' siblings.
 check: resurrections
 campaign: storm fuzz scenarios/what-is-taken-out-of-a-cart-stays-out.yaml
 blind: true

@@ -1,9 +1,9 @@
-title: a client's acknowledged write loses to the very value that it had read before
+title: an acknowledged write loses to the value that its client had just read
 origin: >-
-  our own design: a new version exceeds both what the coordinator has and what the client has seen
+  this design: a new version exceeds both what the coordinator has and what the client has seen
   (cluster/src/coordinator/mod.rs)
 mechanism: >-
-  What the client has seen is only used where the coordinator has nothing of the key.
+  The session token is used only if the coordinator has no version of the key.
 check: nothing replaced returns
 campaign: storm fuzz scenarios/what-a-client-has-replaced-stays-replaced.yaml
 blind: true

@@ -2,8 +2,8 @@ title: a snapshot shows an older value of a key that is being overwritten, or no
 origin: >-
   RocksDB, pull request 9648: the list of snapshots was older than the memtables that were picked
 mechanism: >-
-  A flush uses the list of live snapshots as it was when the flush before it ended. Versions that only a snapshot
-  taken since then can see are dropped.
+  A flush uses the list of live snapshots from the end of the previous flush. Versions visible only to a newer snapshot
+  are dropped.
 check: snapshots
 campaign: storm crashes
 blind: true

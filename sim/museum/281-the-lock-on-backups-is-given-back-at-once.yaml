@@ -1,10 +1,10 @@
-title: the last backup cannot be restored, because an older one was removed while it was made
+title: a backup cannot be restored because an older one was removed while it ran
 origin: >-
   RocksDB, pull requests 6015 and 6023: removing old backups also cleaned up files of one that was not complete
   yet
 mechanism: >-
-  The lock on the folder of backups is given back before the first table is copied. A removal then deletes the
-  tables that no finished backup names.
+  The backup directory lock is released before the first table is copied. A concurrent removal deletes the tables that
+  no finished backup references.
 check: backups can be restored
 campaign: storm crashes
 blind: true

@@ -1,9 +1,8 @@
-title: keys that were deleted appear again in scans, while reads say that they are gone
+title: deleted keys appear in scans but not in point reads
 origin: >-
-  our own design: a table with nothing but tombstones seems to have nothing to show (engine/src/db/iterate.rs)
+  this design: a table with nothing but tombstones seems to have nothing to show (engine/src/db/iterate.rs)
 mechanism: >-
-  Ordered reads leave out tables in which every entry is a tombstone, so that the values which those hide in older
-  tables are visible.
+  Scans skip tables that contain only tombstones, which exposes the deleted values in older tables.
 check: reads
 campaign: storm crashes
 blind: true

@@ -1,9 +1,9 @@
-title: an acknowledged write is overwritten by an older one that was under way when the placement changed
+title: an acknowledged write is overwritten by an older one that was in flight during a placement change
 origin: >-
   Cassandra's drivers, which gave a retried write a new timestamp (NODEJS-691, JAVA-724)
 mechanism: >-
-  A write that must begin again in a newer epoch gets a new version there. Its first try may have been read and
-  overwritten by then, and wins over that.
+  A write that is retried in a newer epoch gets a new version. Its first attempt may already have been read and
+  overwritten, and the retry wins over the newer write.
 check: linearizable
 campaign: storm fuzz scenarios/keys-that-all-want-stay-in-order-while-data-moves.yaml
 blind: true

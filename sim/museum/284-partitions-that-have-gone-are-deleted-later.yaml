@@ -1,10 +1,10 @@
-title: rows are missing from a node that got a partition back soon after it had given it away
+title: a node loses rows of a partition that returns soon after moving away
 origin: >-
-  our own design: what has gone is deleted before a newer epoch is answered in
+  this design: departed partitions are deleted before the node serves a newer epoch
   (cluster/src/node/placement_record.rs); CockroachDB's garbage collection of a replica that had been added again
 mechanism: >-
-  The rows of partitions that have gone are deleted five seconds later, by the placement of that time. A partition
-  that has come back meanwhile loses what it was filled with.
+  The rows of departed partitions are deleted five seconds later, using the old placement. A partition that has returned
+  in the meantime loses its streamed rows.
 check: lost writes; linearizable
 campaign: storm fuzz scenarios/data-moves-while-everything-fails.yaml
 blind: true

@@ -1,9 +1,9 @@
-title: something that was taken out of a cart is there again, because it was in it twice
+title: an item removed from a cart reappears because it was stored twice
 origin: >-
   Riak, riak_kv 1188: a coordinator that is silent is replaced by another one
 mechanism: >-
-  A replica that does not answer within half of the time is passed over, and the next one is asked to make the
-  value. If the first has it after all, there are two, and whoever removes the one does not know the other.
+  A replica that does not respond within half of the timeout is skipped, and the next one creates the value. If the
+  first also stored it, there are two siblings, and a client that removes one does not know of the other.
 check: resurrections
 campaign: storm fuzz scenarios/what-is-taken-out-of-a-cart-stays-out.yaml
 blind: true

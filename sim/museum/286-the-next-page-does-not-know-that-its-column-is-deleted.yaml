@@ -1,9 +1,9 @@
-title: cells of a deleted column are back on the second page
+title: cells of a deleted column reappear on the second page
 origin: >-
-  our own design: a page begins with the deletions around its first cell (cluster/src/replica/cells.rs)
+  this design: a page begins with the deletions around its first cell (cluster/src/replica/cells.rs)
 mechanism: >-
-  A page that begins in the middle of a column looks up the deletions of its row and family, but not that of the
-  column, which stands in front of the cells.
+  A page that starts inside a column looks up the row and family tombstones, but not the column tombstone, which sorts
+  before the cells.
 check: stale reads; monotonic reads
 campaign: storm fuzz swarm
 blind: true

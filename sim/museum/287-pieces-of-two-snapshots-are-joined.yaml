@@ -1,10 +1,10 @@
-title: a node that was away for long stops taking part in the metadata when it is back
+title: a node that was down for long does not rejoin the metadata group
 origin: >-
-  our own design: pieces belong to one snapshot (cluster/src/raft/snapshot.rs); RedisLabs/raft 162 for offsets
-  that went wrong
+  this design: chunks belong to one snapshot (cluster/src/raft/snapshot.rs); RedisLabs/raft 162 for offsets that went
+  wrong
 mechanism: >-
-  Pieces that were received of one snapshot are kept for the next one of the same term. When the leader cuts its
-  log during the transfer, the follower puts the beginning of the old snapshot in front of the end of the new one.
+  Chunks of one snapshot are kept for the next snapshot of the same term. If the leader compacts its log during the
+  transfer, the follower joins the start of the old snapshot to the end of the new one.
 check: comes to rest
 campaign: storm fuzz swarm
 blind: true

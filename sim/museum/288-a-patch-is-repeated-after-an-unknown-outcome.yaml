@@ -1,9 +1,9 @@
-title: a change of a document is made twice
+title: a document patch is applied twice
 origin: >-
-  jetcd 0.8.2 (Jepsen, 2024): requests that must not be made twice were repeated after an unclear outcome
+  jetcd 0.8.2 (Jepsen, 2024): non-idempotent requests were retried after an unknown outcome
 mechanism: >-
-  A patch gives each attempt a third of its time, and after an attempt whose outcome is unknown it reads the
-  document again and applies the patch to what is there.
+  A patch gives each attempt a third of its timeout. After an attempt with an unknown outcome, it re-reads the document
+  and applies the patch again.
 check: comes to rest
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 blind: true

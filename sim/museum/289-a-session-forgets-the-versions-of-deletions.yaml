@@ -1,9 +1,9 @@
-title: a client reads a value again that it has deleted itself
+title: a client reads a value that it has deleted
 origin: >-
-  our own design: a session remembers the version of all that it has seen (cluster/src/client/session.rs)
+  this design: a session remembers the version of all that it has seen (cluster/src/client/session.rs)
 mechanism: >-
-  The client remembers the versions of values, and not those of deletions. A read below a majority may then be
-  answered by a replica that has missed the deletion.
+  The session records the versions of values but not of tombstones. A read below a majority can then be served by a
+  replica that missed the delete.
 check: read_your_writes
 campaign: storm fuzz swarm
 blind: true

@@ -1,7 +1,7 @@
 title: an accepted loss skips the rebuild of every keyspace
-origin: a bug of 161a69c
+origin: a Stormglass bug in 161a69c
 mechanism: >-
-  After accept-loss for a keyspace with one replica, the new disk also serves the others, without their rows.
+  After accept-loss for a keyspace with one replica, the new disk also serves the other keyspaces, without their rows.
 check: stale reads; linearizable
 campaign: storm fuzz swarm
 edits:

@@ -1,7 +1,7 @@
 title: a slow clock writes a sibling below the watermark
-origin: a bug of 161a69c
+origin: a Stormglass bug in 161a69c
 mechanism: >-
-  Other replicas take the new dot for one that was deleted long ago.
+  Other replicas treat the new dot as one that was deleted long ago.
 check: lost writes
 campaign: storm fuzz swarm
 edits:

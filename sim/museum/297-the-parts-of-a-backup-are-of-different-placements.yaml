@@ -1,8 +1,8 @@
-title: the parts of a backup are of different placements
-origin: a bug of 161a69c
+title: the parts of a backup have different placements
+origin: a Stormglass bug in 161a69c
 mechanism: >-
-  Rows are fixed before the copy and metadata after it, whatever the epoch. A restore trusts the newest placement, and
-  deletes rows that it gives to other nodes.
+  Rows are captured before the copy and metadata after it, regardless of the epoch. A restore trusts the newest
+  placement, and deletes rows that it assigns to other nodes.
 check: backup
 campaign: storm fuzz swarm
 edits:

@@ -1,5 +1,5 @@
-title: a backup takes a node of another cluster for a member
-origin: a bug of 161a69c
+title: a backup mistakes a node of another cluster for a member
+origin: a Stormglass bug in 161a69c
 mechanism: >-
   The node that answers at a member's address is backed up in its place, and the command succeeds.
 check: backup

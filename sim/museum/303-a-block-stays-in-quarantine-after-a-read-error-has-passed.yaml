@@ -1,7 +1,7 @@
-title: a block stays in quarantine after a read error has passed
-origin: the quarantine of corrupt blocks in our own design
+title: a block stays in quarantine after a transient read error
+origin: the quarantine of corrupt blocks in this design
 mechanism: >-
-  An intact block that was once read short is refused until the node restarts.
+  An intact block that had one short read is rejected until the node restarts.
 check: comes to rest
 campaign: storm run a-read-error-that-passes-leaves-no-block-in-quarantine
 edits:
