@@ -17,13 +17,13 @@ mod coverage;
 pub mod diff;
 mod drive;
 mod failures;
+#[cfg(test)]
+mod fixtures;
 mod folder;
 mod junit;
 mod outcome;
 pub mod shrink;
 mod signature;
-#[cfg(test)]
-mod specimen;
 mod summary;
 #[cfg(test)]
 mod tests;

@@ -179,7 +179,7 @@ pub(super) fn is_made_twice(item: Item) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::specimen;
+    use crate::campaign::fixtures;
 
     #[test]
     fn one_run_in_twenty_is_made_twice_of_every_scenario() {
@@ -211,7 +211,7 @@ mod tests {
 
     #[test]
     fn what_was_not_met_is_told_with_its_note() {
-        let facts = specimen::facts(vec![specimen::unmet("lost_writes", "0", "k1 = v2 is gone")]);
+        let facts = fixtures::facts(vec![fixtures::unmet("lost_writes", "0", "k1 = v2 is gone")]);
         assert_eq!(unmet(&facts), ["lost_writes otherwise instead of 0 (k1 = v2 is gone)"]);
     }
 }

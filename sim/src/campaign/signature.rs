@@ -192,7 +192,7 @@ fn word_without_numbers(word: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::specimen::{facts, unmet};
+    use crate::campaign::fixtures::{facts, unmet};
 
     fn told(expectations: &[(&str, &str, &str)]) -> String {
         let expectations = expectations.iter().map(|(name, demanded, note)| unmet(name, demanded, note)).collect();

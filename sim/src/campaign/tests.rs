@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use super::fixtures::plan;
 use super::shrink::{Evidence, Trial};
-use super::specimen::plan;
 use super::*;
 
 /// Two scenarios.

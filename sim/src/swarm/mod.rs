@@ -7,7 +7,7 @@
 //!        ─▶ absence   occasionally, a node that misses deletes during a long outage
 //!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
 //!        ─▶ extras    GC grace period, buggify sites, cold keyspaces, backups
-//!        ─▶ promises  the guarantees that levels, damage and clocks allow ─▶ a plan that can be saved as a file
+//!        ─▶ expectations: what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
 //!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
 //!
@@ -20,9 +20,9 @@
 mod absence;
 mod agreement;
 mod corpus;
+mod expectations;
 mod extras;
 mod faults;
-mod promises;
 mod setting;
 mod themes;
 
@@ -56,10 +56,10 @@ pub fn draw(seed: u64) -> Plan {
 /// Derives a plan's expectations and removes conflicting faults.
 fn complete(mut plan: Plan) -> Plan {
     agreement::keep_to_what_a_group_bears(&mut plan);
-    plan.expect = promises::of(&plan);
+    plan.expect = expectations::of(&plan);
     if !scenario::is_valid(&plan) {
         plan.faults = scenario::possible_faults(&plan);
-        plan.expect = promises::of(&plan);
+        plan.expect = expectations::of(&plan);
     }
     plan
 }

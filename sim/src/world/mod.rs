@@ -24,7 +24,7 @@ mod counters;
 mod disk;
 mod events;
 mod executor;
-mod laboratory;
+mod harness;
 mod latency;
 mod messages;
 mod network;
@@ -52,7 +52,7 @@ pub use self::disk::{
     Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId, DiskSettings, Fate,
     PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
 };
-pub use self::laboratory::{Laboratory, laboratory_rng};
+pub use self::harness::{Laboratory, laboratory_rng};
 pub use self::latency::Latency;
 pub use self::messages::{MessageLog, SeenMessage};
 pub use self::network::{LinkSettings, NetworkControl, PartitionId, SimulatedNetwork};

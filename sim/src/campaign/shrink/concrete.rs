@@ -85,7 +85,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::campaign::specimen::plan;
+    use crate::campaign::fixtures::plan;
 
     #[test]
     fn a_concrete_plan_meets_the_same_faults_whatever_its_seed() {

@@ -176,7 +176,7 @@ fn windows(plan: &mut Plan) -> impl Iterator<Item = &mut crate::scenario::Window
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::specimen::plan;
+    use crate::campaign::fixtures::plan;
     use crate::scenario::{is_valid, write};
 
     const LINES: &str = "cluster: { nodes: 5 }\nworkload: { duration: 20s, clients: 6 }\n\

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use cluster::world::NodeId;
 
 use super::*;
-use crate::campaign::specimen::plan;
+use crate::campaign::fixtures::plan;
 use crate::history::OperationKind;
 use crate::run::fault_schedule;
 use crate::scenario::{FaultPlan, Happening, Injection, Times, Trigger, with_operations, write};
@@ -162,8 +162,8 @@ fn of_several_symptoms_the_most_telling_one_is_kept() {
                 _ => "converged (diverged replicas)",
             })
             .collect();
-        let mut facts = crate::campaign::specimen::facts(
-            parts.iter().map(|part| crate::campaign::specimen::unmet(part, "0", "")).collect(),
+        let mut facts = crate::campaign::fixtures::facts(
+            parts.iter().map(|part| crate::campaign::fixtures::unmet(part, "0", "")).collect(),
         );
         facts.seed = plan.seed;
         Trial {
@@ -220,8 +220,8 @@ fn of_symptoms_that_no_single_expectation_shows_those_that_are_gone_stay_gone() 
         let mut parts = vec!["lost_writes"];
         parts.extend((plan.cluster.node_count > 3).then_some("converged"));
         parts.extend((plan.cluster.node_count > 3 && plan.expect.len() < 2).then_some("within the fault budget"));
-        let unmet = parts.iter().map(|part| crate::campaign::specimen::unmet(part, "0", "")).collect();
-        let signature = Signature::of(&crate::campaign::specimen::facts(unmet));
+        let unmet = parts.iter().map(|part| crate::campaign::fixtures::unmet(part, "0", "")).collect();
+        let signature = Signature::of(&crate::campaign::fixtures::facts(unmet));
         Trial { signature, ..trial(true, "", plan) }
     };
     let shrunk = shrink(&plan("x.yaml", LINES), 1, &bounds(2), &told, &mut |_| ()).expect("the plan fails");
