@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn events_are_told_from_whatever_else_a_run_prints() {
+    fn trace_events_are_distinguished_from_other_output() {
         for line in ["     2040113 n2 append 40 1c", "7 lab invoke 1 2", "0 c3f deliver", "12 n1 start 1"] {
             assert!(is_event(line), "{line}");
         }

@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_of_another_campaign_is_refused_and_the_difference_told() {
+    fn another_campaigns_directory_is_rejected_with_the_difference() {
         let scratch = tempfile::tempdir().expect("a temporary directory");
         filled(scratch.path(), 1..=1);
         for (other, difference) in [

@@ -78,7 +78,7 @@ mod tests {
     use crate::campaign::work::Item;
 
     #[test]
-    fn whatever_a_run_says_the_file_is_well_formed_and_says_it() {
+    fn any_failure_text_is_preserved_in_well_formed_xml() {
         let nasty = "a < b && c > \"d\" ]]> 'e' <!-- \u{0}\u{7}\u{b}\u{fffe} \r\n\t \u{1f600}";
         let mut summary = Summary::default();
         let mut outcomes = Vec::new();

@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_met_is_told_with_its_note() {
+    fn an_unmet_expectation_is_reported_with_its_note() {
         let facts = fixtures::facts(vec![fixtures::unmet("lost_writes", "0", "k1 = v2 is gone")]);
         assert_eq!(unmet(&facts), ["lost_writes otherwise instead of 0 (k1 = v2 is gone)"]);
     }

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn very_many_causes_take_bounded_room() {
+    fn many_causes_use_bounded_memory() {
         let outcomes: Vec<Outcome> =
             (0..3_000).map(|seed| outcome(seed, Judgement::Fails, &format!("cause {seed}"))).collect();
         let summary = summary(&outcomes);

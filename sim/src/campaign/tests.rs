@@ -76,7 +76,7 @@ fn a_campaign_that_was_cut_short_anywhere_ends_as_if_it_had_not_been() {
 }
 
 #[test]
-fn what_is_there_already_is_not_run_again() {
+fn completed_runs_are_not_repeated() {
     let (source, runs) = (source(), AtomicU64::new(0));
     let counting = |plan: &Plan, seed: u64| {
         runs.fetch_add(1, Ordering::SeqCst);
@@ -124,7 +124,7 @@ fn a_seed_that_gives_another_trace_the_second_time_is_a_failure_of_its_own_kind(
 }
 
 #[test]
-fn a_run_that_breaks_the_laboratory_is_told_and_ends_nothing() {
+fn a_harness_panic_is_reported_and_the_campaign_continues() {
     let source = source();
     let breaking = |plan: &Plan, seed: u64| {
         assert!(seed != 5, "an index is out of bounds");

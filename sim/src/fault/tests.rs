@@ -53,7 +53,7 @@ fn the_example_of_every_fault_reads_back_as_it_is_written() {
 }
 
 #[test]
-fn the_example_of_every_fault_is_scheduled_and_told() {
+fn the_example_of_every_fault_is_scheduled_and_described() {
     for declared in all() {
         let scheduled = schedule(&example(declared), &Rng::from_seed(1));
         let [fault] = &scheduled[..] else {

@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_nothing_has_is_told_with_the_nearest_one() {
+    fn an_unknown_name_is_reported_with_a_suggestion() {
         let told = |named: &str| find(Path::new(named)).expect_err("the scenario does not exist").to_string();
         assert!(told("standart").contains("did you mean `standard`?"), "{}", told("standart"));
         assert!(

@@ -209,7 +209,7 @@ fn a_list_of_operations_that_cannot_be_sent_is_refused() {
 }
 
 #[test]
-fn what_is_not_said_has_a_safe_default() {
+fn omitted_keys_have_safe_defaults() {
     let plan = parse("x.yaml", &with("")).expect("right");
     assert_eq!((plan.seed, plan.cluster.node_count, plan.cluster.replication), (1, 3, 3));
     assert_eq!(plan.cluster.durability, Durability::Always);
@@ -268,7 +268,7 @@ fn a_name_that_does_not_exist_is_refused_with_those_that_do() {
 }
 
 #[test]
-fn everything_that_is_wrong_is_told_at_once_in_the_order_of_lines() {
+fn all_errors_are_reported_together_in_line_order() {
     let complaints = complaints(
         "name: x\nexpect: { stale_reads: none }\ncluster:\n  nodes: 2\n  replication: 3\n  partitions: 100\n\
          network: { loss: 200%, latency: { median: 5ms, p99: 1ms } }\nworkload: { rate: fast }\n",

@@ -151,7 +151,7 @@ mod tests {
     use crate::scenario;
 
     #[test]
-    fn what_grows_is_always_a_scenario_that_a_file_could_have_and_the_same_for_the_same_past() {
+    fn corpus_scenarios_are_valid_and_deterministic() {
         let grow = || {
             let corpus = Corpus::default();
             let mut plans = Vec::new();

@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn each_event_is_told_with_all_its_words() {
+    fn each_event_is_reported_with_all_its_fields() {
         let (sender, told) = std::sync::mpsc::channel();
         let each: EventSink = Box::new(move |event| sender.send(event.to_string()).expect("the trace has a listener"));
         let mut trace = Trace::new(Recording { last: 0, each: Some(each) });

@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_field_stands_on_the_line_of_what_is_around_it() {
+    fn a_missing_field_is_reported_on_its_parents_line() {
         let text = "name: x\ncluster:\n  nodes: 3\n";
         assert_eq!(line(text, "cluster.replication"), Some(2));
         assert_eq!(line(text, "workload.rate"), None);
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_stands_twice_is_refused_where_it_stands_again() {
+    fn a_duplicate_key_is_reported_at_its_second_occurrence() {
         let (line, path, flaw) = *tree("name: x\ncluster:\n  nodes: 3\n  seed: 1\n  nodes: 5\n").expect_err("refused");
         assert_eq!((line, path.to_string().as_str()), (Some(5), "cluster.nodes"));
         assert_eq!(flaw, Flaw::DuplicateKey { key: "nodes".into() });

@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fails_without_anything_keeps_nothing() {
+    fn an_unconditional_failure_shrinks_to_nothing() {
         assert_eq!(minimized(0, &[]), (Vec::new(), 0));
         assert_eq!(minimized(9, &[]), (Vec::new(), 1));
     }

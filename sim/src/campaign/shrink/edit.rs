@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_are_left_are_numbered_anew_and_faults_at_others_go() {
+    fn remaining_nodes_are_renumbered_and_faults_on_removed_nodes_are_dropped() {
         let left = with_nodes(&plan("x.yaml", LINES), &[NodeId(1), NodeId(2), NodeId(5)]);
         assert_eq!(
             faults(&left),

@@ -180,7 +180,7 @@ fn of_several_symptoms_the_most_telling_one_is_kept() {
 }
 
 #[test]
-fn what_holds_or_proves_nothing_is_refused() {
+fn a_passing_or_vacuous_run_is_not_shrunk() {
     let holds = |plan: &Plan, _seed: u64| trial(false, "", plan);
     let refused = shrink(&plan("x.yaml", LINES), 17, &bounds(1), &holds, &mut |_| ()).expect_err("the plan passes");
     assert_eq!(refused, NotShrunk::Holds { seed: 17 });

@@ -58,7 +58,7 @@ fn one_fault_less_leaves_the_times_of_those_before_it_as_they_were() {
 }
 
 #[test]
-fn what_comes_again_and_again_keeps_its_distance_and_its_bounds_and_comes_at_least_once() {
+fn a_recurring_fault_respects_its_interval_and_bounds_and_fires_at_least_once() {
     for seed in 0..200 {
         let faults = "  - { every: 4s..8s, from: 2s, until: 25s, for: 1s..3s, isolate: { node: any } }\n";
         let scheduled = scheduled(faults, seed);

@@ -75,7 +75,7 @@ fn every_fault_is_understood() {
 }
 
 #[test]
-fn every_fault_is_scheduled_and_told() {
+fn every_fault_is_scheduled_and_described() {
     let scheduled = schedule(&every_fault(), &Rng::from_seed(1));
     assert_eq!(scheduled.len(), 35);
     let names: Vec<&str> = scheduled.iter().map(|fault| fault.name.as_str()).collect();
@@ -97,7 +97,7 @@ fn every_fault_is_scheduled_and_told() {
 }
 
 #[test]
-fn wrong_names_of_faults_files_calls_and_messages_are_told_with_the_nearest() {
+fn misspelled_faults_files_operations_and_messages_get_a_suggestion() {
     for (fault, complaint) in [
         ("at: 1s, bit_rott: { node: n1 }", "unknown key 'bit_rott' in faults[0]; did you mean 'bit_rot'?"),
         (

@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nothing_holds_any_more_is_gone_at_once_and_so_is_the_room_that_it_took() {
+    fn an_unreferenced_file_frees_its_space_immediately() {
         let mut dropped = 0;
         for seed in 0..50 {
             let mut rng = Rng::from_seed(seed);

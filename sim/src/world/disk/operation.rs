@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_spells_that_meet_end_with_the_faults() {
+    fn overlapping_slowdowns_are_capped() {
         assert_eq!([slowed(100, 1), slowed(100, 50), slowed(50_000, 1_000_000)], [100, 5_000, SLOWED_MICROS_MAX]);
         assert_eq!(slowed(60_000_000, 10), 60_000_000, "the disk's configured latency remains in effect");
     }

@@ -330,7 +330,7 @@ fn on_a_power_loss_during(write: impl AsyncFnOnce(SimulatedFile) + Send + 'stati
 }
 
 #[test]
-fn who_reads_while_somebody_appends_sees_the_first_half_of_it() {
+fn a_read_during_an_append_sees_its_first_half() {
     on_a_disk(1, async |_laboratory, disk| {
         let file = disk.create(path("log")).await.unwrap();
         let reader = disk.open(path("/log"), Access::Read).await.unwrap();

@@ -126,7 +126,7 @@ fn one_direction_of_one_link_can_be_slow() {
 }
 
 #[test]
-fn a_frame_to_nobody_is_lost_and_one_to_oneself_arrives() {
+fn a_frame_to_an_absent_peer_is_lost_and_a_loopback_frame_arrives() {
     run_sealed(1, async |laboratory: Laboratory| {
         let world = probe(&laboratory, 1);
         laboratory.node(N1, NodeSettings::default());
