@@ -78,7 +78,7 @@ mod tests {
     use crate::campaign::work::Item;
 
     #[test]
-    fn whatever_a_run_says_the_file_is_well_formed_and_says_it() {
+    fn any_failure_text_is_preserved_in_well_formed_xml() {
         let nasty = "a < b && c > \"d\" ]]> 'e' <!-- \u{0}\u{7}\u{b}\u{fffe} \r\n\t \u{1f600}";
         let mut summary = Summary::default();
         let mut outcomes = Vec::new();
@@ -100,9 +100,9 @@ mod tests {
             outcomes.push(outcome);
         }
         let mut file = Vec::new();
-        begin(&mut file, &summary).expect("memory takes it");
-        outcomes.iter().for_each(|outcome| add(&mut file, outcome).expect("memory takes it"));
-        end(&mut file).expect("memory takes it");
+        begin(&mut file, &summary).expect("writing to memory cannot fail");
+        outcomes.iter().for_each(|outcome| add(&mut file, outcome).expect("writing to memory cannot fail"));
+        end(&mut file).expect("writing to memory cannot fail");
         let text = String::from_utf8(file).expect("text");
         let document = roxmltree::Document::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
         let readable = nasty.replace(['\u{0}', '\u{7}', '\u{b}', '\u{fffe}'], "\u{fffd}");

@@ -98,7 +98,7 @@ impl State {
 fn vary(parent: &Plan, other: &Plan, seed: u64, rng: &mut Rng) -> Plan {
     let mut plan = parent.clone();
     // The seed alone does not reproduce this plan; replay needs its file.
-    (plan.name, plan.file) = (format!("what had grown at seed {seed}"), GROWN.to_string());
+    (plan.name, plan.file) = (format!("corpus scenario at seed {seed}"), GROWN.to_string());
     plan.seed = seed;
     for _ in 0..rng.within(1..4) {
         change(&mut plan, other, seed, rng);
@@ -151,7 +151,7 @@ mod tests {
     use crate::scenario;
 
     #[test]
-    fn what_grows_is_always_a_scenario_that_a_file_could_have_and_the_same_for_the_same_past() {
+    fn corpus_scenarios_are_valid_and_deterministic() {
         let grow = || {
             let corpus = Corpus::default();
             let mut plans = Vec::new();
@@ -167,7 +167,7 @@ mod tests {
         }
         assert_eq!(plans, grow());
         let drawn = plans.iter().filter(|plan| **plan == draw(plan.seed)).count() as u64;
-        assert!((GENERATION..2 * GENERATION).contains(&drawn), "{drawn} of {} are drawn anew", 3 * GENERATION);
+        assert!((GENERATION..2 * GENERATION).contains(&drawn), "{drawn} of {} are newly generated", 3 * GENERATION);
     }
 
     #[test]

@@ -85,7 +85,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
-    use crate::campaign::specimen::plan;
+    use crate::campaign::fixtures::plan;
 
     #[test]
     fn a_concrete_plan_meets_the_same_faults_whatever_its_seed() {
@@ -143,6 +143,6 @@ mod tests {
             panic!("{waiting:?}")
         };
         assert_eq!(times.from_micros(), 1_000_000);
-        assert!(matches!(victims, Victims::One(NodeChoice::Named(_))), "the seed has chosen");
+        assert!(matches!(victims, Victims::One(NodeChoice::Named(_))), "the schedule has resolved every random choice");
     }
 }

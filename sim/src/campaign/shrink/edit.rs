@@ -176,7 +176,7 @@ fn windows(plan: &mut Plan) -> impl Iterator<Item = &mut crate::scenario::Window
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::campaign::specimen::plan;
+    use crate::campaign::fixtures::plan;
     use crate::scenario::{is_valid, write};
 
     const LINES: &str = "cluster: { nodes: 5 }\nworkload: { duration: 20s, clients: 6 }\n\
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_are_left_are_numbered_anew_and_faults_at_others_go() {
+    fn remaining_nodes_are_renumbered_and_faults_on_removed_nodes_are_dropped() {
         let left = with_nodes(&plan("x.yaml", LINES), &[NodeId(1), NodeId(2), NodeId(5)]);
         assert_eq!(
             faults(&left),
@@ -218,8 +218,8 @@ mod tests {
     #[test]
     fn less_time_drops_what_would_come_after_it_and_sooner_moves_everything() {
         let plan = plan("x.yaml", LINES);
-        assert_eq!(faults(&with_duration(&plan, 6_000_000).expect("nothing is listed")).len(), 3);
-        let every = faults(&with_duration(&plan, 15_000_000).expect("nothing is listed")).pop();
+        assert_eq!(faults(&with_duration(&plan, 6_000_000).expect("the workload lists no operations")).len(), 3);
+        let every = faults(&with_duration(&plan, 15_000_000).expect("the workload lists no operations")).pop();
         assert_eq!(every.as_deref(), Some("{ every: 2s..3s, from: 7s, until: 15s, for: 1s, isolate: { node: any } }"));
         assert_eq!(first_micros(&plan), 3_000_000);
         let sooner = sooner(&plan, 2_900_000);
