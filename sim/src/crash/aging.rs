@@ -72,7 +72,7 @@ pub(super) fn age(seed: u64) -> Result<(), String> {
         let machine = SoloMachine::found(&boundaries[last].image, survivor, DiskSettings::default(), seed);
         let recovered = machine.run(rng.next_u64(), |world| recover(world, &options, &log, log.bounds(last), gone));
         recovered.map_err(|message| {
-            format!("after a power loss at boundary {last}, which {survivor:?} survived, {message}")
+            format!("after a power loss at crash point {last} with disk state {survivor:?}, {message}")
         })?;
     }
     Ok(())
@@ -92,14 +92,14 @@ async fn recover(
     gone_most: usize,
 ) -> Result<(), String> {
     let options = Options { compaction_jobs: 0, ..options.clone() };
-    let (handles, recovery) = open(&world, &options).await.map_err(|error| format!("refused: {error}"))?;
+    let (handles, recovery) = open(&world, &options).await.map_err(|error| format!("refused to open: {error}"))?;
     let count = judge_sequence(log, bounds, &recovery)?;
     let found = handles.scan(&handles.db().snapshot()).await.map_err(|error| error.to_string())?;
     let wall = world.clock().wall();
     if (0..=count.min(gone_most)).any(|gone| is_without(&found, log, gone, (count, wall))) {
         return Ok(());
     }
-    Err(format!("more than the oldest is gone of {count} writes: {found:?}"))
+    Err(format!("data other than the oldest is missing from {count} writes: {found:?}"))
 }
 
 /// Whether `found` matches `count` writes without the first `gone`, and possibly without some SSTables of the next write.
@@ -148,19 +148,22 @@ impl Aging {
         let found = self.handles.scan(&db.snapshot()).await.map_err(|error| error.to_string())?;
         let count = log.len();
         let gone = (self.gone..=count).find(|gone| is_without(&found, &log, *gone, (count, wall)));
-        let gone = gone.ok_or_else(|| format!("more than the oldest is gone of {count} writes: {found:?}"))?;
+        let gone =
+            gone.ok_or_else(|| format!("data other than the oldest is missing from {count} writes: {found:?}"))?;
         self.gone = gone;
         let Fifo { max_bytes, max_age_micros } = self.bounds;
         if max_bytes > 0 && settled && bytes > max_bytes {
-            return Err(format!("{bytes} bytes are left when all has settled, where {max_bytes} may be"));
+            return Err(format!("{bytes} bytes remain after compaction finished; the limit is {max_bytes}"));
         }
         if max_bytes > 0 && gone > 0 && bytes + self.largest_bytes < max_bytes {
-            return Err(format!("{gone} writes are gone, and {bytes} bytes are left where {max_bytes} may be"));
+            return Err(format!(
+                "{gone} writes were dropped although only {bytes} bytes remain; the limit is {max_bytes}"
+            ));
         }
         let is_old = |index: &usize| log.write(*index).asked.micros + max_age_micros <= wall.micros;
         let old = (0..count).take_while(is_old).count();
         if max_age_micros > 0 && gone > old {
-            return Err(format!("{gone} writes are gone, and {old} are older than {max_age_micros} µs"));
+            return Err(format!("{gone} writes were dropped, but only {old} are older than {max_age_micros} µs"));
         }
         Ok(())
     }

@@ -48,6 +48,6 @@ impl<W: World> Process<W> {
             }
         }
         let key = changes.iter().find(|(key, _)| key.1 == refused).map_or_else(String::new, |(key, _)| words(key));
-        Err(format!("a write on the condition that {key} is as a read shows it was refused, and nobody else writes"))
+        Err(format!("a conditional write on the value just read from {key} was refused, with no concurrent writer"))
     }
 }

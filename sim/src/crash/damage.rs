@@ -87,26 +87,29 @@ pub(super) fn endure(
     let report = is_verified.then(|| verified(machine, boundaries.len() as u64)).transpose().map_err(told)?;
     let left = open(machine, rng.next_u64()).map_err(told)?;
     if let Some(error) = left.refusals.iter().find(|error| !names(error, &parts)) {
-        return Err(told(format!("but it says: {error}")));
+        return Err(told(format!("the error does not name the damaged file: {error}")));
     }
     if let Some(report) = &report {
         agrees(report, &left, &parts).map_err(told)?;
     }
     if let Some(key) = &left.lost {
-        return Err(told(format!("{} could be read before everything was merged", words(key))));
+        return Err(told(format!("{} was readable before a full compaction, but not after", words(key))));
     }
     if left.count.is_some() {
-        let again = open(machine, rng.next_u64()).map_err(|message| told(format!("opened again, {message}")))?;
+        let again = open(machine, rng.next_u64()).map_err(|message| told(format!("after reopening, {message}")))?;
         if again.count != left.count {
             let (first, error) = (left.count, again.refusals.first().map(ToString::to_string));
-            return Err(told(format!("it held {first:?} writes, and opened again {:?} ({error:?})", again.count)));
+            return Err(told(format!("recovered {first:?} writes, but {:?} after reopening ({error:?})", again.count)));
         }
     }
     match left.count {
-        None if !is_proof => Err(told(format!("is not proven, but refused: {:?}", left.refusals))),
-        Some(count) if count < at_least && !left.is_cut => {
-            Err(told(format!("{count} of {at_least} durable writes are there, and nothing is reported")))
-        }
+        None if !is_proof => Err(told(format!(
+            "the damage is indistinguishable from a torn tail, but the engine refused it: {:?}",
+            left.refusals
+        ))),
+        Some(count) if count < at_least && !left.is_cut => Err(told(format!(
+            "only {count} of {at_least} durable writes were recovered, and no truncation was reported"
+        ))),
         Some(count) if count < at_least => Ok(Some(Ending::CutShort)),
         Some(_) if left.refusals.is_empty() => Ok(Some(Ending::Right)),
         _ => Ok(Some(Ending::Refused)),
@@ -118,15 +121,15 @@ fn agrees(report: &Result<Report, Error>, left: &Left, parts: &[Part]) -> Result
     let report = match report {
         Ok(report) => report,
         Err(error) if names(error, parts) => return Ok(()),
-        Err(error) => return Err(format!("verifying says: {error}")),
+        Err(error) => return Err(format!("verification failed: {error}")),
     };
     // Files deleted because of a corrupt file's contents may also be reported.
     let is_named = report.problems.iter().any(|problem| parts.iter().any(|part| part.path == problem.file));
     if !report.is_sound() && !is_named {
-        return Err(format!("verifying blames only others: {:?}", report.problems));
+        return Err(format!("verification reported only other files: {:?}", report.problems));
     }
     match left.refusals.first() {
-        Some(error) if report.is_sound() => Err(format!("verifying calls it sound, and whoever reads hears: {error}")),
+        Some(error) if report.is_sound() => Err(format!("verification passed, but a read failed: {error}")),
         _ => Ok(()),
     }
 }
@@ -193,7 +196,7 @@ async fn read_all<W: World>(
     for key in log.keys() {
         match handles.get(&key).await {
             Ok(found) if found.as_ref() == held.get(&key) => drop(readable.insert(key)),
-            Ok(found) => return Err(format!("{}: a get finds {found:?}, {:?} is right", words(&key), held.get(&key))),
+            Ok(found) => return Err(format!("{}: get returned {found:?}, expected {:?}", words(&key), held.get(&key))),
             Err(error) => left.refusals.push(error),
         }
     }

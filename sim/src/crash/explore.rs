@@ -88,9 +88,9 @@ fn workload(seed: u64, plan: &Arc<Plan>, disk: DiskSettings) -> Result<(Log, Vec
                 let (plan, inside) = (Arc::clone(&plan), ledger.clone());
                 let lived = node.start(move |world| live(world, plan, life, inside)).join().await;
                 node.kill();
-                match lived.map_err(|end| format!("life {life}: {end}"))?? {
+                match lived.map_err(|end| format!("process lifetime {life}: {end}"))?? {
                     Lived::Well => {}
-                    Lived::Until(error) => return Err(format!("life {life}: {error}")),
+                    Lived::Until(error) => return Err(format!("process lifetime {life}: {error}")),
                 }
             }
             Ok((ledger.log(), node.disk().take_recording()))
@@ -113,10 +113,10 @@ fn lived(seed: u64, disk: DiskSettings) -> Result<(), String> {
     let machine = SoloMachine::found(&last.image, &last.image.everything(), DiskSettings::default(), seed);
     let bounds = log.bounds(boundaries.len() - 1);
     let recovered = caught(|| recover(&machine, seed, &plan.options, &log, bounds))?;
-    recovered.map_err(|unfit| format!("after its last process was killed, {unfit}"))?;
+    recovered.map_err(|unfit| format!("after the last process was killed, {unfit}"))?;
     caught(|| remove_oldest(&machine, seed))??;
     if seed.is_multiple_of(AGE_ONE_IN) {
-        caught(|| aging::age(seed))?.map_err(|message| format!("where the oldest data goes, {message}"))?;
+        caught(|| aging::age(seed))?.map_err(|message| format!("with FIFO compaction, {message}"))?;
     }
     if seed.is_multiple_of(RESTORE_ONE_IN) {
         caught(|| restored::live_on(&last.image, seed, &plan.options, &log))??;
@@ -138,7 +138,7 @@ fn crashed(plan: &Plan, log: &Log, boundaries: &[Boundary], rng: &mut Rng) -> Re
         if rng.chance(1, 2) { &survivors[0] } else { &survivors[rng.below(survivors.len() as u64) as usize] };
     let seed = rng.next_u64();
     let machine = SoloMachine::found(image, survivor, DiskSettings::default(), seed);
-    let told = |unfit| format!("after a power loss at boundary {number}, which {survivor:?} survived, {unfit}");
+    let told = |unfit| format!("after a power loss at crash point {number} with disk state {survivor:?}, {unfit}");
     let is_looked_at = seed.is_multiple_of(LOOK_ONE_IN);
     let seen = is_looked_at.then(|| caught(|| look_first(&machine, seed, &plan.options, log)).and_then(|seen| seen));
     let seen = seen.transpose().map_err(|message| told(Unfit::Wrong(message)))?;
@@ -146,7 +146,7 @@ fn crashed(plan: &Plan, log: &Log, boundaries: &[Boundary], rng: &mut Rng) -> Re
     let count = recovered.map_err(told)?.count;
     match seen.filter(|seen| *seen != count) {
         Some(seen) => {
-            Err(told(Unfit::Wrong(format!("opened for reading it had {seen} writes, and recovered {count}"))))
+            Err(told(Unfit::Wrong(format!("a read-only open saw {seen} writes, but recovery found {count}"))))
         }
         None => Ok(()),
     }
@@ -244,7 +244,7 @@ impl Explorer<'_> {
         let Some((count, copies)) = self.seen.get(&machine.hash()) else { return ControlFlow::Continue(false) };
         let (Bounds { at_least, at_most, end }, mut broken) = (crash.bounds, None);
         if !(at_least..=at_most).contains(count) {
-            broken = Some(format!("it holds {count} writes, where {at_least} to {at_most} are right"));
+            broken = Some(format!("recovered {count} writes, expected {at_least} to {at_most}"));
         }
         let wanted = crash.log.copies_at(end).zip(copies.iter().flatten().copied().chain(std::iter::repeat(None)));
         for ((copy, is_made), count) in wanted.filter(|_| copies.is_some()) {

@@ -147,7 +147,7 @@ impl Ledger {
     /// Records that the latest copy completed and ends at `sequence`.
     pub(super) fn copied(&self, sequence: u64) {
         let now = self.now();
-        self.copies().last_mut().expect("a copy is asked for before it is made").made = Some((now, sequence));
+        self.copies().last_mut().expect("a copy is requested before it completes").made = Some((now, sequence));
     }
 
     /// The acknowledged writes in sequence order, followed by the others in issue order, which is correct if they were issued
@@ -298,7 +298,10 @@ impl Log {
     pub(super) fn check_sequences(&self) -> Result<(), String> {
         for (write, sequence) in self.writes.iter().zip(&self.sequences) {
             if write.sequence.is_some_and(|acknowledged| acknowledged != *sequence) {
-                return Err(format!("a write was acknowledged at {:?} that should be at {sequence}", write.sequence));
+                return Err(format!(
+                    "a write was acknowledged at {:?}, but its sequence should be {sequence}",
+                    write.sequence
+                ));
             }
         }
         Ok(())

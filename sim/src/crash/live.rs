@@ -158,10 +158,10 @@ pub(super) fn compare(found: &Held, expected: &Held) -> Result<(), String> {
     }
     let show = |value: Option<&(Bytes, u64)>| match value {
         None => "nothing".to_string(),
-        Some((value, sequence)) => format!("`{}` of sequence {sequence}", value[..value.len().min(60)].escape_ascii()),
+        Some((value, sequence)) => format!("`{}` at sequence {sequence}", value[..value.len().min(60)].escape_ascii()),
     };
     let key = found.keys().chain(expected.keys()).filter(|key| found.get(*key) != expected.get(*key)).min();
-    let key = key.expect("maps that differ differ at a key");
+    let key = key.expect("unequal maps differ at some key");
     let (expected, found) = (show(expected.get(key)), show(found.get(key)));
     Err(format!("{}: expected {expected}, found {found}", words(key)))
 }
@@ -273,7 +273,7 @@ impl<W: World> Process<W> {
         let (log, acknowledged) = (self.ledger.log(), self.ledger.acknowledged().len());
         let (found, last) = (recovery.sequence.0, log.sequence_after(acknowledged));
         if found < last {
-            return Err(format!("the engine was closed at sequence {last}, and the next process finds {found}"));
+            return Err(format!("the engine was closed at sequence {last}, but reopened at {found}"));
         }
         // Keep the new instance open until it has taken over, including any work left by the old one.
         self.sleep(Duration::from_millis(5)).await;
@@ -396,7 +396,7 @@ fn may_go_on(error: &Error) -> bool {
 pub(super) async fn end_writing(writers: Vec<impl TaskHandle<Result<(), Error>>>) -> Result<(), Error> {
     let mut written = Ok(());
     for writer in writers {
-        let ended = writer.join().await.expect("nobody cancels a writer");
+        let ended = writer.join().await.expect("writers are never cancelled");
         written = written.and(ended);
     }
     written

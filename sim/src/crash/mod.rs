@@ -227,6 +227,6 @@ pub(crate) fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(run)).map_err(|panic| {
         let words = panic.downcast_ref::<String>().cloned();
         let words = words.or_else(|| panic.downcast_ref::<&str>().map(|words| (*words).to_string()));
-        format!("it panicked: {}", words.unwrap_or_else(|| "without words".to_string()))
+        format!("it panicked: {}", words.unwrap_or_else(|| "no panic message".to_string()))
     })
 }

@@ -21,14 +21,16 @@ pub(super) fn look_first(machine: &SoloMachine, seed: u64, options: &Options, lo
     let before = machine.hash();
     let look = async |world: SoloWorld| {
         let Some((sequence, found)) = look(world, options).await? else { return Ok(0) };
-        let count = log.count_to(sequence).ok_or_else(|| format!("it ends at {sequence}, in the middle of a write"))?;
+        let count = log
+            .count_to(sequence)
+            .ok_or_else(|| format!("the data ends at sequence {sequence}, in the middle of a write"))?;
         compare(&found, &log.held_after(count)).map(|()| count)
     };
     let seen: Result<usize, String> = machine.run(seed, look);
     if machine.hash() != before {
-        return Err("opened for reading, and the disk has changed".to_string());
+        return Err("a read-only open modified the disk".to_string());
     }
-    seen.map_err(|message| format!("opened for reading, {message}"))
+    seen.map_err(|message| format!("in a read-only open, {message}"))
 }
 
 /// The last sequence and all keys as seen by a read-only opener; `None` if the directory is not a database.
@@ -36,7 +38,7 @@ async fn look<W: World>(world: W, options: &Options) -> Result<Option<(u64, Held
     let (db, recovery) = match Db::open_read_only(world, Path::new(DIRECTORY), options.clone()).await {
         Ok(opened) => opened,
         Err(Error::Missing { .. } | Error::NotOurs { .. }) => return Ok(None),
-        Err(error) => return Err(format!("it is refused: {error}")),
+        Err(error) => return Err(format!("the open was refused: {error}")),
     };
     let found = async {
         let handles = Handles::existing(db).await?;
@@ -52,19 +54,20 @@ impl<W: World> Process<W> {
         let before = self.world.clock().wall();
         // With a limit on open files, compaction could delete an SSTable before the reader reopens it.
         let options = &Options { open_files_most: None, ..options.clone() };
-        let (sequence, found) =
-            look(self.world.clone(), options).await?.ok_or("there is no database beside an engine")?;
+        let (sequence, found) = look(self.world.clone(), options)
+            .await?
+            .ok_or("a read-only open found no database while the engine was running")?;
         let last = log.sequence_after(acknowledged);
         if sequence != last {
             return Err(format!(
-                "opened for reading beside the engine, it ends at {sequence}, where {last} was acknowledged"
+                "a concurrent read-only open ends at sequence {sequence}, but {last} was acknowledged"
             ));
         }
         // Any value may have expired during the read.
         let after = log.held_at(acknowledged, self.world.clock().wall());
         let mut expected = log.held_at(acknowledged, before);
         expected.retain(|key, _| after.contains_key(key) || found.contains_key(key));
-        compare(&found, &expected).map_err(|message| format!("opened for reading beside the engine, {message}"))
+        compare(&found, &expected).map_err(|message| format!("in a concurrent read-only open, {message}"))
     }
 }
 
@@ -73,5 +76,5 @@ pub(super) fn verified(machine: &SoloMachine, seed: u64) -> Result<Result<Report
     let before = machine.hash();
     let report =
         machine.run(seed, async |world: SoloWorld| verify(world.disk(), Path::new(DIRECTORY), |_, _| ()).await);
-    if machine.hash() == before { Ok(report) } else { Err("verified, and the disk has changed".to_string()) }
+    if machine.hash() == before { Ok(report) } else { Err("verification modified the disk".to_string()) }
 }

@@ -58,9 +58,9 @@ impl Expiry {
     pub(super) fn of(self, asked: WallTime) -> WallTime {
         match self {
             Self::Before => LONG_AGO,
-            Self::After(duration) => {
-                WallTime { micros: asked.micros + u64::try_from(duration.as_micros()).expect("it expires soon") }
-            }
+            Self::After(duration) => WallTime {
+                micros: asked.micros + u64::try_from(duration.as_micros()).expect("the TTL fits in 64 bits"),
+            },
             Self::Never => NEVER,
         }
     }
@@ -312,7 +312,7 @@ fn table_bytes(strategy: &mut Strategy) -> &mut u64 {
         Strategy::Leveled(Leveled { table_bytes, .. })
         | Strategy::Tiered(Tiered { table_bytes, .. })
         | Strategy::LazyLeveled(LazyLeveled { table_bytes, .. }) => table_bytes,
-        Strategy::Fifo(_) => unreachable!("plans of data that ages choose it themselves"),
+        Strategy::Fifo(_) => unreachable!("only FIFO plans use this strategy, and they set it directly"),
     }
 }
 

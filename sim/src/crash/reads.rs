@@ -27,7 +27,7 @@ impl<W: World> Process<W> {
             for key in self.ledger.log().keys() {
                 let found = self.handles.get_at(&key, snapshot).await.map_err(failed)?;
                 if found.as_ref() != held.get(&key) {
-                    return Err(changed(format!("{}: a get finds {found:?}", words(&key))));
+                    return Err(changed(format!("{}: get returned {found:?}", words(&key))));
                 }
             }
         }
@@ -37,11 +37,11 @@ impl<W: World> Process<W> {
     /// With no writes in flight, scans and gets must return exactly the acknowledged, unexpired data.
     async fn read_now(&self) -> Result<(), String> {
         let (log, acknowledged) = (self.ledger.log(), self.ledger.acknowledged().len());
-        let failed = |error| format!("the engine cannot be read: {error}");
+        let failed = |error| format!("cannot read from the engine: {error}");
         let (wall, snapshot) = (self.world.clock().wall(), self.handles.db().snapshot());
         let held = log.held_at(acknowledged, wall);
         let found = self.handles.scan(&snapshot).await.map_err(failed)?;
-        compare(&found, &held).map_err(|key| format!("while it lives, {key}"))?;
+        compare(&found, &held).map_err(|key| format!("while the engine is running, {key}"))?;
         self.read_prefix(&snapshot, &found).await?;
         for key in log.keys() {
             let found = self.handles.get(&key).await.map_err(failed)?;
@@ -49,7 +49,9 @@ impl<W: World> Process<W> {
             let is_right = |held: &Held| found.as_ref() == held.get(&key);
             if !is_right(&held) && !is_right(&log.held_at(acknowledged, self.world.clock().wall())) {
                 let (key, held) = (words(&key), held.get(&key));
-                return Err(format!("while it lives, {key}: a get finds {found:?}, where {held:?} was written"));
+                return Err(format!(
+                    "while the engine is running, {key}: get returned {found:?}, but {held:?} was written"
+                ));
             }
         }
         Ok(())
@@ -58,11 +60,11 @@ impl<W: World> Process<W> {
     /// Checks a prefix scan against the full scan.
     async fn read_prefix(&self, snapshot: &Snapshot, all: &Held) -> Result<(), String> {
         let page = self.handles.db().scan(prefix_range(PREFIX), ScanLimits::default(), snapshot).await;
-        let entries = page.map_err(|error| format!("a prefix cannot be read: {error}"))?.entries;
+        let entries = page.map_err(|error| format!("a prefix scan failed: {error}"))?.entries;
         let found = entries.into_iter().map(|(key, entry)| ((0, key), (entry.value, entry.sequence.0))).collect();
         let is_meant = |(space, key): &Key| *space == 0 && key.starts_with(PREFIX);
         let meant = all.iter().filter(|(key, _)| is_meant(key)).map(|(key, value)| (key.clone(), value.clone()));
-        compare(&found, &meant.collect()).map_err(|key| format!("by its prefix, {key}"))
+        compare(&found, &meant.collect()).map_err(|key| format!("in a prefix scan, {key}"))
     }
 
     /// After a failure, the engine must still serve all acknowledged writes.
@@ -77,8 +79,10 @@ impl<W: World> Process<W> {
         }
         match self.handles.db().write(Batch::new().put("behind a failure", "")).await {
             Err(Error::Poisoned { .. }) => Ok(()),
-            Ok(_) => Err(format!("after `{error}` another write was taken")),
-            Err(other) => Err(format!("after `{error}` another write was refused with `{other}`, not as poisoned")),
+            Ok(_) => Err(format!("after `{error}` another write was accepted")),
+            Err(other) => {
+                Err(format!("after `{error}` another write was refused with `{other}` rather than as poisoned"))
+            }
         }
     }
 
@@ -88,7 +92,7 @@ impl<W: World> Process<W> {
         clock.sleep_until(clock.now() + SYNC_MOST).await;
         match self.write_into_room().await {
             Err(error @ Error::OutOfSpace { .. }) => {
-                Err(format!("there is room again, and a write is refused: {error}"))
+                Err(format!("a write was refused although disk space is available again: {error}"))
             }
             _ => Ok(()),
         }

@@ -54,7 +54,7 @@ impl From<Error> for Unfit {
 impl fmt::Display for Unfit {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Refused(error) => write!(formatter, "refused: {error}"),
+            Self::Refused(error) => write!(formatter, "refused to open: {error}"),
             Self::Wrong(message) => formatter.write_str(message),
         }
     }
@@ -141,11 +141,11 @@ async fn judge<W: World>(
         handles.db().compact().await?;
         let found = handles.scan(&handles.db().snapshot()).await?;
         compare(&found, &held)
-            .map_err(|key| Unfit::Wrong(format!("flushed and compacted after {count} writes, {key}")))?;
+            .map_err(|key| Unfit::Wrong(format!("after flushing and compacting {count} writes, {key}")))?;
     }
     match handles.get(&change.0).await? {
         found if found.as_ref() == held.get(&change.0) => Ok((count, opened_at)),
-        other => Err(Unfit::Wrong(format!("the write after recovery is not read back: {other:?}"))),
+        other => Err(Unfit::Wrong(format!("a write after recovery cannot be read back: {other:?}"))),
     }
 }
 
@@ -155,12 +155,12 @@ async fn judge_reads<W: World>(handles: &Handles<W>, log: &Log, held: &Held, cou
     let found = handles.scan(&snapshot).await?;
     compare(&found, held).map_err(|key| Unfit::Wrong(format!("after {count} writes, {key}")))?;
     let backward = handles.scan_backward(&snapshot).await?;
-    compare(&backward, &found).map_err(|key| Unfit::Wrong(format!("backward, after {count} writes, {key}")))?;
+    compare(&backward, &found).map_err(|key| Unfit::Wrong(format!("in a reverse scan after {count} writes, {key}")))?;
     for key in log.keys() {
         let entry = handles.get(&key).await?;
         if entry.as_ref() != found.get(&key) {
             let (key, scanned) = (words(&key), found.get(&key));
-            return Err(Unfit::Wrong(format!("{key}: a get finds {entry:?}, a scan {scanned:?}")));
+            return Err(Unfit::Wrong(format!("{key}: get returned {entry:?}, but a scan returned {scanned:?}")));
         }
     }
     Ok(())
@@ -173,20 +173,20 @@ async fn judge_folder<W: World>(world: &W, recovery: &Recovery) -> Result<(), Un
     for entry in entries {
         match entry.name.as_str() {
             "LOCK" | "STORMGLASS" | "CURRENT" | "RESERVE" => {}
-            name if name.ends_with(".tmp") => return Err(Unfit::Wrong(format!("{name} is left after opening"))),
+            name if name.ends_with(".tmp") => return Err(Unfit::Wrong(format!("{name} remains after recovery"))),
             name if name.starts_with("table-") => tables += 1,
             name if name.starts_with("manifest-") => manifests += 1,
             name if name.starts_with("wal-") && name.ends_with(".log") => segments += 1,
             name if name.starts_with("wal-") && name.contains(".log.tail-") => {}
-            name => return Err(Unfit::Wrong(format!("{name} is in the folder"))),
+            name => return Err(Unfit::Wrong(format!("unknown file {name} in the data directory"))),
         }
     }
     // The replayed segments, plus the new one.
     let segments_most = recovery.segments + 1;
     if tables != recovery.tables || manifests != 1 || segments > segments_most {
         return Err(Unfit::Wrong(format!(
-            "opening leaves {tables} tables, {manifests} manifests and {segments} segments, where {} tables, 1 and at most \
-             {segments_most} are in use",
+            "recovery left {tables} tables, {manifests} manifests and {segments} WAL segments; only {} tables, 1 \
+             manifest and at most {segments_most} segments are in use",
             recovery.tables
         )));
     }
@@ -206,7 +206,7 @@ async fn judge_tail<W: World>(world: &W, recovery: &Recovery) -> Result<(), Unfi
         return Ok(());
     }
     let (path, length) = (path.display(), tail.length);
-    Err(Unfit::Wrong(format!("{length} bytes were cut off the log, and {kept_bytes} of them are kept in {path}")))
+    Err(Unfit::Wrong(format!("{length} bytes were truncated from the WAL, but {kept_bytes} bytes are kept in {path}")))
 }
 
 /// Checks that every keyspace with data is registered under its name.
@@ -216,7 +216,7 @@ pub(super) fn judge_keyspaces<W: World>(db: &Db<W>, held: &Held) -> Result<(), S
         let Some(name) = name else { continue };
         let is_used = held.keys().any(|(used, _)| *used == space);
         if is_used && !known.iter().any(|(known, number)| known == name && usize::from(number.number()) == space) {
-            return Err(format!("the keyspace `{name}` has keys, and the engine knows only {known:?}"));
+            return Err(format!("keyspace `{name}` has keys, but the engine lists only {known:?}"));
         }
     }
     Ok(())
@@ -250,11 +250,11 @@ pub(super) async fn judge_copy<W: World>(
     let (db, recovery) = match Db::open(world, &copy.path, options).await {
         Ok(opened) => opened,
         Err(Error::Missing { .. } | Error::NotOurs { .. }) => return Ok(None),
-        Err(error) => return Err(format!("refused: {error}")),
+        Err(error) => return Err(format!("refused to open: {error}")),
     };
     let sequence = recovery.sequence.0;
     let count = log.count_to(sequence);
-    let count = count.ok_or_else(|| format!("it ends at sequence {sequence}, in the middle of a write"))?;
+    let count = count.ok_or_else(|| format!("recovery ends at sequence {sequence}, in the middle of a write"))?;
     let handles = Handles::of(db).await.map_err(|error| error.to_string())?;
     let found = handles.scan(&handles.db().snapshot()).await.map_err(|error| error.to_string())?;
     compare(&found, &log.held_after(count)).map_err(|key| format!("after {count} writes, {key}"))?;
@@ -265,13 +265,14 @@ pub(super) async fn judge_copy<W: World>(
 pub(super) fn judge_copied(log: &Log, copy: &Copy, is_made: bool, count: Option<usize>) -> Result<(), String> {
     match (count, copy.made.filter(|_| is_made)) {
         (None, None) => Ok(()),
-        (None, Some(_)) => Err("it was made, and is no data directory".to_string()),
+        (None, Some(_)) => Err("it completed, but is not a data directory".to_string()),
         (Some(count), Some((_, sequence))) if log.sequence_after(count) != sequence => {
-            Err(format!("it was said to end at sequence {sequence}, and holds {count} writes"))
+            Err(format!("it was reported to end at sequence {sequence}, but contains {count} writes"))
         }
-        (Some(count), _) if log.sequence_after(count) < copy.at_least => {
-            Err(format!("it holds {count} writes; sequence {} was committed when it was asked for", copy.at_least))
-        }
+        (Some(count), _) if log.sequence_after(count) < copy.at_least => Err(format!(
+            "it contains {count} writes, but sequence {} was committed when it was requested",
+            copy.at_least
+        )),
         (Some(_), _) => Ok(()),
     }
 }
@@ -281,17 +282,19 @@ pub(super) fn judge_sequence(log: &Log, bounds: Bounds, recovery: &Recovery) -> 
     let sequence = recovery.sequence.0;
     let count = log
         .count_to(sequence)
-        .ok_or_else(|| format!("it holds everything to sequence {sequence}, which is no whole number of writes"))?;
+        .ok_or_else(|| format!("recovery ends at sequence {sequence}, which is not a write boundary"))?;
     let Bounds { at_least, at_most, .. } = bounds;
     if count < at_least {
         let (last, lost) = (log.sequence_after(at_least), at_least - count);
-        return Err(format!("lost {lost} durable writes: it ends at sequence {sequence}, {last} was durable"));
+        return Err(format!(
+            "lost {lost} durable writes: recovery ends at sequence {sequence}, but {last} was durable"
+        ));
     }
     if count > at_most {
-        return Err(format!("it holds {count} writes when {at_most} had been asked for"));
+        return Err(format!("recovered {count} writes, but only {at_most} were submitted"));
     }
     if let Some(tail) = recovery.torn_tail.as_ref().filter(|tail| tail.missing_from.0 != sequence + 1) {
-        return Err(format!("it ends at sequence {sequence} and reports {} as missing", tail.missing_from.0));
+        return Err(format!("recovery ends at sequence {sequence} and reports {} as missing", tail.missing_from.0));
     }
     Ok(count)
 }
@@ -316,6 +319,6 @@ async fn write_one_more<W: World>(
     for ((key, _), sequence) in changes.iter().zip(last_sequence + 1..) {
         held.insert(key.clone(), (value.clone(), sequence));
     }
-    let first = changes.into_iter().next().expect("there is a keyspace");
+    let first = changes.into_iter().next().expect("at least one keyspace exists");
     Ok((first, held))
 }

@@ -30,9 +30,9 @@ pub(super) fn remove_oldest(machine: &SoloMachine, seed: u64) -> Result<(), Stri
         let path = PathBuf::from(format!("/restored-{number}"));
         let restore = async |world| backup::restore(World::disk(&world), Path::new(BACKUPS), Some(number), &path).await;
         if let Err(error) = machine.run(rng.next_u64(), restore) {
-            let said = removed.map_or_else(|error| error.to_string(), |_| "it is done".to_string());
+            let said = removed.map_or_else(|error| error.to_string(), |_| "success".to_string());
             return Err(format!(
-                "removing backup {oldest} said `{said}`, and backup {number} was lost with it: {error}"
+                "removing backup {oldest} returned `{said}`, and backup {number} was lost with it: {error}"
             ));
         }
     }

@@ -81,14 +81,17 @@ impl Branches {
             let ledger = Ledger::after(&log, self.machine.record(), &format!("branch-{branch}-{life}"));
             let lived = self.machine.run(seed, |world| live(world, Arc::clone(&plan), life, ledger.clone()))?;
             if let Lived::Until(error) = lived {
-                return Err(format!("life {life}: {error}"));
+                return Err(format!("process lifetime {life}: {error}"));
             }
             let whole = Arc::new(ledger.log());
             whole.check_sequences()?;
             let boundaries = self.machine.take_recording();
             let (last, survivor) = self.crash(&boundaries);
             let told = |message| {
-                format!("after a power loss at boundary {last} of life {life}, which {survivor:?} survived, {message}")
+                format!(
+                    "after a power loss at crash point {last} of process lifetime {life} with disk state \
+                     {survivor:?}, {message}"
+                )
             };
             self.learn(&whole).map_err(told)?;
             self.are_there(&whole, last).map_err(told)?;
@@ -120,10 +123,10 @@ impl Branches {
         let listed = match self.machine.run(self.rng.next_u64(), list) {
             Ok(listed) => listed,
             Err(_) if self.backups.is_empty() => return Ok(()),
-            Err(error) => return Err(format!("the backups cannot be listed: {error}")),
+            Err(error) => return Err(format!("cannot list the backups: {error}")),
         };
         if let Some(gone) = self.backups.keys().find(|known| listed.iter().all(|listed| listed.number != **known)) {
-            return Err(format!("backup {gone} is gone"));
+            return Err(format!("backup {gone} is missing"));
         }
         for listed in listed {
             let number = listed.number;
@@ -145,7 +148,7 @@ impl Branches {
         for (_, sequence) in made.filter_map(|(copy, _)| copy.made) {
             let is_it = |known: &Content| Arc::ptr_eq(&known.log, log) && log.sequence_after(known.count) == sequence;
             if !self.backups.values().any(is_it) {
-                return Err(format!("the backup is gone that was made at sequence {sequence}"));
+                return Err(format!("the backup taken at sequence {sequence} is missing"));
             }
         }
         Ok(())
@@ -163,7 +166,7 @@ impl Branches {
             };
             let wrong = match self.machine.run(self.rng.next_u64(), check) {
                 Ok(found) if found == Some(*count) => continue,
-                Ok(found) => format!("holds {found:?} writes, where {count} were in it"),
+                Ok(found) => format!("contains {found:?} writes, expected {count}"),
                 Err(error) => error,
             };
             return Err(format!("backup {number}: {wrong}"));

@@ -59,7 +59,7 @@ impl<W: World> Process<W> {
             Err(Error::ChangesGone { .. }) => return Ok(written),
             // The writers report engine failures.
             Err(_) if written.is_err() => return Ok(written),
-            Err(error) => return Err(format!("the changes from {} on cannot be read: {error}", from.0)),
+            Err(error) => return Err(format!("cannot read the change stream from {}: {error}", from.0)),
         };
         if written.is_ok() {
             is_beginning(&found, &changes_from(&self.handles, &self.ledger.log(), from), from)?;
@@ -94,10 +94,10 @@ async fn read_on<W: World>(
             *stream = handles.db().changes(oldest.max(Sequence(from.0 + 1)));
             return Ok(true);
         }
-        Err(error) => return Err(format!("the changes from {} on cannot be read: {error}", from.0)),
+        Err(error) => return Err(format!("cannot read the change stream from {}: {error}", from.0)),
     };
     if found.is_empty() && !expected.is_empty() {
-        return Err(format!("the changes from {} on are said to be still to come: {expected:?}", from.0));
+        return Err(format!("the change stream from {} reports no changes yet, but has {expected:?}", from.0));
     }
     is_beginning(&found, &expected, from)?;
     Ok(!found.is_empty())
@@ -108,7 +108,7 @@ fn is_beginning(found: &[Change], written: &[Change], from: Sequence) -> Result<
     match found.iter().enumerate().find(|(index, change)| written.get(*index) != Some(change)) {
         Some((index, change)) => {
             let written = written.get(index);
-            Err(format!("the changes from {} on give {change:?}, where {written:?} was written", from.0))
+            Err(format!("the change stream from {} returned {change:?}, but {written:?} was written", from.0))
         }
         None => Ok(()),
     }

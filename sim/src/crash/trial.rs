@@ -229,7 +229,7 @@ fn fail_living(plan: &Arc<Plan>, seed: u64, failing: Failing, rng: &mut Rng) -> 
     let error = match stopped_by {
         Some(error) => error.to_string(),
         // A background job may retry, but the guarantees still apply.
-        None if machine.faults_struck() > 0 => "a failure that stopped nobody".to_string(),
+        None if machine.faults_struck() > 0 => "an I/O error that failed no operation".to_string(),
         None => return Ok(None),
     };
     let bounds = log.bounds(boundaries.len());
@@ -287,9 +287,9 @@ fn fail_recovering(
         Ok(()) if machine.faults_struck() == 0 => return Ok(None),
         // The engine opens on a full disk, so that data can be read and deleted.
         Ok(()) if matches!(failing, Failing::Room(_) | Failing::RoomOnce(_)) => {}
-        Ok(()) => return Err("a call failed while recovering, and nobody noticed".to_string()),
+        Ok(()) => return Err("an I/O call failed during recovery, and the error was ignored".to_string()),
         Err(Error::Disk(_) | Error::OutOfSpace { .. }) => {}
-        Err(error) => return Err(format!("a failed call gave `{error}`")),
+        Err(error) => return Err(format!("a failed I/O call was reported as `{error}`")),
     }
     let may_refuse = matches!(failing, Failing::Sync(_));
     killed_and_recovered(&machine, plan, log, bounds, may_refuse, rng).map(Some)
@@ -316,7 +316,10 @@ fn misread_everything(
     }
     let at_least = match left.count {
         Some(count) if count < bounds.at_least && !left.is_cut => {
-            return Err(format!("{count} of {} durable writes were read, and nothing is reported", bounds.at_least));
+            return Err(format!(
+                "only {count} of {} durable writes were read, and no error was reported",
+                bounds.at_least
+            ));
         }
         Some(count) => count,
         None => bounds.at_least,
@@ -324,7 +327,7 @@ fn misread_everything(
     let bounds = Bounds { at_least, ..bounds };
     let after = machine.run(rng.next_u64(), |world| damage::read_what_is_left(world, &plan.options, log, bounds))?;
     match (after.refusals.first(), left.is_cut) {
-        (Some(error), _) => Err(format!("when reads were right again, it says: {error}")),
+        (Some(error), _) => Err(format!("after the read faults stopped: {error}")),
         (None, true) => Ok(Some(Ending::CutShort)),
         (None, false) if left.refusals.is_empty() => Ok(Some(Ending::Right)),
         (None, false) => Ok(Some(Ending::Refused)),

@@ -91,11 +91,12 @@ impl<W: World> Reality<'_, W> {
 
     fn judge_engine(&self, folder: &Path, case: Case<'_>) -> Result<Judged, String> {
         let Case { story, until, .. } = case;
-        let (db, recovery) = self.open(&folder.join(DATA), true).map_err(|error| format!("refused: {error}"))?;
+        let (db, recovery) =
+            self.open(&folder.join(DATA), true).map_err(|error| format!("refused to open: {error}"))?;
         let sequence = recovery.sequence.0;
         let count = story.count_to(sequence);
         let count =
-            count.ok_or_else(|| format!("it ends at sequence {sequence}, which is no whole number of writes"))?;
+            count.ok_or_else(|| format!("recovery ends at sequence {sequence}, which is not a write boundary"))?;
         within(count, story.bounds(until), story)?;
         let held = story.held_after(count);
         self.compare(&db, story, &held).map_err(|key| format!("after {count} writes, {key}"))?;
@@ -126,13 +127,17 @@ impl<W: World> Reality<'_, W> {
     fn compare(&self, db: &BlockingDb<W>, story: &Story, held: &Held) -> Result<(), String> {
         let found = scan(db).map_err(|error| error.to_string())?;
         if let Some(key) = difference(&found, held) {
-            return Err(format!("{} holds {:?}, {:?} is right", key.escape_ascii(), found.get(key), held.get(key)));
+            return Err(format!("{} contains {:?}, expected {:?}", key.escape_ascii(), found.get(key), held.get(key)));
         }
         for key in story.keys() {
             let entry = db.get(key).map_err(|error| error.to_string())?;
             let entry = entry.map(|entry| (entry.value.to_vec(), entry.sequence.0));
             if entry.as_ref() != held.get(key) {
-                return Err(format!("{}: a get finds {entry:?}, a scan {:?}", key.escape_ascii(), held.get(key)));
+                return Err(format!(
+                    "{}: get returned {entry:?}, but a scan returned {:?}",
+                    key.escape_ascii(),
+                    held.get(key)
+                ));
             }
         }
         Ok(())
@@ -148,15 +153,15 @@ impl<W: World> Reality<'_, W> {
         if case.number.is_multiple_of(COMPACT_ONE_IN) {
             db.flush().map_err(words)?;
             db.compact().map_err(words)?;
-            self.compare(&db, case.story, &held).map_err(|key| format!("flushed and compacted, {key}"))?;
+            self.compare(&db, case.story, &held).map_err(|key| format!("after flush and compaction, {key}"))?;
         }
         db.close().map_err(words)?;
         drop(db);
         let (db, recovery) = self.open(&folder.join(DATA), false).map_err(words)?;
         if recovery.sequence != sequence || recovery.torn_tail.is_some() {
-            return Err(format!("it was closed at sequence {sequence}, and opened with {recovery:?}"));
+            return Err(format!("closed at sequence {sequence}, but reopened with {recovery:?}"));
         }
-        self.compare(&db, case.story, &held).map_err(|key| format!("opened again, {key}"))?;
+        self.compare(&db, case.story, &held).map_err(|key| format!("after reopening, {key}"))?;
         db.close().map_err(words)
     }
 
@@ -165,11 +170,11 @@ impl<W: World> Reality<'_, W> {
         let (db, recovery) = match self.open(directory, false) {
             Ok(opened) => opened,
             Err(Error::Missing { .. } | Error::NotOurs { .. }) => return Ok(false),
-            Err(error) => return Err(format!("refused: {error}")),
+            Err(error) => return Err(format!("refused to open: {error}")),
         };
         let (sequence, expected) = (recovery.sequence.0, copy.sequence);
         let count = story.count_to(sequence).filter(|_| sequence == expected);
-        let count = count.ok_or_else(|| format!("it ends at sequence {sequence}, {expected} is right"))?;
+        let count = count.ok_or_else(|| format!("it ends at sequence {sequence}, expected {expected}"))?;
         self.compare(&db, story, &story.held_after(count))?;
         db.close().map_err(|error| error.to_string())?;
         Ok(true)
@@ -199,7 +204,7 @@ impl<W: World> Reality<'_, W> {
         let found = self.program(scan.args(["scan", "--limit", "1000000", "--data"]).arg(directory))?;
         if found != rows {
             let [found, rows] = [found, rows].map(|rows| String::from_utf8_lossy(&rows).into_owned());
-            return Err(format!("`stormglass scan` prints {found:?}, {rows:?} is right"));
+            return Err(format!("`stormglass scan` printed {found:?}, expected {rows:?}"));
         }
         self.program(Command::new(self.stormglass).arg("verify").arg(directory)).map(drop)
     }
@@ -212,7 +217,7 @@ impl<W: World> Reality<'_, W> {
             return Ok(output.stdout);
         }
         let said = [&output.stdout[..], &output.stderr[..]].concat();
-        Err(format!("{command:?} ends with {}: {}", output.status, String::from_utf8_lossy(&said).trim()))
+        Err(format!("{command:?} exited with {}: {}", output.status, String::from_utf8_lossy(&said).trim()))
     }
 }
 
@@ -222,12 +227,12 @@ pub(super) fn within(count: usize, bounds: Bounds, story: &Story) -> Result<(), 
     if count < at_least {
         let (sequence, durable) = (story.sequence_after(count), story.sequence_after(at_least));
         return Err(format!(
-            "lost {} acknowledged writes: it ends at sequence {sequence}, {durable} was acknowledged",
+            "lost {} acknowledged writes: recovery ends at sequence {sequence}, but {durable} was acknowledged",
             at_least - count
         ));
     }
     if count > at_most {
-        return Err(format!("it holds {count} writes when {at_most} had been asked for"));
+        return Err(format!("recovered {count} writes, but only {at_most} were submitted"));
     }
     Ok(())
 }
@@ -235,7 +240,7 @@ pub(super) fn within(count: usize, bounds: Bounds, story: &Story) -> Result<(), 
 /// Checks that an acknowledged copy is complete.
 pub(super) fn made(copy: &Copy, is_made: bool, is_whole: bool) -> Result<(), String> {
     match is_made && !is_whole {
-        true => Err(format!("{}: the copy was said to be made, and is no data directory", copy.path)),
+        true => Err(format!("{}: the copy was reported complete, but is not a data directory", copy.path)),
         false => Ok(()),
     }
 }

@@ -91,7 +91,11 @@ impl Choices {
         }
         while survivors.len() < most {
             let names = (0..self.names).map(|_| rng.chance(1, 2)).collect();
-            let files = self.files.iter().map(|(_, fates)| *rng.pick(fates).expect("a file has fates")).collect();
+            let files = self
+                .files
+                .iter()
+                .map(|(_, fates)| *rng.pick(fates).expect("every file has at least one crash outcome"))
+                .collect();
             survivors.push(Survivor { names, files });
         }
         survivors

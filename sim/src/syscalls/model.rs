@@ -37,9 +37,9 @@ pub(super) enum NameChange {
 impl fmt::Display for NameChange {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Make { path, .. } => write!(formatter, "the name {path}"),
+            Self::Make { path, .. } => write!(formatter, "the directory entry {path}"),
             Self::Remove { path, .. } => write!(formatter, "the removal of {path}"),
-            Self::Rename { from, to, .. } => write!(formatter, "the renaming of {from} to {to}"),
+            Self::Rename { from, to, .. } => write!(formatter, "the rename of {from} to {to}"),
         }
     }
 }

@@ -199,7 +199,7 @@ impl Studio<'_> {
         }
         if let Some(path) = differs(&model.tree(), &read(&root).map_err(io)?) {
             return Err(Failure::Program(format!(
-                "the calls in the trace do not lead to what is there: {path} differs"
+                "replaying the system call trace does not reproduce the directory: {path} differs"
             )));
         }
         Ok(Recording { base, runs, root: root_text, ledger: ledger_text, story })
@@ -224,16 +224,16 @@ impl Studio<'_> {
         }
         let output = judge::run_program(&mut command, self.starts).map_err(|error| {
             let advice = "on Debian: apt-get install strace";
-            Failure::Environment(format!("strace does not run ({error}): install it ({advice})"))
+            Failure::Environment(format!("cannot run strace ({error}): install it ({advice})"))
         })?;
         let Output { status, stdout, stderr } = &output;
         let (stdout, stderr) = (String::from_utf8_lossy(stdout), String::from_utf8_lossy(stderr));
         match status.success() {
             true => Ok(stdout.into_owned()),
             false if stderr.contains("ptrace") || stderr.starts_with("strace:") => {
-                Err(Failure::Environment(format!("strace may not trace here: {}", stderr.trim())))
+                Err(Failure::Environment(format!("strace is not permitted to trace here: {}", stderr.trim())))
             }
-            false => Err(Failure::Program(format!("{command:?} ends with {status}: {stdout}{stderr}"))),
+            false => Err(Failure::Program(format!("{command:?} exited with {status}: {stdout}{stderr}"))),
         }
     }
 }
@@ -249,8 +249,9 @@ fn tell(story: &mut Story, run: &Run, number: usize, notes: &[Note], said: &str)
         Run::Flush | Run::Compact => {}
         Run::Checkpoint => {
             let facts: serde_json::Value = serde_json::from_str(said).map_err(|error| format!("{error}: {said}"))?;
-            let sequence =
-                facts["sequence"].as_u64().ok_or_else(|| format!("a checkpoint without a sequence: {said}"))?;
+            let sequence = facts["sequence"]
+                .as_u64()
+                .ok_or_else(|| format!("the checkpoint output has no sequence number: {said}"))?;
             story.copies(COPY.to_string(), sequence, number);
         }
     }

@@ -111,7 +111,7 @@ struct Player<'a> {
 impl Player<'_> {
     /// A path below the root; `None` for one elsewhere.
     fn inside(&self, call: &Call, path: &[u8]) -> Result<Option<String>, String> {
-        let path = std::str::from_utf8(path).map_err(|_| call.refused("a path that is no UTF-8"))?;
+        let path = std::str::from_utf8(path).map_err(|_| call.refused("the path is not valid UTF-8"))?;
         let Some(inside) = path.strip_prefix(self.place.root) else { return Ok(None) };
         match inside.strip_prefix('/') {
             Some(inside) if inside.split('/').all(|part| !matches!(part, "" | "." | "..")) => {
@@ -128,7 +128,7 @@ impl Player<'_> {
         let paths = call.strings()?;
         let inside: Vec<_> = paths.iter().map(|path| self.inside(call, path)).collect::<Result<_, _>>()?;
         if inside.iter().any(Option::is_some) && inside.iter().any(Option::is_none) {
-            return Err(call.refused("a name from elsewhere, or to there"));
+            return Err(call.refused("a rename or link across the boundary of the traced directory is not modelled"));
         }
         Ok(inside.into_iter().flatten().collect())
     }
@@ -163,10 +163,10 @@ impl Player<'_> {
     /// The path below the root that is opened.
     fn opened(&self, call: &Call) -> Result<Option<String>, String> {
         let paths = call.strings()?;
-        let path = paths.first().ok_or_else(|| call.refused("without a path"))?;
+        let path = paths.first().ok_or_else(|| call.refused("the path argument is missing"))?;
         let is_relative = !path.starts_with(b"/");
         if is_relative && call.argument(0).is_none_or(|folder| folder != "AT_FDCWD") {
-            return Err(call.refused("a path below an open folder is not modelled"));
+            return Err(call.refused("a path relative to a directory descriptor is not modelled"));
         }
         self.inside(call, path)
     }
@@ -225,7 +225,7 @@ impl Player<'_> {
                 let (_, number) = self.model.create(&path);
                 Target::File { number, position: 0, appends: has(call, "O_APPEND") }
             }
-            None => return Err(call.refused("a file is there that nobody made")),
+            None => return Err(call.refused("opens a file that the trace never created")),
         };
         self.pending.insert(index, Pending::Opened(target));
         Ok(())
@@ -241,12 +241,12 @@ impl Player<'_> {
                 self.notes.push((call.begun, bytes));
                 return Ok(());
             }
-            Target::Folder(_) => return Err(call.refused("a folder is written to")),
+            Target::Folder(_) => return Err(call.refused("writes to a directory")),
             Target::File { number, position, appends } => (*number, *position, *appends),
         };
         let is_positional = call.name.starts_with('p');
         let offset = match is_positional {
-            true => usize::try_from(call.number(3)?).map_err(|_| call.refused("an offset below zero"))?,
+            true => usize::try_from(call.number(3)?).map_err(|_| call.refused("negative offset"))?,
             false if appends => self.model.length(number),
             false => position,
         };
@@ -267,12 +267,12 @@ impl Player<'_> {
             _ if call.argument(1) == Some("FALLOC_FL_KEEP_SIZE") => length as i64,
             _ => return Err(call.refused("changes files in a way that is not modelled")),
         };
-        let length = usize::try_from(length).map_err(|_| call.refused("a length below zero"))?;
+        let length = usize::try_from(length).map_err(|_| call.refused("negative length"))?;
         self.change_bytes(index, call, number, ByteChange::Length(length))
     }
 
     fn change_bytes(&mut self, index: usize, call: &Call, file: u64, change: ByteChange) -> Result<(), String> {
-        let number = self.model.write(file, change).ok_or_else(|| call.refused("a file that is not known"))?;
+        let number = self.model.write(file, change).ok_or_else(|| call.refused("unknown file"))?;
         self.pending.insert(index, Pending::Change(number));
         Ok(())
     }
@@ -303,16 +303,16 @@ impl Player<'_> {
         let changed = match (call.name.as_str(), paths.as_slice()) {
             ("rename" | "renameat" | "renameat2", [from, to]) if is_empty(call.argument(4)) => {
                 if super::model::folder_of(from) != super::model::folder_of(to) {
-                    return Err(call.refused("a file that changes its folder is not modelled"));
+                    return Err(call.refused("moving a file between directories is not modelled"));
                 }
                 self.model.rename(from, to)
             }
             ("link" | "linkat", [existing, link]) if is_empty(call.argument(4)) => self.model.link(existing, link),
             ("unlink" | "unlinkat", [path]) if is_empty(call.argument(2)) => self.model.remove(path),
             ("mkdir" | "mkdirat", [path]) => Some(self.model.make_folder(path)),
-            _ => return Err(call.refused("changes names in a way that is not modelled")),
+            _ => return Err(call.refused("changes directory entries in a way that is not modelled")),
         };
-        let changed = changed.ok_or_else(|| call.refused("succeeds on a file that is not known"))?;
+        let changed = changed.ok_or_else(|| call.refused("succeeds on an unknown file"))?;
         self.pending.insert(index, Pending::Change(changed));
         Ok(())
     }
@@ -320,7 +320,7 @@ impl Player<'_> {
     fn ends(&mut self, index: usize, call: &Call) -> Result<(), String> {
         match self.pending.remove(&index) {
             Some(Pending::Opened(target)) => {
-                let descriptor = call.returned.ok_or_else(|| call.refused("without a result"))?;
+                let descriptor = call.returned.ok_or_else(|| call.refused("the return value is missing"))?;
                 self.descriptors.insert(descriptor, target);
             }
             Some(Pending::Sync { of, covers }) => self.model.make_durable(&of, &covers),

@@ -128,7 +128,8 @@ impl Story {
         let mut sent: BTreeMap<String, (Changes, Stamp)> = BTreeMap::new();
         let mut writes = Vec::new();
         for (line, text) in notes {
-            let refused = || format!("line {line} of the trace: the ledger says {:?}", String::from_utf8_lossy(text));
+            let refused =
+                || format!("line {line} of the trace: unexpected ledger entry {:?}", String::from_utf8_lossy(text));
             let text = std::str::from_utf8(text).map_err(|_| refused())?;
             let fields: Vec<&str> = text.trim_end_matches('\n').split('\t').collect();
             match fields.as_slice() {
@@ -146,16 +147,13 @@ impl Story {
             }
         }
         if let Some((number, _)) = sent.first_key_value() {
-            return Err(format!("the load ended well, and write {number} was never acknowledged"));
+            return Err(format!("the load succeeded, but write {number} was never acknowledged"));
         }
         writes.sort_by_key(|write| write.sequence);
         for write in writes {
             let expected = self.last_sequence() + write.changes.len() as u64;
             if write.sequence != expected {
-                return Err(format!(
-                    "a write was acknowledged at sequence {}, {expected} is its place",
-                    write.sequence
-                ));
+                return Err(format!("a write was acknowledged at sequence {}, expected {expected}", write.sequence));
             }
             self.push(write);
         }
@@ -221,7 +219,7 @@ mod tests {
         };
         assert_eq!(bounds((0, 10)), (0, 1), "the claim");
         assert_eq!(bounds((0, 12)), (0, 2), "one was sent");
-        assert_eq!(bounds((0, 21)), (3, 3), "the later one is acknowledged, and all before it");
+        assert_eq!(bounds((0, 21)), (3, 3), "acknowledging a write covers all earlier ones");
         assert_eq!((bounds((1, 7)), bounds((2, 1))), ((3, 4), (4, 4)));
         assert_eq!(
             [0, 1, 2, 3, 4, 5, 6].map(|sequence| story.count_to(sequence)),
@@ -237,7 +235,7 @@ mod tests {
         assert!(refused(&[(1, "acked\t0\t1\n")]), "acknowledged and never sent");
         assert!(refused(&[(1, "sent\t0\ta\t1\n")]), "never acknowledged");
         assert!(refused(&[(1, "sent\t0\ta\n")]), "a key without a value");
-        assert!(refused(&[(1, "sent\t0\ta\t1\n"), (2, "acked\t0\t7\n")]), "a sequence that is not its place");
+        assert!(refused(&[(1, "sent\t0\ta\t1\n"), (2, "acked\t0\t7\n")]), "a wrong sequence number");
         assert!(!refused(&[(1, "sent\t0\ta\t1\n"), (2, "acked\t0\t1\n")]));
     }
 }

@@ -32,11 +32,11 @@ impl Call {
     pub(super) fn strings(&self) -> Result<Vec<Vec<u8>>, String> {
         let (mut found, mut rest) = (Vec::new(), self.arguments.as_str());
         while let Some((_, after)) = rest.split_once('"') {
-            let (digits, after) = after.split_once('"').ok_or_else(|| self.refused("a string without an end"))?;
+            let (digits, after) = after.split_once('"').ok_or_else(|| self.refused("unterminated string"))?;
             if after.starts_with("...") {
-                return Err(self.refused("a string that strace cut short"));
+                return Err(self.refused("a string was truncated by strace"));
             }
-            found.push(unescaped(digits).ok_or_else(|| self.refused("a string that is not in hexadecimal digits"))?);
+            found.push(unescaped(digits).ok_or_else(|| self.refused("a string is not hex-encoded"))?);
             rest = after;
         }
         Ok(found)
@@ -45,7 +45,7 @@ impl Call {
     /// Parses argument `place` as a number. Arguments are separated by top-level commas.
     pub(super) fn number(&self, place: usize) -> Result<i64, String> {
         let text = self.argument(place).unwrap_or_default();
-        text.parse().map_err(|_| self.refused(&format!("`{text}` where a number should be")))
+        text.parse().map_err(|_| self.refused(&format!("expected a number, found `{text}`")))
     }
 
     /// The raw text of argument `place`.
@@ -153,7 +153,7 @@ mod tests {
     #[test]
     fn a_string_that_was_cut_short_or_is_not_in_digits_is_refused_with_its_line() {
         let calls = parse("7 write(3, \"\\x61\"..., 9) = 9\n7 write(3, \"a\", 1) = 1\n7 write(x, \"\", 0) = 0\n");
-        let cut = calls[0].strings().map_err(|error| error.contains("line 1") && error.contains("cut short"));
+        let cut = calls[0].strings().map_err(|error| error.contains("line 1") && error.contains("truncated"));
         assert_eq!(cut, Err(true));
         assert!(calls[1].strings().is_err_and(|error| error.contains("line 2")));
         assert_eq!(calls[2].strings(), Ok(vec![Vec::new()]));

@@ -1,6 +1,6 @@
 //! What is legal after a power loss, on traces written by hand.
 
-#![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -77,13 +77,13 @@ const WRITE_AND_RENAME: &str = r#"
 #[test]
 fn a_file_that_was_renamed_before_it_was_synced_may_be_empty_whole_or_anything_between() {
     let found = found(&tree(&[("x", Some(b"old"))]), WRITE_AND_RENAME);
-    assert!(found.contains(&tree(&[("x", Some(b""))])), "the renaming was kept, the bytes were not");
-    assert!(found.contains(&tree(&[("x", Some(&[0; 11]))])), "and the length was");
+    assert!(found.contains(&tree(&[("x", Some(b""))])), "the rename persisted, but the data did not");
+    assert!(found.contains(&tree(&[("x", Some(&[0; 11]))])), "the length persisted too");
     assert!(found.contains(&tree(&[("x", Some(b"new content"))])));
     assert!(found.contains(&tree(&[("x", Some(b"old"))])), "nothing was kept");
     assert!(found.contains(&tree(&[("x", Some(b"old")), ("x.tmp", Some(b""))])));
     assert!(found.iter().any(|tree| bytes(tree, "x").is_some_and(|bytes| bytes.len() < 11 && bytes.starts_with(b"n"))));
-    assert!(found.iter().all(|tree| bytes(tree, "x").is_some()), "a renaming gives the old file or the new one");
+    assert!(found.iter().all(|tree| bytes(tree, "x").is_some()), "a rename leaves either the old file or the new one");
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn unsynced_writes_are_kept_in_any_selection_and_what_was_synced_never_changes()
     let (mut second_lost, mut torn) = (false, false);
     for tree in found(&Tree::new(), &calls) {
         let log = bytes(&tree, "log").unwrap();
-        assert!(log.len() >= 700 && log[..700].iter().all(|byte| *byte == b'1'), "what was synced is there");
+        assert!(log.len() >= 700 && log[..700].iter().all(|byte| *byte == b'1'), "synced data survives");
         second_lost |= log.len() == 2_100 && log[700..1_400] == [0; 700] && log[1_400..] == [b'3'; 700];
         let is_hole = |sector: usize| log[sector..sector + 512].iter().all(|byte| *byte == 0) && log[sector + 512] != 0;
         torn |= log.len() == 2_100 && [1_024, 1_536].into_iter().any(is_hole);
@@ -182,10 +182,10 @@ fn a_sync_covers_only_what_had_ended_when_it_began() {
         7 <... fdatasync resumed>) = 0
     "#;
     let base = tree(&[("log", Some(b""))]);
-    assert!(found(&base, calls).contains(&base), "the write had not ended");
+    assert!(found(&base, calls).contains(&base), "the write had not completed");
     let calls = calls.replace("fdatasync(3 <unfinished ...>", "close(9) = 0");
     let calls = calls.replace("<... fdatasync resumed>)", "fdatasync(3)");
-    assert_eq!(found(&base, &calls), [tree(&[("log", Some(b"a"))])], "now it had");
+    assert_eq!(found(&base, &calls), [tree(&[("log", Some(b"a"))])], "the write had completed");
 }
 
 #[test]
@@ -220,7 +220,11 @@ fn each_state_of_the_disk_is_shown_once_until_the_call_that_ends_it() {
     "#;
     let mut shown = Vec::new();
     play(&Tree::new(), calls, |until, model| shown.push((until, model.now.len()))).unwrap();
-    assert_eq!(shown, [(1, 0), (2, 1), (4, 1), (7, 1), (u32::MAX, 1)], "a sync of nothing and a refused call end none");
+    assert_eq!(
+        shown,
+        [(1, 0), (2, 1), (4, 1), (7, 1), (u32::MAX, 1)],
+        "a no-op sync and a failed call create no new state"
+    );
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn counter(number: usize) -> String {
 
 /// Parses the change number at the start of a value, and checks the value's length against it.
 fn number(value: &[u8]) -> Result<u64, String> {
-    let text = std::str::from_utf8(value).map_err(|_| "a value is no text".to_string())?;
+    let text = std::str::from_utf8(value).map_err(|_| "a value is not valid text".to_string())?;
     let (number, padding) = text.split_once(':').unwrap_or((text, ""));
     let number: u64 = number.parse().map_err(|_| format!("a value begins with {number:?}"))?;
     let is_whole = padding.is_empty() || padding.len() == padding_of(number).len();
@@ -160,7 +160,7 @@ impl Ledger {
                 Ok(_) => break,
                 // Nothing was written: flushes are behind.
                 Err(Error::Overloaded { .. }) => tokio::time::sleep(BEHIND).await,
-                Err(error) => return Err(format!("a write is refused: {error}")),
+                Err(error) => return Err(format!("a write failed: {error}")),
             }
         }
         self.pairs[pair].acknowledge(change);
@@ -172,7 +172,7 @@ impl Ledger {
         let (pair, side) = (rng.below(PAIRS as u64) as usize, if rng.chance(1, 2) { 'a' } else { 'b' });
         let (name, least) = (key(pair, side), self.pairs[pair].least());
         let found = within(db.get(name.as_bytes()), "a get").await?;
-        let found = found.map_err(|error| format!("a get fails: {error}"))?;
+        let found = found.map_err(|error| format!("a get failed: {error}"))?;
         let found = found.map(|entry| number(&entry.value)).transpose()?;
         self.reads.fetch_add(1, Ordering::Relaxed);
         self.pairs[pair].judge(least, found).map_err(|wrong| format!("reads: {name}: {wrong}"))
@@ -185,14 +185,14 @@ impl Ledger {
         let direction = if rng.chance(1, 2) { Direction::Forward } else { Direction::Backward };
         let found = changes(db, &snapshot, direction).await?;
         if rng.chance(1, 4) && changes(db, &snapshot, Direction::Forward).await? != found {
-            return Err("snapshots do not change: one shows something else when it is read again".to_string());
+            return Err("snapshots do not change: a snapshot returned different data when read again".to_string());
         }
         self.reads.fetch_add(1, Ordering::Relaxed);
         for (pair, (register, least)) in self.pairs.iter().zip(least).enumerate() {
             let side = |side| found.get(key(pair, side).as_bytes()).copied();
             let (one, other) = (side('a'), side('b'));
             if one != other {
-                return Err(format!("batches are whole: of pair {pair} a snapshot has {one:?} and {other:?}"));
+                return Err(format!("batches are whole: a snapshot has {one:?} and {other:?} for pair {pair}"));
             }
             register.judge(least, one).map_err(|wrong| format!("reads: pair {pair}, in a scan: {wrong}"))?;
         }
@@ -203,18 +203,18 @@ impl Ledger {
     async fn count(&self, db: &Db<World>, which: usize, rng: &mut Rng) -> Result<(), String> {
         let name = counter(which);
         let there = within(db.get(name.as_bytes()), "a get").await?;
-        let there = there.map_err(|error| format!("a get fails: {error}"))?;
+        let there = there.map_err(|error| format!("a get failed: {error}"))?;
         let value = there.as_ref().map_or(Ok(0), |entry| number(&entry.value))?;
         let expected = there.map_or(Expected::Absent, |entry| Expected::At(entry.sequence));
         if rng.chance(1, 8) {
             tokio::task::yield_now().await;
         }
         let batch = db.batch().require(&name, expected).put(&name, (value + 1).to_string());
-        match within(db.write(batch), "a write on a condition").await? {
+        match within(db.write(batch), "a conditional write").await? {
             Ok(_) => drop(self.counters[which].fetch_add(1, Ordering::Relaxed)),
             Err(Error::PreconditionFailed { .. }) => {}
             Err(Error::Overloaded { .. }) => tokio::time::sleep(BEHIND).await,
-            Err(error) => return Err(format!("a write on a condition is refused: {error}")),
+            Err(error) => return Err(format!("a conditional write failed: {error}")),
         }
         Ok(())
     }
@@ -228,12 +228,13 @@ impl Ledger {
             for side in ['a', 'b'] {
                 let name = key(pair, side);
                 let by_key = within(db.get(name.as_bytes()), "a get").await?;
-                let by_key = by_key.map_err(|error| format!("a get fails: {error}"))?;
+                let by_key = by_key.map_err(|error| format!("a get failed: {error}"))?;
                 let by_key = by_key.map(|entry| number(&entry.value)).transpose()?;
                 let by_scan = found.get(name.as_bytes()).copied();
                 if (by_key, by_scan) != (expected, expected) {
                     return Err(format!(
-                        "reads: at rest {name} is {by_key:?} by its key and {by_scan:?} in a scan; change {last} was the last"
+                        "reads: after all writes, {name} is {by_key:?} in a get and {by_scan:?} in a scan; the last \
+                         change was {last}"
                     ));
                 }
             }
@@ -241,7 +242,9 @@ impl Ledger {
         for (which, made) in self.counters.iter().enumerate() {
             let (made, there) = (made.load(Ordering::Relaxed), found.get(counter(which).as_bytes()).copied());
             if there.unwrap_or(0) != made {
-                return Err(format!("conditions: at rest counter {which} is {there:?}, and was raised {made} times"));
+                return Err(format!(
+                    "conditions: after all writes, counter {which} is {there:?}, but it was incremented {made} times"
+                ));
             }
         }
         Ok(())
@@ -254,7 +257,7 @@ async fn changes(
     snapshot: &engine::Snapshot,
     direction: Direction,
 ) -> Result<BTreeMap<Bytes, u64>, String> {
-    let told = |error: Error| format!("a scan fails: {error}");
+    let told = |error: Error| format!("a scan failed: {error}");
     let all = (Bound::Unbounded, Bound::Unbounded);
     let (mut found, mut iteration) = (BTreeMap::new(), db.iterate(all, direction, snapshot).map_err(told)?);
     while let Some((key, entry)) = within(iteration.next(), "a scan").await?.map_err(told)? {

@@ -147,5 +147,5 @@ async fn round(directory: PathBuf, options: Options, rng: Rng) -> Result<Seen, S
 async fn within<T>(operation: impl Future<Output = T>, what: &str) -> Result<T, String> {
     tokio::time::timeout(PATIENCE, operation)
         .await
-        .map_err(|_| format!("ends: {what} has not after {} s", PATIENCE.as_secs()))
+        .map_err(|_| format!("ends: {what} did not complete within {} s", PATIENCE.as_secs()))
 }

@@ -47,7 +47,7 @@ impl Register {
         let most = self.begun.load(SeqCst);
         let change = match found {
             Some(change) if is_deletion(change) => {
-                return Err(format!("change {change} was a deletion, and has a value"));
+                return Err(format!("change {change} was a deletion, but has a value"));
             }
             Some(change) => change,
             None if least == 0 => return Ok(()),
@@ -56,10 +56,10 @@ impl Register {
         };
         let told = if found.is_some() { format!("change {change}") } else { "nothing".to_string() };
         if change < least {
-            return Err(format!("a read finds {told}, though {least} was acknowledged or read before it began"));
+            return Err(format!("a read returned {told}, although {least} was acknowledged or read before it began"));
         }
         if change > most {
-            return Err(format!("a read finds {told} after change {least}, and only {most} have begun"));
+            return Err(format!("a read returned {told} after change {least}, but only {most} have begun"));
         }
         self.known.fetch_max(change, SeqCst);
         Ok(())
@@ -78,7 +78,7 @@ mod tests {
         let (first, second) = (register.begin(), register.begin());
         register.acknowledge(first);
         let least = register.least();
-        assert!(register.judge(least, None).is_err(), "an acknowledged value is not there");
+        assert!(register.judge(least, None).is_err(), "an acknowledged value is missing");
         assert_eq!(register.judge(least, Some(second)), Ok(()));
         assert_eq!(register.judge(least, Some(first)), Ok(()), "a read that began before may still find the older one");
         assert!(register.judge(register.least(), Some(first)).is_err(), "a newer one was read");

@@ -110,7 +110,7 @@ fn rows_of(key: u64) -> (Bound<Bytes>, Bound<Bytes>) {
 }
 
 fn parse(key: u64, text: &[u8]) -> Result<Vec<u64>, Unread> {
-    let wrong = || Unread::Wrong(format!("key {key} holds `{}`, which nobody wrote", text.escape_ascii()));
+    let wrong = || Unread::Wrong(format!("key {key} contains `{}`, which was never written", text.escape_ascii()));
     let words = std::str::from_utf8(text).map_err(|_| wrong())?.split_ascii_whitespace();
     words.map(|word| word.parse().map_err(|_| wrong())).collect()
 }
@@ -167,7 +167,7 @@ impl Place {
         if self.layout == Layout::Wandering && rows.len() != 1 {
             let names: Vec<String> = rows.iter().map(|(name, _)| name.escape_ascii().to_string()).collect();
             return Err(Unread::Wrong(format!(
-                "key {key} is in {} places ({}), where every writer moves it from one to another",
+                "key {key} is in {} places ({}), but every writer moves it atomically",
                 rows.len(),
                 names.join(", ")
             )));

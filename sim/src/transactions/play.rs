@@ -50,7 +50,7 @@ fn play_lives(plan: &Arc<Plan>, record: &Record) -> Result<(), String> {
         let seed = plan.seed.wrapping_mul(31).wrapping_add(number as u64);
         let lived = machine.run(seed, |world| live(world, Arc::clone(plan), number, record.clone()));
         record.died();
-        lived.map_err(|message| format!("in life {}: {message}", number + 1))?;
+        lived.map_err(|message| format!("in process lifetime {}: {message}", number + 1))?;
         if matches!(life.end, End::PowerLost(_)) {
             machine.power_loss(Survival::Random);
         }
@@ -65,8 +65,8 @@ async fn live(world: SoloWorld, plan: Arc<Plan>, number: usize, record: Record) 
     let (db, _) = opened.map_err(|error| format!("opening: {error}"))?;
     if number == 0 {
         let beginning = plan.layout.beginning(plan.keys);
-        db.write(beginning).await.map_err(|error| format!("at the beginning: {error}"))?;
-        db.sync().await.map_err(|error| format!("at the beginning: {error}"))?;
+        db.write(beginning).await.map_err(|error| format!("during setup: {error}"))?;
+        db.sync().await.map_err(|error| format!("during setup: {error}"))?;
     }
     let rng = world.rng("clients");
     let mut clients = Vec::new();
@@ -84,7 +84,7 @@ async fn live(world: SoloWorld, plan: Arc<Plan>, number: usize, record: Record) 
     });
     let all = async {
         for client in clients {
-            client.join().await.map_err(|_| "a client was cancelled, which nobody does".to_string())??;
+            client.join().await.map_err(|_| "a client task was unexpectedly cancelled".to_string())??;
         }
         Ok::<(), String>(())
     };
@@ -126,7 +126,7 @@ async fn keep_up<W: World>(world: W, db: Db<W>, mut rng: Rng) {
 
 /// Reads every key in one transaction, and each in one of its own.
 async fn read_all(world: SoloWorld, plan: Arc<Plan>, record: Record) -> Result<(), String> {
-    let last = plan.lives.last().expect("a plan has a life");
+    let last = plan.lives.last().expect("a plan has at least one process lifetime");
     let options = Options { snapshot_age_max: None, ..last.options.clone() };
     let opened = Db::open(world.clone(), Path::new(DIRECTORY), options).await;
     let (db, _) = opened.map_err(|error| format!("opening at the end: {error}"))?;
@@ -149,7 +149,7 @@ async fn read_all(world: SoloWorld, plan: Arc<Plan>, record: Record) -> Result<(
         }
         record.commits(begun);
         let committed = transaction.commit().await;
-        committed.map_err(|error| format!("at the end, with nobody else there: {error}"))?;
+        committed.map_err(|error| format!("at the end, with no concurrent clients: {error}"))?;
         record.end(begun, Ended::Committed);
     }
     if plan.layout == Layout::Wandering {

@@ -136,7 +136,7 @@ impl Record {
     pub(super) fn step(&self, begun: Begun, step: &Seen) {
         let mut inner = self.inner();
         let step = step.spelled(&mut inner.history);
-        inner.open.get_mut(&begun.0).expect("only who has begun takes steps").steps.push(step);
+        inner.open.get_mut(&begun.0).expect("only an open transaction has operations").steps.push(step);
         if let Some(left) = inner.steps_left {
             inner.steps_left = Some(left.saturating_sub(1));
             if left <= 1 {
@@ -147,7 +147,7 @@ impl Record {
 
     /// Records a commit request. From now on, a crash leaves the outcome unknown.
     pub(super) fn commits(&self, begun: Begun) {
-        self.inner().open.get_mut(&begun.0).expect("only who has begun commits").is_committing = true;
+        self.inner().open.get_mut(&begun.0).expect("only an open transaction commits").is_committing = true;
     }
 
     pub(super) fn end(&self, begun: Begun, ended: Ended) {
@@ -193,7 +193,7 @@ impl Record {
     pub(super) fn take(&self) -> (TransactionHistory, Tally) {
         let mut inner = self.inner();
         let history = std::mem::take(&mut inner.history).finish();
-        (history.expect("no value is given out twice"), inner.tally)
+        (history.expect("written values are unique"), inner.tally)
     }
 }
 

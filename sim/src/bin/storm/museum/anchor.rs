@@ -66,7 +66,7 @@ impl<'a> Anchors<'a> {
         }
         match found.len() {
             1 => Ok(found.remove(0)),
-            count => Err(format!("`{name}` has this code {count} times instead of once:\n{replace}")),
+            count => Err(format!("`{name}` contains this code {count} times, expected once:\n{replace}")),
         }
     }
 }

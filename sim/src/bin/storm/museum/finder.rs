@@ -342,7 +342,7 @@ fn finding(finder: Finder, arguments: &[String], ended: &Ended) -> Result<Option
     match ended.code {
         _ if ended.is_killed => {
             let most = finder.slice_most().as_secs();
-            found("ends".to_string(), format!("no end within {most} s of processor time"), None)
+            found("ends".to_string(), format!("did not finish within {most} s of CPU time"), None)
         }
         Some(0 | 4) => Ok(None),
         Some(1) => {
@@ -364,10 +364,10 @@ fn finding(finder: Finder, arguments: &[String], ended: &Ended) -> Result<Option
         }
         Some(101) | None => {
             let last = ended.errors.lines().rfind(|line| line.contains("panicked") || !line.trim().is_empty());
-            found("no panic".to_string(), last.unwrap_or("ended by a signal").to_string(), None)
+            found("no panic".to_string(), last.unwrap_or("killed by a signal").to_string(), None)
         }
         Some(code) => Err(Failed::environment(format!(
-            "`{command}` ended with {code}: {}{}",
+            "`{command}` exited with {code}: {}{}",
             ended.errors.trim_end(),
             ended.output
         ))),
@@ -407,7 +407,7 @@ fn told(line: &Value) -> Option<(String, String, Option<String>)> {
 /// The check that a campaign's failure reason refers to.
 fn check_of_campaign(why: &str) -> String {
     // Failures of the database itself, as opposed to anomalies in its history, carry no check name.
-    let is_of_a_life = why.starts_with("in life ");
+    let is_of_a_life = why.starts_with("in process lifetime ");
     if why.starts_with("opening at the end: ") || is_of_a_life && why.contains("opening: ") {
         return "opens again".to_string();
     }
@@ -433,17 +433,17 @@ fn check_of_crashes(words: &str) -> &'static str {
         ("panicked", "no panic"),
         ("another write was", "nothing is taken after a failed commit"),
         ("are kept in", "the torn tail is kept"),
-        ("writes, where", "durability by prefix"),
+        ("writes, expected", "durability by prefix"),
         ("lost", "durability by prefix"),
-        ("nobody noticed", "errors are noticed"),
-        ("no whole number of writes", "batches are whole"),
+        ("the error was ignored", "errors are noticed"),
+        ("not a write boundary", "batches are whole"),
         ("in the middle of a write", "batches are whole"),
         ("the snapshot at", "snapshots do not change"),
         ("copy", "copies"),
-        ("a get finds", "reads"),
+        ("get returned", "reads"),
         ("expected", "reads"),
-        ("is left after opening", "nothing is left over"),
-        ("opening leaves", "nothing is left over"),
+        ("remains after recovery", "nothing is left over"),
+        ("recovery left", "nothing is left over"),
         ("refused", "opens again"),
     ];
     let found = CHECKS.iter().find(|(sign, _)| words.contains(sign));
@@ -461,7 +461,7 @@ mod tests {
 
     fn found(code: Option<i32>, output: &str, errors: &str) -> Option<(String, String)> {
         let arguments = ["run".to_string(), "x.yaml".to_string()];
-        let found = finding(Finder::Library, &arguments, &ended(code, output, errors)).expect("no environment failed");
+        let found = finding(Finder::Library, &arguments, &ended(code, output, errors)).expect("no environment failure");
         found.map(|finding| (finding.check, finding.words))
     }
 
@@ -483,8 +483,8 @@ mod tests {
         assert_eq!(found(Some(1), asserted, "").expect("a finding").0, "election safety");
         for (why, check) in [
             ("lost update: T31 and T34 both read key 1", "lost update"),
-            ("in life 3: opening: /node/CURRENT: corrupt at offset 0", "opens again"),
-            ("in life 1: process 3 found: key 1 is in 2 places (1/a, 1/b)", "reads"),
+            ("in process lifetime 3: opening: /node/CURRENT: corrupt at offset 0", "opens again"),
+            ("in process lifetime 1: process 3 found: key 1 is in 2 places (1/a, 1/b)", "reads"),
             ("converged no instead of yes (n1: behind)", "converged"),
             ("lost_writes examined nothing; comes to rest n1 is stuck instead of readable", "lost_writes"),
             ("files are sound 1 nodes are not instead of where undamaged (n2: /data/CURRENT)", "files are sound"),
@@ -499,7 +499,7 @@ mod tests {
     #[test]
     fn bad_usage_of_a_finder_is_no_finding() {
         let ended = ended(Some(2), "", "unknown option");
-        let failed = finding(Finder::Crashes, &["crashes".to_string()], &ended).expect_err("a broken museum");
+        let failed = finding(Finder::Crashes, &["crashes".to_string()], &ended).expect_err("invalid usage is an error");
         assert!(
             failed.code == 3 && failed.message.contains("storm crashes") && failed.message.contains("unknown option")
         );
@@ -507,7 +507,7 @@ mod tests {
 
     #[test]
     fn whoever_finds_something_ends_the_search_and_so_does_the_end_of_patience() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         // `sh` takes a finder's command for the script to run.
         for (command, script) in [("crashes", "while :; do :; done"), ("consensus", "exit 1"), ("fuzz", "exit 0")] {
             std::fs::write(folder.path().join(command), script).expect("a file");

@@ -98,7 +98,7 @@ fn parse_shard(text: &str) -> Result<(usize, usize), String> {
     let numbers = text.split_once('/').and_then(|(part, parts)| Some((part.parse().ok()?, parts.parse().ok()?)));
     numbers
         .filter(|(part, parts)| (1..=*parts).contains(part))
-        .ok_or_else(|| format!("`{text}` is not a shard: write 2/3 for the second of three"))
+        .ok_or_else(|| format!("invalid shard `{text}`: expected K/N, such as 2/3 for the second of three"))
 }
 
 pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Failed> {
@@ -117,12 +117,12 @@ pub(crate) fn museum(arguments: &Museum, is_json: bool) -> Result<ExitCode, Fail
     }
     mutants.retain(|mutant| mutant.is_selected(&arguments.only));
     if mutants.is_empty() {
-        return Err(Failed::usage(format!("--only {}: no mutant in {MUSEUM} has such a name", arguments.only)));
+        return Err(Failed::usage(format!("--only {}: no mutant in {MUSEUM} matches", arguments.only)));
     }
     let mutations = Mutations::locate(scratch::mutable_files(&root)?, &mutants)?;
     if arguments.check {
         let (count, own) = (mutants.iter().filter(|mutant| !mutant.is_control()).count(), mutations.own_builds());
-        let text = format!("{count} mutants apply; {own} of them need a build of their own");
+        let text = format!("{count} mutants apply; {own} of them need a separate build");
         print(&if is_json { json!({ "apply": count }).to_string() } else { text });
         return Ok(ExitCode::SUCCESS);
     }
@@ -157,7 +157,7 @@ mod tests {
     fn a_shard_is_a_part_of_a_whole() {
         assert_eq!((parse_shard("1/1"), parse_shard("2/3")), (Ok((1, 1)), Ok((2, 3))));
         for text in ["0/3", "4/3", "1/0", "1", "a/b", ""] {
-            assert!(parse_shard(text).expect_err("no part").contains("2/3"), "{text}");
+            assert!(parse_shard(text).expect_err("the shard is invalid").contains("2/3"), "{text}");
         }
     }
 }

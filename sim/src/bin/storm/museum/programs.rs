@@ -113,7 +113,7 @@ impl Programs {
     fn build(&self, mutated: &Files, number: u32) -> Result<Result<Built, String>, Failed> {
         // Results from different sources are not comparable.
         if self.scratch.hash()? != self.source_hash {
-            return Err(Failed::usage("the source tree has changed during the run: start it again"));
+            return Err(Failed::usage("the source tree changed during the run: run the command again"));
         }
         self.scratch.build(mutated, number)
     }

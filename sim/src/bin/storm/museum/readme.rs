@@ -137,7 +137,7 @@ fn row(bug: &Mutant, record: Option<&Record>) -> String {
 }
 
 fn put(page: &mut String, line: &str) {
-    writeln!(page, "{line}").expect("a string takes everything");
+    writeln!(page, "{line}").expect("writing to a string cannot fail");
 }
 
 #[cfg(test)]
@@ -147,7 +147,7 @@ mod tests {
 
     #[test]
     fn the_page_has_the_score_and_the_misses_in_it() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let nothing = folder.path().join("nothing");
         let mut results = Results::read(&nothing, &folder.path().join("results.jsonl")).expect("no file");
         let bug = |name: &str, title: &str| {

@@ -114,7 +114,7 @@ impl Results {
     pub(super) fn to_lines(&self) -> String {
         let (earlier, newest): (Vec<&Record>, Vec<&Record>) =
             self.records.values().partition(|record| self.is_earlier(record));
-        let line = |record: &Record| serde_json::to_string(record).expect("a record is plain values") + "\n";
+        let line = |record: &Record| serde_json::to_string(record).expect("a record serializes to JSON") + "\n";
         earlier.into_iter().chain(newest).map(line).collect()
     }
 
@@ -135,7 +135,7 @@ impl Results {
 
     /// Appends a record.
     pub(super) fn add(&mut self, record: Record) -> Result<(), Failed> {
-        let line = serde_json::to_string(&record).expect("a record is plain values");
+        let line = serde_json::to_string(&record).expect("a record serializes to JSON");
         let written = for_appending(&self.path).and_then(|mut file| writeln!(file, "{line}"));
         written.map_err(|error| Failed::environment(format!("{}: {error}", self.path.display())))?;
         self.source.clone_from(&record.source);
@@ -217,10 +217,10 @@ mod tests {
 
     #[test]
     fn results_are_read_back_and_a_line_that_was_cut_short_is_forgotten() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let path = folder.path().join("results.jsonl");
         let read = |path: &Path| Results::read(&folder.path().join("nothing"), path);
-        let mut results = read(&path).expect("no file is no result");
+        let mut results = read(&path).expect("a missing file has no results");
         results.add(record("x", &[(1.0, true)])).expect("written");
         results.add(record("x", &[(2.0, true)])).expect("written");
         let text = fs::read_to_string(&path).expect("a file");
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn a_record_of_another_source_or_patch_does_not_hold() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let nothing = folder.path().join("nothing");
         let mut results = Results::read(&nothing, &folder.path().join("results.jsonl")).expect("no file");
         let mut mutant = Mutant::control();
@@ -248,7 +248,7 @@ mod tests {
 
     #[test]
     fn what_was_kept_is_there_until_it_is_found_again() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let (kept, path) = (folder.path().join("kept.jsonl"), folder.path().join("results.jsonl"));
         let of = |source: &str, name: &str| Record { source: source.to_string(), ..record(name, &[(1.0, true)]) };
         let mut results = Results::read(&folder.path().join("nothing"), &kept).expect("no file");

@@ -123,7 +123,7 @@ impl Scoring<'_> {
 
     fn print_record(&self, record: &Record) {
         if self.is_json {
-            return print(&serde_json::to_string(record).expect("a record is plain values"));
+            return print(&serde_json::to_string(record).expect("a record serializes to JSON"));
         }
         let Record { name, build_seconds, searches, .. } = record;
         let shown = if record.is_control() { record.first_found() } else { record.median() };

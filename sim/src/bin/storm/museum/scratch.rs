@@ -70,7 +70,10 @@ impl Scratch {
         let path = out.join("lock");
         let lock = File::create(&path).map_err(|error| failed_at(&path, error))?;
         if lock.try_lock().is_err() {
-            return Err(Failed::usage(format!("another run is using {}: wait for it, or give --out", out.display())));
+            return Err(Failed::usage(format!(
+                "another run is using {}: wait for it, or choose another directory with --out",
+                out.display()
+            )));
         }
         Ok(Self { root, source: out.join("source"), out, _lock: lock })
     }
@@ -195,7 +198,7 @@ mod tests {
 
     #[test]
     fn the_copy_loses_deleted_files_and_keeps_the_time_of_unchanged_ones() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let (source, kept) = (folder.path(), folder.path().join("x/kept"));
         let modified = || fs::metadata(&kept).and_then(|data| data.modified()).expect("a time");
         write_if_changed(&kept, b"text").expect("a copy");

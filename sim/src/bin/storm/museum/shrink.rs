@@ -47,7 +47,7 @@ pub(super) struct Shrunk {
 impl fmt::Display for Shrunk {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { faults, operations, nodes, fails_again } = self;
-        let doubt = if *fails_again { "" } else { ", which does not fail again" };
+        let doubt = if *fails_again { "" } else { ", which does not reproduce" };
         write!(
             formatter,
             "{} of {} faults, {} of {} operations, {} of {} nodes{doubt}",
@@ -67,7 +67,7 @@ pub(super) fn hardest_drawn(finders: &Finders) -> Result<Option<Failing>, Failed
         }
         let fail: Vec<Result<bool, Failed>> = thread::scope(|scope| {
             let running: Vec<_> = seeds.iter().map(|seed| scope.spawn(|| fails(finders, *seed))).collect();
-            running.into_iter().map(|run| run.join().expect("a run is another process, whatever it does")).collect()
+            running.into_iter().map(|run| run.join().expect("each run is a separate process")).collect()
         });
         for (seed, fails) in seeds.into_iter().zip(fail) {
             if fails? {

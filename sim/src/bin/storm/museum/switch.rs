@@ -120,7 +120,7 @@ mod tests {
             sites(&files, &[("total", "0..3", "0..1"), ("main", "total()", "total() + 10")]),
         ];
         let numbered = mutants.iter().zip(1..).flat_map(|(sites, number)| sites.iter().map(move |site| (number, site)));
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         std::fs::write(folder.path().join("a.rs"), &switched(&files, numbered)[ROOT]).expect("a file");
         let built = Command::new("rustc").arg("a.rs").current_dir(folder.path()).output().expect("rustc runs");
         assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
