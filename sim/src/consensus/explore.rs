@@ -134,12 +134,12 @@ impl fmt::Display for Event {
                 let Message { from, to, term, body } = &**message;
                 write!(formatter, "{from} > {to}, term {term}: {body:?}")
             }
-            Self::LosesPatience(node) => write!(formatter, "{node} loses its patience"),
+            Self::LosesPatience(node) => write!(formatter, "{node} times out"),
             Self::Proposes(node) => write!(formatter, "{node} proposes"),
-            Self::ChangesMembers(node) => write!(formatter, "{node} changes the members"),
-            Self::Crashes(node) => write!(formatter, "{node} crashes and starts again"),
+            Self::ChangesMembers(node) => write!(formatter, "{node} changes the membership"),
+            Self::Crashes(node) => write!(formatter, "{node} crashes and restarts"),
             Self::DiesOf(event, node) => {
-                write!(formatter, "{event}; {node} crashes before it has synced, and starts again")
+                write!(formatter, "{event}; {node} crashes before syncing, and restarts")
             }
         }
     }
@@ -300,7 +300,7 @@ pub fn explore(scope: Scope, progress: &mut dyn FnMut(u64)) -> Result<Explored, 
             explored.steps += 1;
             let mut history = History::clone(&next.history.value);
             if let Err(broken) = history.check(state.nodes[place].machine.as_ref(), next.machines()) {
-                return Err(format!("{broken}; it takes:\n{}", way(&seen, state_hash, &event)));
+                return Err(format!("{broken}; counterexample:\n{}", way(&seen, state_hash, &event)));
             }
             next.history = Known::new(history);
             let next_hash = next.hash();

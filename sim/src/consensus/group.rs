@@ -61,7 +61,7 @@ impl Node {
             if let Some((persist, mark)) = outputs.persist {
                 write(&mut self.disk, &persist);
                 told.persisted.push(persist);
-                marked = self.machine.as_mut().expect("only the living have something to do").persisted(mark);
+                marked = self.machine.as_mut().expect("only a running node has work to do").persisted(mark);
             }
             let committed = outputs.committed;
             told.and(Told { messages: outputs.replies, persisted: Vec::new(), committed, reads: outputs.reads });
@@ -84,7 +84,7 @@ impl Node {
 
     /// Replaces the log up to `index` with a snapshot.
     pub(super) fn compact(&mut self, index: u64, data: Bytes) {
-        let machine = self.machine.as_mut().expect("only the living compact");
+        let machine = self.machine.as_mut().expect("only a running node compacts its log");
         self.disk.snapshot = machine.compact(index, data).clone();
         self.disk.entries.retain(|entry| entry.index > index);
     }

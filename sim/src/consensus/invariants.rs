@@ -58,17 +58,20 @@ impl History {
         let term = machine.status().term;
         match *self.leaders.entry(term).or_insert(id) {
             leader if leader == id => Ok(()),
-            leader => Err(format!("election safety: {leader} and {id} lead term {term}")),
+            leader => Err(format!("election safety: {leader} and {id} are both leaders of term {term}")),
         }
     }
 
     fn commits(&mut self, id: NodeId, machine: &Machine) -> Result<(), String> {
         let status = machine.status();
         for index in machine.log().start_index() + 1..=status.committed {
-            let entry = machine.log().entry(index).expect("what is committed is there");
+            let entry = machine.log().entry(index).expect("a committed entry is in the log");
             let (known, _) = self.committed.entry(index).or_insert_with(|| (entry.clone(), status.term));
             if known != entry {
-                return Err(format!("state machine safety: at {index} {id} commits {entry:?}, and another {known:?}"));
+                return Err(format!(
+                    "state machine safety: at index {index}, {id} committed {entry:?} but another node committed \
+                     {known:?}"
+                ));
             }
         }
         Ok(())
@@ -79,7 +82,9 @@ impl History {
         for (index, (entry, since)) in self.committed.iter().filter(|(index, _)| **index > machine.log().start_index())
         {
             if *since < term && machine.log().entry(*index) != Some(entry) {
-                return Err(format!("leader completeness: {id} leads term {term} without {entry:?} of {since}"));
+                return Err(format!(
+                    "leader completeness: {id} leads term {term} but lacks {entry:?}, committed in term {since}"
+                ));
             }
         }
         Ok(())
@@ -90,7 +95,7 @@ fn append_only(id: NodeId, before: &Machine, after: &Machine) -> Result<(), Stri
     let (before, after) = (before.log(), after.log());
     for index in after.start_index().max(before.start_index()) + 1..=before.last_index() {
         if before.entry(index) != after.entry(index) {
-            return Err(format!("leader append-only: {id} leads and replaces entry {index}"));
+            return Err(format!("leader append-only: leader {id} overwrote entry {index}"));
         }
     }
     Ok(())
@@ -116,5 +121,8 @@ fn members(one: NodeId, first: &Machine, other: NodeId, second: &Machine) -> Res
     if ends[0] != ends[1] || known.voters.is_empty() || also.voters.is_empty() || known == also {
         return Ok(());
     }
-    Err(format!("members: the logs of {one} and {other} end alike at {}, and say {known} and {also}", ends[0].0))
+    Err(format!(
+        "members: the logs of {one} and {other} both end at {}, but their memberships differ: {known} and {also}",
+        ends[0].0
+    ))
 }

@@ -55,8 +55,8 @@ impl Stage {
 
     fn command(&mut self, line: &str) {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let (command, rest) = words.split_first().expect("a command has a word");
-        let named = |place: usize| rest.get(place).unwrap_or_else(|| panic!("`{line}` lacks a word"));
+        let (command, rest) = words.split_first().expect("a command is not empty");
+        let named = |place: usize| rest.get(place).unwrap_or_else(|| panic!("`{line}` is missing an argument"));
         let node =
             |place: usize| -> NodeId { named(place).parse().unwrap_or_else(|error| panic!("`{line}`: {error}")) };
         match *command {
@@ -109,22 +109,22 @@ impl Stage {
             "cut" => self.cut(rest),
             "heal" => self.cut.clear(),
             "crash" => {
-                let dead = self.nodes.get_mut(&node(0)).expect("it is in the group");
+                let dead = self.nodes.get_mut(&node(0)).expect("the node is in the group");
                 dead.crash();
             }
-            "start" => self.nodes.get_mut(&node(0)).expect("it is in the group").restart(self.settings),
+            "start" => self.nodes.get_mut(&node(0)).expect("the node is in the group").restart(self.settings),
             "slow" => drop(self.slow.insert(node(0))),
             "sync" => {
                 self.slow.remove(&node(0));
                 self.call(node(0), None, |_| Ok(Outputs::default()));
             }
             "compact" => {
-                let node = self.nodes.get_mut(&node(0)).expect("it is in the group");
-                let index = node.machine.as_ref().expect("it lives").status().committed;
+                let node = self.nodes.get_mut(&node(0)).expect("the node is in the group");
+                let index = node.machine.as_ref().expect("the node is running").status().committed;
                 node.compact(index, Bytes::from(format!("state after {index}")));
             }
             "show" => self.show(),
-            _ => panic!("there is no command `{command}`"),
+            _ => panic!("unknown command `{command}`"),
         }
     }
 
@@ -134,13 +134,13 @@ impl Stage {
         for id in founding.voters.iter().copied() {
             self.nodes.insert(id, Node::new(id, self.settings, Stored::founding(founding.clone())));
         }
-        for id in others.iter().skip(1).map(|word| word.parse().expect("a node's name")) {
+        for id in others.iter().skip(1).map(|word| word.parse().expect("a valid node name")) {
             self.nodes.insert(id, Node::new(id, self.settings, Stored::default()));
         }
     }
 
     fn start_with(&mut self, id: NodeId, terms: Vec<u64>) {
-        let node = self.nodes.get_mut(&id).expect("it is in the group");
+        let node = self.nodes.get_mut(&id).expect("the node is in the group");
         node.disk.hard_state = HardState { term: terms.last().copied().unwrap_or(0), vote: None };
         node.disk.entries = (1..).zip(terms).map(|(index, term)| Entry { index, term, body: Body::Empty }).collect();
         node.crash();
@@ -161,7 +161,7 @@ impl Stage {
 
     /// Delivers messages until none is left. With `n1 n2`, delivers only those already in flight from n1 to n2.
     fn deliver(&mut self, words: &[&str]) {
-        let names: Vec<NodeId> = words.iter().map(|word| word.parse().expect("a node's name")).collect();
+        let names: Vec<NodeId> = words.iter().map(|word| word.parse().expect("a valid node name")).collect();
         if let [from, to] = names[..] {
             let (now, later) = self.wire.drain(..).partition(|message| (message.from, message.to) == (from, to));
             self.wire = later;
@@ -181,7 +181,7 @@ impl Stage {
 
     /// Applies an event to a node, records the changes in the trace and checks the invariants.
     fn call(&mut self, id: NodeId, cause: Option<String>, call: impl FnOnce(&mut Machine) -> Result<Outputs, Refusal>) {
-        let node = self.nodes.get_mut(&id).expect("it is in the group");
+        let node = self.nodes.get_mut(&id).expect("the node is in the group");
         let Some(machine) = &mut node.machine else { return };
         let before = machine.clone();
         let (mut changes, mut told) = (Vec::new(), Told::default());
@@ -196,7 +196,7 @@ impl Stage {
             }
             Err(refusal) => changes.push(format!("refused: {refusal}")),
         }
-        changes.extend(changed(&before, node.machine.as_ref().expect("it lives"), &told));
+        changes.extend(changed(&before, node.machine.as_ref().expect("the node is running"), &told));
         self.wire.extend(told.messages.into_iter().filter(|message| !self.cut.contains(&(message.from, message.to))));
         let changes = if changes.is_empty() { String::new() } else { format!("{id}: {}", changes.join(", ")) };
         match (cause, changes.is_empty()) {
@@ -338,23 +338,23 @@ fn play(script: &str) -> String {
 fn every_script_comes_to_what_it_says() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/consensus/scripts");
     let mut scripts: Vec<_> = std::fs::read_dir(&folder)
-        .expect("the scripts can be read")
-        .map(|entry| entry.expect("the scripts can be read").path())
+        .expect("the scripts are readable")
+        .map(|entry| entry.expect("the scripts are readable").path())
         .collect();
     scripts.sort();
     let is_rewritten = std::env::var_os("REWRITE").is_some();
     let mut different = Vec::new();
     for path in &scripts {
-        let script = std::fs::read_to_string(path).expect("the scripts can be read");
+        let script = std::fs::read_to_string(path).expect("the scripts are readable");
         let now = play(&script);
         if is_rewritten {
-            std::fs::write(path, &now).expect("the scripts can be read");
+            std::fs::write(path, &now).expect("the scripts are readable");
         } else if now != script {
             let line = now.lines().zip(script.lines()).position(|(now, then)| now != then).unwrap_or(0);
             let (now, then) = (now.lines().nth(line), script.lines().nth(line));
-            different.push(format!("{}, line {}: {now:?}, where it says {then:?}", path.display(), line + 1));
+            different.push(format!("{}, line {}: got {now:?}, expected {then:?}", path.display(), line + 1));
         }
     }
     assert!(scripts.len() >= 12, "the scripts are in {}", folder.display());
-    assert!(different.is_empty(), "{}\nREWRITE=1 writes what comes now", different.join("\n"));
+    assert!(different.is_empty(), "{}\nrun with REWRITE=1 to update the scripts", different.join("\n"));
 }

@@ -128,7 +128,8 @@ impl Walk {
             let Some(index) = ready.index else { continue };
             assert!(
                 index >= least,
-                "reads see what is committed: one sees entry {index}, and {least} was committed before it"
+                "reads see what is committed: a read was served at index {index}, but {least} was committed before \
+                 it began"
             );
             self.reads_answered += 1;
         }
@@ -249,7 +250,7 @@ impl Walk {
     fn compact(&mut self, place: usize) {
         if self.nodes[place].machine.is_some() {
             self.sync(place);
-            let index = self.nodes[place].machine.as_ref().expect("it lives").status().committed;
+            let index = self.nodes[place].machine.as_ref().expect("the node is running").status().committed;
             self.nodes[place].compact(index, Bytes::from(format!("state {index}")));
         }
     }
@@ -289,7 +290,7 @@ impl Walk {
             })
         };
         let statuses: Vec<_> = self.nodes.iter().filter_map(show).collect();
-        panic!("the group does not come to rest: {}", statuses.join("; "));
+        panic!("the group does not converge: {}", statuses.join("; "));
     }
 
     fn is_settled(&self) -> bool {

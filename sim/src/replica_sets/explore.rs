@@ -137,7 +137,7 @@ pub fn explore(scope: &Scope, without: Option<Rule>, told: &mut dyn FnMut(u64)) 
         }
         if without.is_none() && is_stuck(&state, &histories, scope.never_answer) {
             let told = story(&states, &reached, &histories, at, (state, reached[at].1));
-            return Err(format!("{told}\n    and without {} the replacement never ends", scope.never_answer));
+            return Err(format!("{told}\n    and without {} the replacement never completes", scope.never_answer));
         }
         at += 1;
     }
@@ -190,31 +190,31 @@ fn sentence(state: &State, step: Step, histories: &Histories<'_>) -> String {
             let serving = names(&|at| current.serves(disk(at)));
             let filling: Disks = current.filling().fold(0, |disks, disk| disks | 1 << disk.number);
             match current.is_changing() {
-                false => format!("the group decides epoch {}: {serving}", current.epoch()),
+                false => format!("the metadata group commits epoch {}: {serving}", current.epoch()),
                 true => format!(
-                    "the group decides epoch {}: {serving}, and {} fills",
+                    "the metadata group commits epoch {}: {serving}, with {} rebuilding",
                     current.epoch(),
                     names(&|at| filling >> at & 1 == 1)
                 ),
             }
         }
         Step::Lost(at) => format!("the disk of {} is lost", name(at)),
-        Step::Emptied(at) => format!("{} is emptied, and goes on", name(at)),
-        Step::Forgot(at) => format!("{} restarts, and has forgotten its epoch", name(at)),
-        Step::Got(at) => format!("{} gets the row by a write that nobody hears of", name(at)),
+        Step::Emptied(at) => format!("{} is wiped and keeps running", name(at)),
+        Step::Forgot(at) => format!("{} restarts without its epoch", name(at)),
+        Step::Got(at) => format!("{} receives the row from an unacknowledged write", name(at)),
         Step::Filled { disk, from } => format!("{} reads the rows of {}", name(disk), name(from)),
         Step::Acknowledged { disk, epoch, is_done: false } => {
             format!("write in epoch {epoch}: {} acknowledges", name(disk))
         }
         Step::Acknowledged { disk, epoch, is_done: true } => {
-            format!("write in epoch {epoch}: {} acknowledges, and the client is told that it is done", name(disk))
+            format!("write in epoch {epoch}: {} acknowledges, and the client receives success", name(disk))
         }
         Step::Answered { disk, epoch, has_row } => {
             format!("read in epoch {epoch}: {} has {}", name(disk), row(has_row))
         }
         Step::Confirmed { disk, epoch } => format!("read in epoch {epoch}: {} confirms", name(disk)),
         Step::Returned { disk, epoch, found } => {
-            format!("read in epoch {epoch}: with {}, the client is told: {}", name(disk), row(found))
+            format!("read in epoch {epoch}: with {}, the client receives: {}", name(disk), row(found))
         }
     }
 }

@@ -50,17 +50,17 @@ impl Rule {
 impl fmt::Display for Rule {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
-            Self::OneEpochAQuorum => "a quorum counts answers of one epoch",
-            Self::NothingOlder => "a member answers in no epoch older than the one it has stored",
-            Self::EpochsAreStored => "a restart forgets no epoch",
-            Self::AnEmptyDiskIsNew => "an emptied disk is another member",
+            Self::OneEpochAQuorum => "a quorum counts responses from a single epoch",
+            Self::NothingOlder => "a member rejects epochs older than its stored epoch",
+            Self::EpochsAreStored => "the epoch survives a restart",
+            Self::AnEmptyDiskIsNew => "a wiped disk is a new member",
             Self::QuorumOfTheOldSet => "a write needs its quorum in the old set",
             Self::QuorumOfTheNewSet => "a write needs its quorum in the new set",
-            Self::NothingIsConfirmed => "a read that found nothing has that confirmed",
-            Self::AgreementIsConfirmed => "a read whose answers agree has them confirmed",
-            Self::FilledByEnough => "a filling member reads enough others",
-            Self::SourcesStoreTheEpoch => "the disk that a filling member reads stores the epoch first",
-            Self::FilledInOneEpoch => "what a filling member read in an older epoch does not count",
+            Self::NothingIsConfirmed => "a read that found nothing is confirmed",
+            Self::AgreementIsConfirmed => "a read whose responses agree is confirmed",
+            Self::FilledByEnough => "a rebuilding member reads from enough other members",
+            Self::SourcesStoreTheEpoch => "a rebuild source stores the epoch before it is read",
+            Self::FilledInOneEpoch => "rebuild reads from an older epoch do not count",
         })
     }
 }

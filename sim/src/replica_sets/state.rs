@@ -90,7 +90,7 @@ fn has(disks: Disks) -> impl Fn(Disk) -> bool {
 
 impl<'s> Histories<'s> {
     pub(super) fn new(scope: &'s Scope) -> Self {
-        let founded = Configuration::founded(1, set(scope.members)).expect("a scope names a set");
+        let founded = Configuration::founded(1, set(scope.members)).expect("a scope has a replica set");
         Self { scope, all: vec![(vec![founded], 0)] }
     }
 
@@ -125,10 +125,9 @@ impl<'s> Histories<'s> {
             if without == Some(Rule::FilledByEnough) { read != 0 } else { current.is_filled(has(read)) }
         };
         let completed = current.completed(is_filled).map(|next| (next, begun));
-        let changed =
-            self.scope.changes.get(begun).map(|members| {
-                (current.change_to(set(members)).expect("the sets of a scope are of one size"), begun + 1)
-            });
+        let changed = self.scope.changes.get(begun).map(|members| {
+            (current.change_to(set(members)).expect("all sets of a scope have the same size"), begun + 1)
+        });
         [completed, changed].into_iter().flatten().map(|(next, begun)| self.after(state.history, next, begun)).collect()
     }
 }

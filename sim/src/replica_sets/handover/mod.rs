@@ -96,18 +96,18 @@ impl fmt::Display for Rule {
         formatter.write_str(match self {
             Self::SourcesKeepRows => "a pending source keeps its rows",
             Self::BacklogsAreInherited => "a pending source survives later moves",
-            Self::ReadsCoverSources => "a new member stands only for the disks that it has read",
-            Self::LostDisksCount => "a lost disk counts as one that was not read",
-            Self::ReadsAskTheNextSet => "a read needs its level in the next set too",
+            Self::ReadsCoverSources => "a new member represents only the disks that it has read",
+            Self::LostDisksCount => "a lost disk counts as unread",
+            Self::ReadsAskTheNextSet => "a read must meet its consistency level in the next set too",
             Self::WritesFenceSources => "a write waits for pending sources that could answer a read",
-            Self::ProgressNeedsTheSameSet => "a transfer starts again when its set changes",
-            Self::StayingMembersRead => "when a set shrinks, the members that stay read the others",
+            Self::ProgressNeedsTheSameSet => "a transfer restarts when its set changes",
+            Self::StayingMembersRead => "when a set shrinks, the remaining members read from the others",
             Self::ShrinkingReadsAll => "a set shrinks only with nothing left to hand over",
-            Self::LocalMembersRead => "when a data centre loses replicas, the members that stay in it read the others",
+            Self::LocalMembersRead => "when a data centre loses replicas, its remaining members read from the others",
             Self::OutgrownSourcesAnswer => {
                 "after a data centre has gained replicas, local_quorum needs its pending sources"
             }
-            Self::LevelsApplyToEachSet => "a level is evaluated for each set",
+            Self::LevelsApplyToEachSet => "a consistency level is evaluated for each set",
         })
     }
 }

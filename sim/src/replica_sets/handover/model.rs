@@ -105,7 +105,7 @@ impl State {
 
 impl<'s> Model<'s> {
     pub(super) fn new(scope: &'s Scope, without: Option<Rule>) -> Self {
-        let set = Configuration::founded(0, disks(scope.sets[0])).expect("a scope names sets");
+        let set = Configuration::founded(0, disks(scope.sets[0])).expect("a scope has replica sets");
         let first = Decision { fingerprint: set.fingerprint(), set, begun: 1, parent: None, children: Vec::new() };
         Self { scope, without, decisions: vec![first] }
     }
@@ -140,7 +140,7 @@ impl<'s> Model<'s> {
             return None;
         }
         if state.holders == 0 {
-            return Some("the last copy of the row is gone".to_string());
+            return Some("the last copy of the row is lost".to_string());
         }
         let (set, _) = self.epochs(state, self.scope.read).find(|(set, wanted)| self.may_miss(state, set, *wanted))?;
         Some(format!("a read in epoch {} finds nothing", set.epoch()))
@@ -236,7 +236,7 @@ impl<'s> Model<'s> {
         let Decision { set, begun, .. } = &self.decisions[state.decision as usize];
         let towards = |target: &str, backlogs| {
             let joint = Configuration::joint(set.epoch() + 1, set.serving().to_vec(), disks(target));
-            joint.expect("a scope names sets").with_backlogs(backlogs)
+            joint.expect("a scope has replica sets").with_backlogs(backlogs)
         };
         let mut decisions: Vec<_> = self.completed(state).map(|set| (set, *begun)).into_iter().collect();
         decisions
