@@ -1,6 +1,8 @@
-//! How fast histories are judged. The linearizability checker on three histories, each on one core: 100,000 operations over
-//! 100 keys and 10,000 on one key, both by 8 clients (Porcupine takes 0.10 s for each), and the first with 5 % unknown
-//! outcomes. Then every other check on the first.
+//! Benchmarks the history checks.
+//!
+//! Runs the linearizability checker on three histories, each on one core: 100,000 operations over 100 keys and 10,000
+//! on one key, both by 8 clients (Porcupine takes 0.10 s for each), and the first with 5% unknown outcomes. Then runs
+//! every other check on the first.
 //!
 //! Run with `cargo bench -p sim --bench linearizability`.
 
@@ -25,7 +27,7 @@ fn main() {
     ];
     for (name, specimen) in specimens {
         let history = specimen.draw();
-        // The index is part of the work: a history comes as text, and the checker needs integers.
+        // Indexing is timed too: a history arrives as text, and the checker needs integers.
         timed(&format!("linearizability, {name}"), 20, || judge(black_box(&history)));
     }
     other_checks();
@@ -33,7 +35,10 @@ fn main() {
 
 fn judge(history: &History) {
     let result = linearizable::check(&Index::of(history), linearizable::DEFAULT_STEPS_PER_KEY);
-    assert!(result.findings.anomalies.is_empty() && result.undecided.is_empty(), "a specimen is linearizable");
+    assert!(
+        result.findings.anomalies.is_empty() && result.undecided.is_empty(),
+        "the generated history is linearizable"
+    );
 }
 
 fn other_checks() {

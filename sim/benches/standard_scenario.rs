@@ -1,7 +1,8 @@
-//! How much faster than real time the laboratory runs `scenarios/standard.yaml`, all checks on.
+//! Measures the simulator's speed relative to real time on `scenarios/standard.yaml`, with all checks enabled.
 //!
-//! Run with `cargo bench -p sim --bench standard_scenario`. One run is 60 virtual seconds: 0.6 s is 100 times real time.
-#![allow(clippy::unwrap_used, reason = "a bench stops when something is wrong")]
+//! Run with `cargo bench -p sim --bench standard_scenario`. One run is 60 virtual seconds: 0.6 s is 100 times real
+//! time.
+#![allow(clippy::unwrap_used, reason = "a benchmark panics on any error")]
 
 mod timed;
 

@@ -1,13 +1,13 @@
-//! Writers on a slow disk: no write waits long for anything but its own calls, and memory stays bounded.
+//! Writers on a slow disk: no write waits long for anything but its own WAL I/O, and memory stays bounded.
 //!
 //! ```text
 //!   8 writers ──▶ engine, memtables of 256 KiB ──▶ metered disk ──▶ simulated disk, 2 or 20 MiB/s
-//!                                                    └ own time of the log: its bytes at the disk's speed, and its syncs
-//!   latency of a write - own time of the log meanwhile < 50 ms       memtables < 8 x 256 KiB
+//!                                                    └ WAL I/O time: WAL bytes at disk speed, plus syncs
+//!   write latency - WAL I/O time during the write < 50 ms       memtables < 8 x 256 KiB
 //! ```
 //!
-//! An append of the log that waits behind the tables that flushes and compactions write is not the write's own time: the
-//! meter counts the bytes of the log, not the wait.
+//! Time that a WAL append spends queued behind flush and compaction output counts as delay: the meter counts WAL bytes,
+//! not queueing.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -23,10 +23,10 @@ use sim::world::{DiskSettings, Laboratory, NodeSettings, run_sealed};
 const WRITERS: u64 = 8;
 const MEMTABLE_BYTES: usize = 256 * 1024;
 
-/// The longest that a write may wait for others.
+/// The longest that a write may be delayed by other work.
 const STALL_MICROS_MAX: u64 = 50_000;
 
-/// Adds up what the log's own calls take.
+/// Accumulates the time spent in WAL I/O.
 #[derive(Debug, Clone)]
 struct Meter {
     micros: Arc<AtomicU64>,
@@ -179,9 +179,9 @@ impl<W: World> File for MeteredFile<W> {
     }
 }
 
-/// What the writers of one run met.
+/// The measurements of one run.
 struct Met {
-    /// Of each write: its latency but for the log's own time, ascending.
+    /// The latency of each write excluding WAL I/O, in ascending order.
     stalls_micros: Vec<u64>,
     memtable_bytes_most: u64,
     flushes: u64,
@@ -197,7 +197,7 @@ fn write_for(seconds: u64, bytes_per_second: u64) -> Met {
             let disk = MeteredDisk { world: world.clone(), meter: meter.clone() };
             write(Metered { inner: world, disk }, meter, seconds).await
         });
-        process.join().await.expect("nobody kills it")
+        process.join().await.expect("the node is never killed")
     })
     .value
 }
@@ -221,7 +221,7 @@ async fn write<W: World>(world: Metered<W>, meter: Meter, seconds: u64) -> Met {
                 let key = format!("key {:06}", rng.below(20_000));
                 let value: Vec<u8> = (0..1024).map(|_| rng.below(256) as u8).collect();
                 let (began, own_before) = (clock.now(), meter.micros());
-                db.put(key, value).await.expect("the disk is slow, not broken");
+                db.put(key, value).await.expect("a slow disk returns no errors");
                 let took = clock.now().saturating_since(began).as_micros() as u64;
                 stalls.push(took.saturating_sub(meter.micros() - own_before));
                 most.fetch_max(db.statistics().memtable_bytes, Ordering::Relaxed);
@@ -232,7 +232,7 @@ async fn write<W: World>(world: Metered<W>, meter: Meter, seconds: u64) -> Met {
     let writers: Vec<_> = (0..WRITERS).map(writer).collect();
     let mut stalls_micros = Vec::new();
     for writer in writers {
-        stalls_micros.extend(writer.join().await.expect("nobody cancels a writer"));
+        stalls_micros.extend(writer.join().await.expect("writers are never cancelled"));
     }
     stalls_micros.sort_unstable();
     let (statistics, memtable_bytes_most) = (db.statistics(), memtable_bytes_most.load(Ordering::Relaxed));
@@ -245,14 +245,14 @@ fn judge(bytes_per_second: u64, seconds: u64) {
     let at = |thousandth: usize| stalls_micros[(stalls_micros.len() - 1) * thousandth / 1_000];
     let (p50, p99, most) = (at(500), at(990), at(1_000));
     println!(
-        "{} MiB/s: {} writes, {flushes} flushes, {compactions} compactions; beside their own calls they took p50 {p50} us, \
-         p99 {p99} us, at most {most} us; memtables took {memtable_bytes_most} bytes at most",
+        "{} MiB/s: {} writes, {flushes} flushes, {compactions} compactions; latency excluding WAL I/O: p50 {p50} us, \
+         p99 {p99} us, max {most} us; peak memtable size {memtable_bytes_most} bytes",
         bytes_per_second >> 20,
         stalls_micros.len()
     );
-    assert!(flushes > 10 && compactions > 0, "{flushes} flushes and {compactions} compactions are no load");
+    assert!(flushes > 10 && compactions > 0, "too little load: {flushes} flushes and {compactions} compactions");
     assert!(most < STALL_MICROS_MAX, "a write waited for {most} us");
-    assert!(memtable_bytes_most < 8 * MEMTABLE_BYTES as u64, "memtables took {memtable_bytes_most} bytes");
+    assert!(memtable_bytes_most < 8 * MEMTABLE_BYTES as u64, "memtables used {memtable_bytes_most} bytes");
 }
 
 #[test]

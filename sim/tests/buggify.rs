@@ -1,7 +1,7 @@
-//! Every site of `engine::world::buggify` is alive: some run comes by it, it fires, and the run holds all the same.
+//! Every `engine::world::buggify` site fires in some run, and that run still passes.
 //!
-//! The sites are read from the sources, so that one which is never reached, or whose name stands twice, is found.
-#![allow(clippy::disallowed_methods, clippy::unwrap_used, reason = "reads the sources; a failed step is a failed test")]
+//! The sites are read from the sources, which detects unreachable sites and duplicate names.
+#![allow(clippy::disallowed_methods, clippy::unwrap_used, reason = "reads the sources; a panic fails the test")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,7 +11,7 @@ use reports::facts::Verdict;
 use sim::run::run;
 use sim::scenario;
 
-/// A run has one site of four: after so many every one should have had its turn.
+/// Each run enables a quarter of the sites, so this many runs should cover them all.
 const SEEDS_MAX: u64 = 60;
 
 const SCENARIO: &str = "
@@ -26,7 +26,7 @@ expect: { lost_writes: 0, stale_reads: 0, linearizable: true, converged: true }
 
 #[test]
 fn every_site_fires_in_some_run_and_every_run_holds() {
-    // Some are only on the way of documents, or of cells, or of new disks.
+    // Some sites are reached only with documents, cells or wiped disks.
     let documents = SCENARIO.replace("clients: 8,", "clients: 8, target: documents,");
     let cells = SCENARIO.replace("clients: 8,", "clients: 8, target: cells,").replace("linearizable: true, ", "");
     let cells = cells.replace("faults: [", "faults: [{ at: 1s, wipe: { node: any, down: 100ms } }, ");
@@ -44,13 +44,15 @@ fn every_site_fires_in_some_run_and_every_run_holds() {
             return;
         }
     }
-    panic!("never fired in {SEEDS_MAX} runs: {silent:#?}; let the scenario above come by, or remove the site");
+    panic!(
+        "never fired in {SEEDS_MAX} runs: {silent:#?}; extend the scenario above to reach the site, or remove the site"
+    );
 }
 
 #[test]
 fn scenarios_can_list_every_site_and_no_other() {
     let mut in_sources = sites();
-    // The only one of the simulator itself.
+    // The only site in the simulator itself.
     in_sources.insert("a node is of a newer build, and adds to its messages".to_string());
     assert_eq!(Vec::from_iter(in_sources), sim::world::BUGGIFY_SITES, "update sim/src/world/sites.rs");
 }
@@ -62,7 +64,7 @@ fn sites() -> BTreeSet<String> {
         visit(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src"), &mut places);
     }
     let twice: Vec<&String> = places.iter().filter(|(_, places)| **places > 1).map(|(site, _)| site).collect();
-    assert!(twice.is_empty(), "two sites have one name: {twice:?}");
+    assert!(twice.is_empty(), "duplicate site names: {twice:?}");
     places.into_keys().collect()
 }
 

@@ -1,6 +1,6 @@
-//! Campaigns through the command line: resumed after a kill, refused in another's directory, shrunk, compared; and the
-//! manifests that spread one, whose shards must be the whole.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Tests campaigns through the CLI: resuming after a kill, rejecting another campaign's directory, shrinking and
+//! diffing. Also checks that the shards in each deployment manifest cover the whole campaign.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -21,7 +21,7 @@ fn scenario(name: &str) -> String {
     path.to_str().unwrap().to_string()
 }
 
-/// A short scenario of a cluster that is cut in two, at these levels, with these expectations.
+/// A short network partition scenario with the given consistency levels and expectations.
 fn short(folder: &Path, levels: &str, expect: &str) -> String {
     let file = folder.join("short.yaml");
     let text = format!(
@@ -37,7 +37,7 @@ fn short(folder: &Path, levels: &str, expect: &str) -> String {
 const ONE: &str = "{ read: one, write: one }";
 const QUORUM: &str = "{ read: quorum, write: quorum }";
 
-/// The results in a directory, without what the machine adds.
+/// The results in a directory, without machine-dependent fields.
 fn results(out: &Path) -> Vec<Outcome> {
     let text = std::fs::read_to_string(out.join("results.jsonl")).unwrap();
     let outcomes = text.lines().map(|line| serde_json::from_str::<Outcome>(line).unwrap());
@@ -57,14 +57,17 @@ fn a_campaign_that_was_killed_goes_on_and_ends_as_if_it_had_not_been() {
 
     let mut child =
         Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments(&killed)).stdout(Stdio::null()).spawn().unwrap();
-    // As soon as there is a result, it is killed: at whatever it was doing then.
+    // Kill the campaign at an arbitrary point after its first result.
     while std::fs::metadata(killed.join("results.jsonl")).map_or(0, |file| file.len()) == 0 {
-        assert!(child.try_wait().unwrap().is_none_or(|status| status.success()), "it ended by itself");
+        assert!(
+            child.try_wait().unwrap().is_none_or(|status| status.success()),
+            "the campaign finished before it was killed"
+        );
         std::thread::yield_now();
     }
     child.kill().unwrap();
     child.wait().unwrap();
-    // And the disk kept half of a further line.
+    // Simulate a torn last line.
     use std::io::Write;
     let mut half = std::fs::OpenOptions::new().append(true).open(killed.join("results.jsonl")).unwrap();
     half.write_all(b"{\"scenario\":\"").unwrap();
@@ -133,7 +136,7 @@ fn a_trace_is_printed_whole_and_two_runs_are_compared_event_by_event() {
     let (one, two) = (one.to_str().unwrap(), two.to_str().unwrap());
     let same = storm(&["diff", one, &file, "--seed-b", "1"]);
     assert_eq!(same.status.code(), Some(0), "{} {}", text(&same.stdout), text(&same.stderr));
-    assert!(text(&same.stdout).starts_with(&format!("the same: {events} events")), "{}", text(&same.stdout));
+    assert!(text(&same.stdout).starts_with(&format!("identical: {events} events")), "{}", text(&same.stdout));
 
     // One event changed in the middle.
     let changed: Vec<String> = printed
@@ -145,7 +148,7 @@ fn a_trace_is_printed_whole_and_two_runs_are_compared_event_by_event() {
     let parts = storm(&["diff", one, two, "--context", "2"]);
     assert_eq!(parts.status.code(), Some(1));
     let told = text(&parts.stdout);
-    assert!(told.starts_with("they part after 1000 events\n"), "{told}");
+    assert!(told.starts_with("the runs diverge after 1000 events\n"), "{told}");
     assert_eq!((told.lines().count(), told.lines().nth(5).unwrap().ends_with(" beef")), (7, true), "{told}");
 
     let seeds = storm(&["diff", &file, "--seed", "1", "--seed-b", "2", "--json"]);
@@ -178,7 +181,7 @@ fn manifest(name: &str) -> String {
     std::fs::read_to_string(scenario(&format!("campaigns/{name}"))).unwrap()
 }
 
-/// That these shards are the first, the second, ... and the last of as many as there are.
+/// Asserts that the shards are exactly 1/N to N/N.
 #[track_caller]
 fn are_the_whole(shards: &[Shard]) {
     let named: Vec<String> = shards.iter().map(Shard::to_string).collect();
@@ -187,7 +190,7 @@ fn are_the_whole(shards: &[Shard]) {
     assert!(shards.len() > 1);
 }
 
-/// The shard that a shell makes of a command line's `--shard`, with these variables.
+/// The `--shard` value of a command line after shell expansion with these variables.
 fn shard_in_shell(line: &str, variables: &[(&str, String)]) -> Shard {
     let word = line.split("--shard ").nth(1).unwrap().split(" --").next().unwrap();
     let output = Command::new("bash")

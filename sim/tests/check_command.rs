@@ -1,5 +1,5 @@
-//! The contract of `storm check` and `storm generate`: exit codes, what is said, what is written.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! The CLI contract of `storm check` and `storm generate`: exit codes, messages and output files.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -8,7 +8,7 @@ fn storm(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).output().unwrap()
 }
 
-/// Exit code, output and errors.
+/// Returns the exit code, stdout and stderr.
 fn checked(file: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
     let output = storm(&[&["check", file.to_str().unwrap()], arguments].concat());
     let text = |bytes| String::from_utf8(bytes).unwrap();
@@ -21,7 +21,7 @@ fn written(folder: &Path, name: &str, text: &str) -> std::path::PathBuf {
     file
 }
 
-/// In the manner of Porcupine's own test data.
+/// In the style of Porcupine's test data.
 const LEGAL: &str = "{:process 0, :type :invoke, :f :put, :key \"0\", :value \"a\"}
 {:process 1, :type :invoke, :f :get, :key \"0\", :value nil}
 {:process 0, :type :ok, :f :put, :key \"0\", :value \"a\"}
@@ -37,9 +37,9 @@ fn a_linearizable_history_ends_with_zero_and_tells_both_times() {
     let folder = tempfile::tempdir().unwrap();
     let (code, printed, errors) = checked(&written(folder.path(), "good.edn", LEGAL), &["--model", "kv"]);
     assert_eq!((code, errors.as_str()), (Some(0), ""), "{printed}");
-    assert!(printed.starts_with("LINEARIZABLE") && printed.contains("4 calls of 1 keys"), "{printed}");
+    assert!(printed.starts_with("LINEARIZABLE") && printed.contains("4 calls on 1 keys"), "{printed}");
     let last = printed.lines().last().unwrap();
-    assert!(last.starts_with("read ") && last.contains(", judged in "), "{last}");
+    assert!(last.starts_with("read ") && last.contains(", checked in "), "{last}");
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The command contract of `storm`: exit codes, what it says of bad input, JSON for programs, reports on disk.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! The CLI contract of `storm`: exit codes, error messages, JSON output and report files.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -13,7 +13,7 @@ fn scenario(name: &str) -> String {
     path.to_str().unwrap().to_string()
 }
 
-/// Writes a scenario with the given lines under `name` and `about`, runs it, and gives exit code and error output.
+/// Runs a scenario with the given lines after `name` and `about`, and returns the exit code and stderr.
 fn refused(lines: &str) -> (i32, String) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("x.yaml");
@@ -72,7 +72,7 @@ fn a_run_whose_expectation_fails_ends_with_one_and_says_what_was_seen() {
 fn a_run_in_which_nothing_happened_is_vacuous() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("idle.yaml");
-    // Clients never talk to each other, so a partition between two of them meets nothing.
+    // Clients never talk to each other, so a partition between two of them has no hits.
     let text = "name: x\nabout: x\nworkload: { duration: 4s, rate: 200/s }\nfaults:\n  - { at: 1s, for: 1s, partition: \
                 [[c0], [c1]] }\nexpect: { lost_writes: 0 }\n";
     std::fs::write(&file, text).unwrap();
@@ -96,7 +96,7 @@ fn the_last_line_gives_virtual_over_wall_time_and_json_has_it_too() {
     let facts: serde_json::Value =
         serde_json::from_slice(&storm(&["run", &file, "--seed", "42", "--json"]).stdout).unwrap();
     assert!(facts["speed_ratio"].as_f64().unwrap() > 0.0);
-    assert!(printed.contains(facts["trace"].as_str().unwrap()), "the same trace in words and in JSON");
+    assert!(printed.contains(facts["trace"].as_str().unwrap()), "text and JSON output have the same trace");
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn a_campaign_names_the_seeds_that_do_not_hold() {
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(1), "{printed}");
     assert!(printed.contains("0/2 hold") && printed.contains("seed 1 fails: stale_reads"), "{printed}");
-    assert!(printed.contains("\n2 runs in ") && !printed.contains(" before,"), "{printed}");
+    assert!(printed.contains("\n2 runs in ") && !printed.contains(" earlier,"), "{printed}");
 }
 
 #[test]

@@ -1,7 +1,9 @@
-//! The same scenario and seed are the same run: twice in one process, and in another process; another seed is another run.
-//! Each third scenario of the library is looked at here; `.ci/night` looks at all, and compares debug and optimised builds. That
-//! canaries (an address, a static counter, real time) would be caught is shown in `sim/src/world/tests/determinism.rs`.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! A scenario and seed give the same run within a process and across processes, and another seed gives a different run.
+//!
+//! This test covers every third library scenario; `.ci/night` covers all, and compares debug and optimised builds.
+//! `sim/src/world/tests/determinism.rs` shows that nondeterminism (an address, a static counter, real time) is
+//! detected.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -31,7 +33,7 @@ fn a_scenario_gives_the_same_trace_twice_in_one_process_and_in_another() {
         let first = run(plan, 42);
         let second = run(plan, 42);
         assert_eq!(first.trace, second.trace, "{}: two runs in one process differ", file.display());
-        assert_eq!(first.history, second.history, "{}: the same trace, and other histories", file.display());
+        assert_eq!(first.history, second.history, "{}: same trace, but different histories", file.display());
 
         let output = Command::new(env!("CARGO_BIN_EXE_storm"))
             .args(["run", "--seed", "42", "--json"])
@@ -55,8 +57,8 @@ fn another_seed_gives_other_events_and_not_only_another_hash() {
     for (file, plan) in library().into_iter().step_by(4) {
         let (one, two) =
             (run_watched(&plan, 1, &Progress::default(), 200), run_watched(&plan, 2, &Progress::default(), 200));
-        assert_ne!(one.trace, two.trace, "{}: two seeds, one trace", file.display());
-        assert_ne!(one.history, two.history, "{}: two seeds, one history", file.display());
+        assert_ne!(one.trace, two.trace, "{}: two seeds gave the same trace", file.display());
+        assert_ne!(one.history, two.history, "{}: two seeds gave the same history", file.display());
         assert_ne!(one.trace_tail, two.trace_tail, "{}: two seeds end in the same events", file.display());
     }
 }

@@ -1,10 +1,10 @@
-//! Histories as other tools and other people's programs leave them, and the verdicts that they must get.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Histories in the formats of other tools, and their expected verdicts.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::io::Write;
 use std::process::{Command, Stdio};
 
-/// Runs `storm` on a history that is piped in. Exit code and everything printed.
+/// Runs `storm` with a history on stdin. Returns the exit code and all output.
 fn judged(command: &[&str], history: &[u8]) -> (i32, String) {
     let mut child = Command::new(env!("CARGO_BIN_EXE_storm"))
         .args(command)
@@ -13,24 +13,24 @@ fn judged(command: &[&str], history: &[u8]) -> (i32, String) {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    // A history that is refused early is not read to its end.
+    // A history that is rejected early is not read to the end.
     let _ = child.stdin.take().unwrap().write_all(history);
     let output = child.wait_with_output().unwrap();
     let printed = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).concat();
     (output.status.code().unwrap(), printed)
 }
 
-/// Each history with the model and options, the exit code, and what is said of it.
+/// Checks each case: the history, the model and options, the exit code, and the expected output.
 fn check(cases: &[(&str, &str, i32, &str)]) {
     for (arguments, history, code, said) in cases {
         let arguments: Vec<&str> = ["check", "-", "--model"].into_iter().chain(arguments.split(' ')).collect();
         let (found, printed) = judged(&arguments, history.as_bytes());
         assert_eq!(found, *code, "{arguments:?}\n{history}\n{printed}");
-        assert!(printed.contains(said), "{said} is not said of {arguments:?}\n{history}\n{printed}");
+        assert!(printed.contains(said), "{said} is missing from the output of {arguments:?}\n{history}\n{printed}");
     }
 }
 
-/// Calls one after the other, in JSON: client, function, value given, value returned.
+/// Sequential calls in JSON: client, function, argument, result.
 fn json(calls: &[(&str, &str, &str, &str)]) -> String {
     let event = |kind: &str, client: &str, f: &str, value: &str| {
         format!("{{\"process\": {client}, \"type\": \"{kind}\", \"f\": \"{f}\", \"value\": {value}}}\n")
@@ -77,8 +77,8 @@ fn where_nothing_was_judged_the_verdict_says_so() {
     let failed = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :fail, :f :read}\n";
     check(&[
         ("register", "{:process :nemesis, :type :info, :f :kill}\n", 1, "NOTHING JUDGED"),
-        ("register", failed, 1, "no call of a client that may have happened"),
-        ("register", &edn(&[("0", "write", "3", "3")]), 1, "no acknowledged call returned anything"),
+        ("register", failed, 1, "no client call that may have taken effect"),
+        ("register", &edn(&[("0", "write", "3", "3")]), 1, "no acknowledged call returned a result"),
         ("lock", &edn(&[("0", "acquire", "nil", "nil")]), 0, "LINEARIZABLE"),
     ]);
 }
@@ -230,7 +230,7 @@ fn jepsens_lines_are_read_and_what_else_a_log_tells_is_not() {
     check(&[
         ("register", history, 0, ""),
         ("register", &history.replace('\n', "\r\n"), 0, ""),
-        ("register", &log, 0, "3 calls of 1 keys"),
+        ("register", &log, 0, "3 calls on 1 keys"),
         ("register", &history.replace(":read\t5", ":read\t6"), 1, "lines 3 and 4"),
         ("register", keys, 1, "of key x"),
     ]);
@@ -271,7 +271,7 @@ fn the_operations_of_porcupine_and_of_etcds_tests_are_read() {
     };
     let row = r#"{"Key":"k","Value":{"Value":"8","Hash":0},"ModRevision":2}"#;
     check(&[
-        ("kv", &format!("[{put},\n {}]", get("1")), 0, "2 calls of 1 keys"),
+        ("kv", &format!("[{put},\n {}]", get("1")), 0, "2 calls on 1 keys"),
         ("kv", &format!("[{put},\n {}]", get("2")), 1, "read 2"),
         ("kv", &lab, 0, "3 calls"),
         ("register", &(range("", 1, 5) + &txn("") + &range(row, 31, 32)), 0, "3 calls"),
@@ -348,7 +348,7 @@ fn transactions_are_read_in_every_notation_and_judged_as_elle_judges_them() {
 {"type":"ok","f":"txn","value":[["append","x",1]],"process":0},
 {"type":"invoke","f":"txn","value":[["r","x",null]],"process":1},
 {"type":"ok","f":"txn","value":[["r","x",[1]]],"process":1}"#;
-    // The examples of Elle's page and tests: commits alone, without invocations.
+    // The examples from Elle's README and tests: completions only, without invocations.
     let circular = "{:type :ok, :value [[:append :x 1] [:r :y [1]]]}
 {:type :ok, :value [[:append :x 2] [:append :y 1]]}
 {:type :ok, :value [[:r :x [1 2]]]}";

@@ -1,19 +1,19 @@
-//! The lints against the real world and against random order fire, and only where they should.
+//! The lints against direct I/O and nondeterministic ordering fire, and only where they should.
 //!
 //! ```text
-//!   a throw-away crate  =  this house's own .clippy.toml  +  one line for each thing that is banned
-//!   cargo clippy        ─▶ every line is told, with the reason that the configuration gives for it
+//!   temporary crate  =  the workspace's .clippy.toml  +  one line per banned item
+//!   cargo clippy     ─▶ reports every line, with the reason from the configuration
 //! ```
 //!
-//! The throw-away crates have no dependencies, so this works offline; lists for `tokio` and `rand` are checked where
-//! those crates are compiled, by clippy itself: it complains about a path that leads nowhere. What is banned of the crate
-//! `engine` is found in a likeness of it: so they are called.
+//! The temporary crates have no dependencies, so this works offline. Clippy itself checks the lists for `tokio` and
+//! `rand` where those crates are compiled: it reports paths that do not resolve. Banned items of `engine` are tested
+//! against a stub crate of the same name.
 
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
 
-/// One banned thing a line: its path in the configuration, and a function that uses it.
+/// One banned item per line: its path in the configuration, and a function that uses it.
 const ONLY_IN_A_WORLD: [(&str, &str); 10] = [
     ("std::time::Instant::now", "pub fn a() -> std::time::Instant { std::time::Instant::now() }"),
     ("std::time::SystemTime::now", "use std::time::SystemTime as Wall; pub fn b() -> Wall { Wall::now() }"),
@@ -75,26 +75,26 @@ fn an_exemption_with_its_reason_passes() {
     passes("engine", &real);
 }
 
-/// Each banned line must be complained about, at that line, with the reason that the crate's configuration gives.
+/// Clippy must report each banned line, at that line, with the reason from the crate's configuration.
 fn every_line_is_told(name: &str, banned: &[(&str, &str)]) {
     let source: Vec<&str> = banned.iter().map(|(_, line)| *line).collect();
     let output = clippy(name, &source.join("\n"));
     let told = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success(), "clippy lets everything pass:\n{told}");
+    assert!(!output.status.success(), "clippy reported nothing:\n{told}");
     for (index, (path, _)) in banned.iter().enumerate() {
         let reason = reason(name, path);
         let complaint = told.split("\n\n").find(|complaint| {
             complaint.contains(&format!("src/lib.rs:{}:", index + 1)) && complaint.contains(&format!("`{path}`"))
         });
-        let complaint = complaint.unwrap_or_else(|| panic!("nothing is said about `{path}` in `{name}`:\n{told}"));
-        assert!(complaint.contains(&reason), "the complaint about `{path}` in `{name}` lacks {reason:?}:\n{complaint}");
+        let complaint = complaint.unwrap_or_else(|| panic!("no diagnostic for `{path}` in `{name}`:\n{told}"));
+        assert!(complaint.contains(&reason), "the diagnostic for `{path}` in `{name}` lacks {reason:?}:\n{complaint}");
     }
 }
 
 fn passes(name: &str, source: &str) {
     let output = clippy(name, source);
     let told = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && !told.contains("warning"), "{name} refuses it:\n{told}");
+    assert!(output.status.success() && !told.contains("warning"), "{name} rejects it:\n{told}");
 }
 
 /// The reason that a crate's configuration gives for a path.
@@ -111,19 +111,19 @@ fn configuration(name: &str) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("cannot read {}: {error}", path.display()))
 }
 
-/// Runs clippy, complaints as errors, over a throw-away crate with the configuration of the crate `name`.
+/// Runs clippy, with warnings as errors, on a temporary crate with the configuration of the crate `name`.
 fn clippy(name: &str, source: &str) -> Output {
     let directory = tempfile::tempdir().expect("a directory for the test");
     let folder = directory.path();
     let manifest = "[package]\nname = \"engine\"\nversion = \"0.0.0\"\nedition = \"2024\"\n[workspace]\n";
-    fs::create_dir(folder.join("src")).expect("the test may write");
+    fs::create_dir(folder.join("src")).expect("the directory is writable");
     for (path, content) in [("Cargo.toml", manifest), ("src/lib.rs", source), (".clippy.toml", &configuration(name))] {
-        fs::write(folder.join(path), content).expect("the test may write");
+        fs::write(folder.join(path), content).expect("the directory is writable");
     }
     let mut command = Command::new(env!("CARGO"));
     command.args(["clippy", "--offline", "--quiet", "--color", "never", "--", "-D", "warnings"]).current_dir(folder);
     command.env("CARGO_TARGET_DIR", folder.join("target"));
-    // What this test run was built with must not reach the run inside it.
+    // The build settings of this test must not leak into the nested build.
     for variable in
         ["RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS", "RUSTC_WORKSPACE_WRAPPER", "CLIPPY_ARGS", "CLIPPY_CONF_DIR"]
     {

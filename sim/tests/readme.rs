@@ -1,6 +1,5 @@
-//! The pages stay true where a program can tell: the scenario that is shown holds, the trace that is shown is the one that comes
-//! out, and no link leads nowhere.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Checks the documentation: the example scenario passes, the trace hash shown is current, and no link is broken.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -49,7 +48,7 @@ fn the_first_command_gives_the_trace_that_is_shown() {
     let shown = page.lines().find_map(|line| line.strip_prefix("trace ")).unwrap();
     let plan = scenario::find(Path::new(name)).unwrap_or_else(|error| panic!("{error}"));
     let trace = run::run(&plan, seed.parse().unwrap()).trace.to_string();
-    assert_eq!(trace, shown, "README.md shows an older run: write what `{command}` prints now");
+    assert_eq!(trace, shown, "README.md is out of date: paste the current output of `{command}`");
 }
 
 #[test]
@@ -71,7 +70,7 @@ fn no_link_leads_nowhere() {
             }
         }
     }
-    assert!(dead.is_empty(), "links that lead nowhere:\n{}", dead.join("\n"));
+    assert!(dead.is_empty(), "broken links:\n{}", dead.join("\n"));
 }
 
 /// The anchors of a page's headings, as GitHub makes them.

@@ -1,9 +1,9 @@
-//! `storm run --real`: a small scenario with real processes, what is refused, and that nothing of a run is left.
+//! Tests `storm run --real`: a small scenario with real processes, rejected scenarios, and cleanup.
 //!
 //! ```text
-//!   storm ─▶ proxy ─▶ three times `stormglass serve`, in a folder of TMPDIR     afterwards TMPDIR is empty
+//!   storm ─▶ proxy ─▶ three `stormglass serve` processes under TMPDIR     TMPDIR is empty afterwards
 //! ```
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 mod program;
 
@@ -13,7 +13,7 @@ use std::process::{Command, Output, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-/// A node is cut off, and another one dies after that; nothing is demanded that a busy machine might miss.
+/// One node is isolated, then another is killed. No expectation depends on the speed of the machine.
 const SCENARIO: &str = "name: three real nodes lose nothing
 about: Once with a node cut off, and once with one killed.
 cluster: { nodes: 3, replication: 3, partitions: 16 }
@@ -66,7 +66,7 @@ fn a_scenario_holds_with_real_nodes_and_leaves_nothing_behind() {
     sleep(Duration::from_millis(500));
     assert!(Command::new("kill").args(["-INT", &interrupted.id().to_string()]).status().unwrap().success());
     assert_eq!(interrupted.wait().unwrap().code(), Some(3));
-    assert!(is_empty(temporary.path()), "an interrupted run leaves its folder");
+    assert!(is_empty(temporary.path()), "an interrupted run left its directory behind");
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn documents_and_cells_have_real_clients() {
         let scenario = folder.path().join(format!("{target}.yaml"));
         let text = SCENARIO.replace("workload: {", &format!("workload: {{ target: {target},"));
         let text = text.replace("partitions: 16", "partitions: 16, metadata: true");
-        // Cells have no single value that an order of operations could explain.
+        // Cells have no single value to check for linearizability.
         let text = text.replace("linearizable: true, ", "");
         fs::write(&scenario, text).unwrap();
         let facts = facts(&storm(&scenario, temporary.path()).output().unwrap());

@@ -1,5 +1,5 @@
-//! The command contract of `storm report`: pages on disk, exit codes, what it says of bad input, JSON for programs.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! The CLI contract of `storm report`: generated pages, exit codes, error messages and JSON output.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::fs;
 use std::path::Path;
@@ -28,12 +28,12 @@ fn a_run_is_shown_with_every_operation_and_the_messages_that_were_asked_for() {
     let told: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     let plain = storm(&["run", &file, "--seed", "42", "--json"]);
     let plain: serde_json::Value = serde_json::from_slice(&plain.stdout).unwrap();
-    assert_eq!(told["trace"], plain["trace"], "to keep reports and messages changes no run");
+    assert_eq!(told["trace"], plain["trace"], "recording reports and messages must not change the run");
     let page = fs::read_to_string(told["page"].as_str().unwrap()).unwrap();
     for words in ["those sent in 5s..5.1s, as asked", "met a partition", "replica put", "nothing by then", "isolated"] {
         assert!(page.contains(words), "{words} is missing");
     }
-    assert!(page.contains("operations are drawn"), "the page does not say what it drew");
+    assert!(page.contains("operations are drawn"), "the page does not say which operations it shows");
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn a_campaign_is_read_and_what_is_no_campaign_is_refused_with_its_line() {
     };
     fs::write(&results, line(1, "holds") + &line(2, "fails")).unwrap();
     let output = storm(&["report", "campaign", folder.path().to_str().unwrap()]);
-    assert!(output.status.success() && printed(&output).starts_with("2 runs, 1 did not hold"), "{}", printed(&output));
+    assert!(output.status.success() && printed(&output).starts_with("2 runs, 1 did not pass"), "{}", printed(&output));
     let page = fs::read_to_string(folder.path().join("campaign.html")).unwrap();
     assert!(page.contains("storm run a.yaml --seed 2"), "the failure cannot be replayed from the page");
     fs::write(&results, line(1, "holds") + "rubbish\n" + &line(2, "fails")).unwrap();
@@ -97,7 +97,7 @@ fn a_small_cap_report_is_made_twice_the_same_and_its_cells_can_be_replayed() {
     let seed = run["measured"]["seed"].to_string();
     let replayed = storm(&["run", file.to_str().unwrap(), "--seed", &seed, "--json"]);
     let facts: serde_json::Value = serde_json::from_slice(&replayed.stdout).unwrap();
-    assert_eq!(facts["trace"], run["measured"]["trace"], "the scenario file is not the run that was measured");
+    assert_eq!(facts["trace"], run["measured"]["trace"], "the scenario file does not reproduce the measured run");
 }
 
 #[test]

@@ -1,6 +1,6 @@
-//! The real program under strace: no crash state of its system calls loses what it acknowledged. Needs strace (on Debian:
-//! apt-get install strace) and the right to trace; without them it says that it was skipped, and in CI it fails.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Runs the real binary under strace: no crash state of its system calls loses an acknowledged write. Requires strace
+//! (on Debian: apt-get install strace) and permission to trace. Without them the test reports a skip, or fails in CI.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 mod program;
 
@@ -9,14 +9,16 @@ use std::process::Command;
 
 use program::build_stormglass;
 
-/// Crash states that are judged here; `storm syscalls` goes on for as long as it is told.
+/// The number of crash states to check here; `storm syscalls` can run longer.
 const STATES: u64 = 2_000;
 
 fn can_trace() -> Result<(), String> {
     match Command::new("strace").args(["-f", "-o", "/dev/null", "true"]).output() {
-        Err(error) => Err(format!("strace does not run ({error}): install it (on Debian: apt-get install strace)")),
+        Err(error) => Err(format!("cannot run strace ({error}): install it (on Debian: apt-get install strace)")),
         Ok(probe) if probe.status.success() => Ok(()),
-        Ok(probe) => Err(format!("strace may not trace here: {}", String::from_utf8_lossy(&probe.stderr).trim())),
+        Ok(probe) => {
+            Err(format!("strace is not permitted to trace here: {}", String::from_utf8_lossy(&probe.stderr).trim()))
+        }
     }
 }
 
@@ -31,7 +33,7 @@ fn no_crash_state_of_the_real_programs_system_calls_loses_what_it_acknowledged()
     build_stormglass();
     let folder = tempfile::tempdir().unwrap();
     let states = STATES.to_string();
-    // Few survivors of each state of the disk, so that a whole life and a recovery are seen.
+    // Sample few crash states per crash point, so that the test covers a whole process lifetime and a recovery.
     let arguments =
         ["syscalls", "--seed", "1", "--states", &states, "--survivors", "4", "--time", "10m", "--json", "--out"];
     let output = Command::new(env!("CARGO_BIN_EXE_storm")).args(arguments).arg(folder.path()).output().unwrap();

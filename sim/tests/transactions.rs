@@ -1,5 +1,5 @@
-//! `storm transactions`: campaigns of the engine's transactions, and histories of anybody's, judged from the command line.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Tests `storm transactions`: campaigns on the engine, and checks of external histories.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -60,7 +60,7 @@ fn what_cannot_be_judged_ends_with_two_and_the_line() {
     assert!(code == 2 && errors.contains("history.edn: line 5: process 7 completes"), "{errors}");
     std::fs::write(&file, WRITE_SKEW).unwrap();
     let (code, _, errors) = storm(&["check", &file, "--model", "rw-register"]);
-    assert!(code == 2 && errors.contains("give --model list-append"), "{errors}");
+    assert!(code == 2 && errors.contains("use --model list-append"), "{errors}");
     let (code, _, errors) = storm(&["check", "/no/such/history"]);
     assert!(code == 2 && errors.contains("/no/such/history"), "{errors}");
     assert_eq!(storm(&["check", &file, "--isolation", "repeatable"]).0, 2);

@@ -1,13 +1,13 @@
-//! The time that something takes, measured again and again: the median, the best and the worst are printed.
+//! Times repeated runs and prints the median, minimum and maximum.
 //!
 //! ```text
-//!   index                                            12.3 ms  (11.9 to 14.0, 20 times)
+//!   index                                            12.3 ms  (11.9 to 14.0, 20 runs)
 //! ```
 
 use std::hint::black_box;
 use std::time::Instant;
 
-/// Does it so many times after a first time that does not count, and returns the median in milliseconds.
+/// Runs the work repeatedly after one warm-up run, and returns the median in milliseconds.
 pub(crate) fn timed<T>(name: &str, times: usize, mut work: impl FnMut() -> T) -> f64 {
     drop(black_box(work()));
     let mut millis: Vec<f64> = (0..times)
@@ -19,6 +19,6 @@ pub(crate) fn timed<T>(name: &str, times: usize, mut work: impl FnMut() -> T) ->
         .collect();
     millis.sort_by(f64::total_cmp);
     let (median, best, worst) = (millis[times / 2], millis[0], millis[times - 1]);
-    println!("{name:55} {median:8.1} ms  ({best:.1} to {worst:.1}, {times} times)");
+    println!("{name:55} {median:8.1} ms  ({best:.1} to {worst:.1}, {times} runs)");
     median
 }

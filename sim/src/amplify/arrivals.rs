@@ -72,9 +72,7 @@ impl Arrivals {
     pub(super) fn check(&self) -> Result<(), String> {
         if let Some(Burst { every_seconds, for_seconds, times }) = self.burst {
             if !(for_seconds >= 1.0 && for_seconds < every_seconds) {
-                return Err(
-                    "disk.burst must last a second, and be shorter than the time from one to the next".to_string()
-                );
+                return Err("invalid disk.burst: `for` must be at least 1s and shorter than `every`".to_string());
             }
             if !(0.0..=1_000.0).contains(&times) {
                 return Err("disk.burst.times must be between 0 and 1,000".to_string());
@@ -82,7 +80,7 @@ impl Arrivals {
         }
         match self.day_times {
             Some(times) if !(1.0..=1_000.0).contains(&times) => {
-                Err("disk.day.times must be between 1 and 1,000: the busiest hour beside the quietest".to_string())
+                Err("disk.day.times (the ratio of peak to off-peak load) must be between 1 and 1,000".to_string())
             }
             _ => Ok(()),
         }
@@ -100,7 +98,7 @@ mod tests {
         let (mut now, mut busy, mut more) = (0.0, 0.0, 0.0);
         while now < 36_000.0 - 1.0 {
             let (times, until) = arrivals.at(now);
-            assert!(until > now, "time goes on: {until} after {now}");
+            assert!(until > now, "time must advance: {until} after {now}");
             if times > 1.0 {
                 busy += until - now;
                 more += (until - now) * (times - 1.0);

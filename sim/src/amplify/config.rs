@@ -100,7 +100,8 @@ impl RawWorkload {
         let (load, keys, key_bytes, value_bytes, overwrites) = match found {
             Some(_) if is_own => {
                 return Err(
-                    "workload: keys, their bytes and how they came in are those of the directory: leave them out"
+                    "workload: the key count, sizes and load order come from the data directory; remove them from \
+                     the config"
                         .to_string(),
                 );
             }
@@ -110,7 +111,7 @@ impl RawWorkload {
                 (Load::Found(found), keys, key_bytes, value_bytes, keys)
             }
             None => {
-                let keys = self.keys.ok_or("workload.keys is missing: how many keys are written?")?;
+                let keys = self.keys.ok_or("workload.keys is missing: set it to the number of keys to write")?;
                 let load = match self.load {
                     Some(RawLoad::Ascending) => Load::Ascending,
                     _ => Load::Random,
@@ -216,7 +217,7 @@ fn from_text<'d, D: Deserializer<'d>, T>(deserializer: D, read: fn(&str) -> Resu
     let text = match value {
         serde_yaml::Value::Number(number) => number.to_string(),
         serde_yaml::Value::String(text) => text,
-        _ => return Err(serde::de::Error::custom("a number is wanted, with its unit")),
+        _ => return Err(serde::de::Error::custom("expected a number with a unit")),
     };
     read(&text).map_err(serde::de::Error::custom)
 }
@@ -232,7 +233,7 @@ impl<'d> Deserialize<'d> for Percent {
         from_text(deserializer, |text| {
             let number = text.strip_suffix('%').and_then(|number| number.trim().parse::<f64>().ok());
             let number = number.filter(|number| (0.0..=100.0).contains(number));
-            number.map(Self).ok_or_else(|| format!("`{text}` is no share: write 10%"))
+            number.map(Self).ok_or_else(|| format!("invalid percentage `{text}`: expected a value such as 10%"))
         })
     }
 }
@@ -306,16 +307,18 @@ impl Config {
         let writes = self.workload.writes();
         self.strategy.validate().map_err(|error| format!("engine.strategy: {error}"))?;
         if *keys == 0 {
-            return Err("workload.keys is 0: nothing would be written".to_string());
+            return Err("workload.keys must be at least 1".to_string());
         }
         if *rate == 0 {
-            return Err("workload.rate is 0: no write would ever come".to_string());
+            return Err("workload.rate must be at least 1".to_string());
         }
         if !(8..=1_024).contains(key_bytes) || *value_bytes > 1 << 20 {
-            return Err("keys may have 8 to 1,024 bytes, values up to 1 MiB".to_string());
+            return Err(
+                "invalid key or value size: keys must be 8 to 1,024 bytes, and values at most 1 MiB".to_string()
+            );
         }
         if matches!(distribution, Distribution::Zipf { exponent } if !(0.01..=5.0).contains(exponent)) {
-            return Err("workload.distribution: the exponent of zipf must be between 0.01 and 5".to_string());
+            return Err("workload.distribution: the zipf exponent must be between 0.01 and 5".to_string());
         }
         if !(64 << 10..=64 << 30).contains(&self.memtable_bytes) {
             return Err("engine.memtable must be between 64 KiB and 64 GiB".to_string());
@@ -325,28 +328,28 @@ impl Config {
         }
         if let Some(Pace { disk_bytes_per_second, arrivals }) = &self.pace {
             if *disk_bytes_per_second < 1_000_000 {
-                return Err("disk.rate is below 1MB a second: nothing could keep up".to_string());
+                return Err("disk.rate must be at least 1MB per second".to_string());
             }
             arrivals.check()?;
         }
         let seconds = writes / *rate;
         if seconds > SECONDS_MOST {
             return Err(format!(
-                "{writes} writes at {rate} a second take {} years: at most 100",
+                "{writes} writes at {rate} per second take {} years: the limit is 100 years",
                 seconds / YEAR_SECONDS
             ));
         }
         let bursts = self.pace.as_ref().and_then(|pace| pace.arrivals.burst);
         if bursts.is_some_and(|burst| seconds as f64 / burst.every_seconds > BURSTS_MOST) {
-            return Err("disk.burst.every is so short that there would be more than a million bursts".to_string());
+            return Err("disk.burst.every is too short: the run would have more than a million bursts".to_string());
         }
         let data_bytes = self.workload.user_bytes();
         if data_bytes / self.memtable_bytes as f64 > MEMTABLES_MOST {
-            return Err("engine.memtable would be filled more than ten million times: take a larger one".to_string());
+            return Err("engine.memtable would fill more than ten million times: increase it".to_string());
         }
         if self.memtable_bytes as f64 > data_bytes {
             return Err(format!(
-                "engine.memtable is larger than all that is written ({:.0} bytes): nothing would ever be flushed",
+                "engine.memtable is larger than the total data written ({:.0} bytes), so it would never be flushed",
                 data_bytes
             ));
         }
@@ -362,7 +365,7 @@ mod tests {
     fn a_file_says_what_differs_from_the_defaults() {
         let text = "workload: { keys: 100M, distribution: { zipf: 0.99 }, deletes: 10%, expires: 7d }\n\
                     engine: { memtable: 32MiB, strategy: { kind: tiered, runs: 8 } }";
-        let config = Config::parse(text).expect("a config");
+        let config = Config::parse(text).expect("the config is valid");
         assert_eq!((config.workload.keys, config.memtable_bytes), (100_000_000, 32 << 20));
         assert_eq!(config.workload.lives_micros, Some(7 * 86_400_000_000));
         assert!(matches!(config.strategy, Strategy::Tiered(tiered) if tiered.runs == 8));
@@ -371,18 +374,18 @@ mod tests {
     #[test]
     fn what_has_no_answer_is_refused_with_the_reason() {
         for (text, reason) in [
-            ("workload: { keys: 0 }", "nothing would be written"),
+            ("workload: { keys: 0 }", "workload.keys must be at least 1"),
             ("workload: { keys: 1M }\nengine: { strategy: { kind: leveled, fanout: 1 } }", "fanout"),
-            ("workload: { keys: 10 }", "larger than all that is written"),
-            ("workload: { keys: 1M, rate: 0 }", "no write would ever come"),
+            ("workload: { keys: 10 }", "larger than the total data written"),
+            ("workload: { keys: 1M, rate: 0 }", "workload.rate must be at least 1"),
             ("workload: { keys: 1M, colour: red }", "colour"),
             ("workload: { keys: many }", "write 300M"),
             ("workload: { rate: 5 }", "workload.keys is missing"),
             ("workload: { keys: 8000T, rate: 8000T }", "ten million times"),
             ("workload: { keys: 1T, rate: 1 }", "years"),
-            ("workload: { keys: 1M }\ndisk: { rate: 0 }", "nothing could keep up"),
+            ("workload: { keys: 1M }\ndisk: { rate: 0 }", "at least 1MB per second"),
             ("workload: { keys: 1M }\ndisk: { rate: 1GB, burst: { every: 1s, for: 5s, times: 2 } }", "shorter"),
-            ("workload: { keys: 1M }\ndisk: { rate: 1GB, day: { times: .nan } }", "busiest hour"),
+            ("workload: { keys: 1M }\ndisk: { rate: 1GB, day: { times: .nan } }", "peak to off-peak"),
         ] {
             let refused = Config::parse(text).expect_err(text);
             assert!(refused.contains(reason), "{text}: {refused}");

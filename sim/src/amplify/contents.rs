@@ -84,10 +84,10 @@ mod tests {
         let all = Contents::loaded(1.0);
         assert_eq!(all.entries(&popularity, habits), 1.0);
         let merged = Contents::written(100.0).over(all);
-        assert!((merged.entries(&popularity, habits) - 1.0).abs() < 1e-9, "what was loaded is there or was deleted");
+        assert!((merged.entries(&popularity, habits) - 1.0).abs() < 1e-9, "every loaded key is live or deleted");
         let touched = popularity.touched(100.0);
         let purged = merged.purged().entries(&popularity, habits);
-        assert!((purged - (1.0 - 0.5 * touched)).abs() < 1e-9, "half of what was touched is gone: {purged}");
+        assert!((purged - (1.0 - 0.5 * touched)).abs() < 1e-9, "half of the touched keys should be purged: {purged}");
         // What is written over a purged table is held beside what lives in it.
         let again = Contents::written(100.0).over(merged.purged());
         let expected = touched + 0.5 * (popularity.touched(200.0) - touched) + (1.0 - popularity.touched(200.0));

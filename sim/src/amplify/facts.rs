@@ -117,7 +117,7 @@ fn reads(outcome: &Outcome, live_bytes: u64) -> ReadFact {
 }
 
 fn budget(config: &Config, outcome: &Outcome, paced: Paced) -> BudgetFact {
-    let pace = config.pace.as_ref().expect("who was held against the clock has a disk");
+    let pace = config.pace.as_ref().expect("a timed simulation has a disk");
     BudgetFact {
         given_bytes_per_second: pace.disk_bytes_per_second,
         needed_bytes_per_second: outcome.needed_bytes_per_second(&config.workload) as u64,
@@ -215,12 +215,13 @@ pub(super) fn alternatives(config: &Config) -> Vec<(String, Config)> {
         }
         Strategy::Tiered(tiered) => {
             let runs = tiered.runs * 2;
-            tried.push(strategy(&format!("{runs} runs a level"), Strategy::Tiered(Tiered { runs, ..tiered.clone() })));
+            tried
+                .push(strategy(&format!("{runs} runs per level"), Strategy::Tiered(Tiered { runs, ..tiered.clone() })));
         }
         Strategy::LazyLeveled(lazy) => {
             let runs = lazy.runs * 2;
             let changed = Strategy::LazyLeveled(LazyLeveled { runs, ..lazy.clone() });
-            tried.push(strategy(&format!("{runs} runs a level"), changed));
+            tried.push(strategy(&format!("{runs} runs per level"), changed));
         }
         Strategy::Fifo(_) => return tried,
     }
@@ -237,7 +238,7 @@ pub(super) fn alternatives(config: &Config) -> Vec<(String, Config)> {
     }
     let memtable_bytes = config.memtable_bytes * 4;
     if (memtable_bytes as f64) < config.workload.user_bytes() / 8.0 {
-        tried.push(("a memtable four times as large".to_string(), Config { memtable_bytes, ..config.clone() }));
+        tried.push(("a 4x larger memtable".to_string(), Config { memtable_bytes, ..config.clone() }));
     }
     tried
 }
@@ -247,18 +248,18 @@ fn workload_sentence(workload: &Workload) -> String {
         workload;
     let order = match load {
         Load::Random => "written in random order",
-        Load::Ascending => "written in the order of their keys",
-        Load::Found(_) => "found in their tables; written over",
+        Load::Ascending => "written in key order",
+        Load::Found(_) => "loaded from existing tables; overwritten",
     };
     let mut text = format!(
-        "{} keys of {key_bytes} bytes with values of {value_bytes}, {order}, {} a second",
+        "{} keys of {key_bytes} bytes with {value_bytes}-byte values, {order}, {} per second",
         count(*keys),
         count(*rate)
     );
     if *overwrites > 0 {
         let how = match distribution {
-            Distribution::Uniform => "each key as often as the next".to_string(),
-            Distribution::Zipf { exponent } => format!("some far more often than others (zipf {exponent})"),
+            Distribution::Uniform => "uniformly distributed".to_string(),
+            Distribution::Zipf { exponent } => format!("skewed (zipf {exponent})"),
         };
         text += &format!("; then {} more writes, {how}", count(*overwrites));
     }
@@ -275,9 +276,11 @@ fn workload_sentence(workload: &Workload) -> String {
 fn strategy_sentence(config: &Config) -> String {
     let strategy = match &config.strategy {
         Strategy::Leveled(Leveled { fanout, .. }) => format!("Leveled compaction with a fan-out of {fanout}"),
-        Strategy::Tiered(Tiered { runs, .. }) => format!("Tiered compaction with {runs} runs a level"),
-        Strategy::LazyLeveled(LazyLeveled { runs, .. }) => format!("Lazy leveled compaction with {runs} runs a level"),
-        Strategy::Fifo(Fifo { .. }) => "No merging: the oldest tables go".to_string(),
+        Strategy::Tiered(Tiered { runs, .. }) => format!("Tiered compaction with {runs} runs per level"),
+        Strategy::LazyLeveled(LazyLeveled { runs, .. }) => {
+            format!("Lazy leveled compaction with {runs} runs per level")
+        }
+        Strategy::Fifo(Fifo { .. }) => "FIFO compaction: the oldest tables are dropped".to_string(),
     };
     format!(
         "{strategy}; memtables of {} MiB, tables of {} MiB.",
@@ -297,7 +300,7 @@ mod tests {
 
     #[track_caller]
     fn assert_each_key_is_stored_once(config: &str) {
-        let config = Config::parse(config).expect("a config");
+        let config = Config::parse(config).expect("the config is valid");
         let facts = facts(&config, String::new(), None).expect("the engine runs");
         let space = facts.levels.iter().map(|level| level.bytes).sum::<u64>() as f64 / facts.live_bytes as f64;
         assert!((0.9999..1.02).contains(&space), "{space}");

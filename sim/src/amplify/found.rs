@@ -95,7 +95,7 @@ fn spread(shape: &Shape<TableFacts>) -> (Vec<(usize, Vec<Spread>)>, u64) {
         for pair in inner.windows(2) {
             let part = place_between(pair[1], first, end) - place_between(pair[0], first, end);
             let held = libm::round(table.entries as f64 * part) as u64;
-            let most = keys.get_mut(pair[0]).expect("it was found there");
+            let most = keys.get_mut(pair[0]).expect("every table boundary is in the map");
             *most = (*most).max(held);
         }
     }

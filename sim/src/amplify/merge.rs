@@ -19,7 +19,7 @@ pub(super) fn key(place: u64) -> Bytes {
 
 /// Decodes a key to its position.
 pub(super) fn place(key: &[u8]) -> u64 {
-    u64::from_be_bytes(key.try_into().expect("keys have eight bytes"))
+    u64::from_be_bytes(key.try_into().expect("keys have at least eight bytes"))
 }
 
 /// Entry sizes in an SSTable, in bytes.

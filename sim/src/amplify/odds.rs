@@ -59,14 +59,14 @@ pub fn odds(config: &Config, seeds: u64, done: Progress<'_>) -> Result<Vec<Odds>
     let measures = real::measure(&config.workload, &options(config))?;
     let mut tried = alternatives(config);
     let compaction_jobs = config.compaction_jobs * 2;
-    tried.push((format!("{compaction_jobs} compactions at once"), Config { compaction_jobs, ..config.clone() }));
+    tried.push((format!("{compaction_jobs} concurrent compactions"), Config { compaction_jobs, ..config.clone() }));
     let all = tried.len() + 2;
     done(0, all);
     let now = of(String::new(), config, &measures, seeds, pace);
     // Compactions are bursty and delay flushes, so allow twice the average bandwidth.
     let disk_bytes_per_second = (now.needed_bytes_per_second * 2.0).ceil() as u64;
     if disk_bytes_per_second > pace.disk_bytes_per_second {
-        let change = format!("a disk of {:.1} MB a second", disk_bytes_per_second as f64 / 1e6);
+        let change = format!("a {:.1} MB/s disk", disk_bytes_per_second as f64 / 1e6);
         let pace = Some(Pace { disk_bytes_per_second, ..pace.clone() });
         tried.push((change, Config { pace, ..config.clone() }));
     }

@@ -146,7 +146,7 @@ impl Machine<'_> {
             let next_job = jobs_left.fold(f64::INFINITY, f64::min) / share;
             let full = if admitted > 0.0 { writes / admitted } else { f64::INFINITY };
             let step = full.min(next_job).min(changes_at - self.seconds).max(1e-6);
-            assert!(step.is_finite(), "nothing will ever happen");
+            assert!(step.is_finite(), "the simulation has no next event");
             self.seconds += step;
             self.tree.now_micros = self.begins_micros + (self.seconds * 1e6) as u64;
             writes -= admitted * step;

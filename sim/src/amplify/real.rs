@@ -116,7 +116,7 @@ impl Writer {
     }
 
     async fn overwrite(&mut self) -> Result<(), Error> {
-        let keys = u32::try_from(self.workload.keys).expect("the real engine is asked for few keys");
+        let keys = u32::try_from(self.workload.keys).expect("the real engine is measured with few keys");
         let distribution = match self.workload.distribution {
             Distribution::Uniform => KeyDistribution::Uniform,
             Distribution::Zipf { exponent } => {

@@ -61,8 +61,8 @@ pub fn structures(seed: u64) -> Result<StructureFacts, Error> {
     let read = machine.run(seed, |world| read(world, options, seed))?;
     Ok(StructureFacts {
         workload: format!(
-            "{} keys of 16 bytes with values of 100, each written twice; leveled, memtables of 1 MiB, {} MiB for blocks in memory \
-             while keys are read at random.",
+            "{} keys of 16 bytes with 100-byte values, each written twice; leveled compaction, 1 MiB memtables, and \
+             a {} MiB block cache for random reads.",
             reports::count(KEYS),
             CACHE_BYTES as u64 / MIB
         ),
@@ -122,22 +122,22 @@ fn told(files: &Files, written: &Statistics, read: &Statistics) -> Vec<Structure
     let tables = written.flushes.bytes_out + written.compactions.bytes_out;
     let (memtables, cache) = (written.memtable_bytes, read.cache.resident_bytes);
     vec![
-        structure("tables", "everything that was flushed or merged", files.tables, Some(tables), None),
-        structure("tables: data blocks", "keys and values, in order", data, None, None),
-        structure("tables: indexes", "which block may hold a key", indexes, None, Some(read.pinned_bytes)),
-        structure("tables: filters", "which tables cannot hold a key", files.filters, None, None),
-        structure("tables: properties", "ranges, counts and sums to check a table by", others, None, None),
-        structure("log", "what memory holds, for after a crash", files.log, Some(written.wal_bytes_written), None),
-        structure("manifest", "which tables there are", files.manifest, Some(written.manifest_bytes_written), None),
+        structure("tables", "all flushed and compacted data", files.tables, Some(tables), None),
+        structure("tables: data blocks", "sorted keys and values", data, None, None),
+        structure("tables: indexes", "locate the block for a key", indexes, None, Some(read.pinned_bytes)),
+        structure("tables: filters", "skip tables that cannot contain a key", files.filters, None, None),
+        structure("tables: properties", "key ranges, counts and checksums for verification", others, None, None),
+        structure("log", "restores the memtables after a crash", files.log, Some(written.wal_bytes_written), None),
+        structure("manifest", "lists the live tables", files.manifest, Some(written.manifest_bytes_written), None),
         structure(
             "reserve",
-            "room to delete in when the disk is full",
+            "space reserved for deletes on a full disk",
             files.reserve,
             Some(written.reserve_bytes_written),
             None,
         ),
-        structure("memtables", "the newest writes, in order", 0, None, Some(memtables)),
-        structure("cache", "blocks, filters and indexes that were read lately", 0, None, Some(cache)),
+        structure("memtables", "the most recent writes, sorted", 0, None, Some(memtables)),
+        structure("cache", "recently read blocks, filters and indexes", 0, None, Some(cache)),
     ]
 }
 
@@ -148,7 +148,9 @@ mod tests {
     #[test]
     fn the_parts_of_tables_make_up_their_files_and_no_structure_is_free() {
         let facts = structures(1).expect("the engine runs");
-        let [tables, parts @ ..] = &facts.structures[..5] else { unreachable!("tables come first, with their parts") };
+        let [tables, parts @ ..] = &facts.structures[..5] else {
+            unreachable!("tables are listed first, followed by their components")
+        };
         assert_eq!(tables.disk_bytes, parts.iter().map(|part| part.disk_bytes).sum::<u64>());
         let cost = |fact: &StructureFact| fact.disk_bytes + fact.memory_bytes.unwrap_or(0);
         assert!(facts.structures.iter().all(|fact| cost(fact) > 0), "{facts:?}");

@@ -178,7 +178,7 @@ impl Grown<'_> {
         self.written[to] += tables.iter().map(|table| table.facts().bytes).sum::<u64>();
         let removed = moved.iter().map(|(level, table)| (*level, table.facts().number)).collect();
         let edit = Edit { removed, added: vec![Added { level: to, place: Place::Newest, tables }] };
-        apply(&mut self.shape, &edit).expect("what was moved was there");
+        apply(&mut self.shape, &edit).expect("the moved table exists");
     }
 }
 

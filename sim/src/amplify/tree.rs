@@ -194,7 +194,7 @@ impl Tree {
     /// Applies an edit in place, since nothing refers to the previous shape.
     fn change(&mut self, edit: &Edit<Table>) {
         let shape = std::mem::take(&mut self.shape);
-        self.shape = applied(shape, edit).expect("what was picked fits the shape, whatever ended meanwhile");
+        self.shape = applied(shape, edit).expect("a picked compaction stays valid when other jobs finish");
     }
 
     fn note(&mut self, way: Way, traffic: Traffic) {
@@ -210,10 +210,10 @@ impl Tree {
 fn inputs<'a>(shape: &'a Shape<Table>, job: &Job) -> Vec<&'a Table> {
     let mut tables = Vec::new();
     for input in &job.inputs {
-        let first = shape.table(input.tables[0]).expect("a job's inputs are there").1.facts();
+        let first = shape.table(input.tables[0]).expect("a job's input tables exist").1.facts();
         let holds =
             |run: &&Run<Table>| run.find(&first.smallest).is_some_and(|table| table.facts.number == first.number);
-        let run = shape.runs(input.level).iter().find(holds).expect("a table lies in a run");
+        let run = shape.runs(input.level).iter().find(holds).expect("every table belongs to a run");
         tables.extend(run.from(&first.smallest).take(input.tables.len()));
     }
     tables

@@ -1,5 +1,5 @@
-//! The model against the engine, with so little data that an unoptimised build can do it: `storm amplify --against engine`
-//! takes more of it, and more strategies.
+//! Compares the model with the engine on a data set small enough for a debug build. `storm amplify --against engine`
+//! uses more data and more strategies.
 
 use engine::compaction::{Strategy, Tiered};
 use sim::amplify::compare::{Case, compare};
@@ -11,11 +11,14 @@ fn the_same_config_gives_the_same_report_and_the_same_odds_byte_for_byte() {
                 engine: { memtable: 1MiB, strategy: { kind: leveled, base_bytes: 4194304, table_bytes: 1048576 } }\n\
                 disk: { rate: 60MB, burst: { every: 20s, for: 5s, times: 4 }, day: { times: 2 } }";
     let report = || {
-        let config = Config::parse(text).expect("a config");
+        let config = Config::parse(text).expect("the config is valid");
         let facts = facts(&config, "storm amplify".to_string(), None).expect("the engine runs");
         let odds = odds(&config, 2, &|_, _| ()).expect("the engine runs");
         assert!(odds[0].seeds == 2 && facts.budget.is_some());
-        (serde_json::to_string(&facts).expect("plain values"), serde_json::to_string(&odds).expect("plain values"))
+        (
+            serde_json::to_string(&facts).expect("it serializes to JSON"),
+            serde_json::to_string(&odds).expect("it serializes to JSON"),
+        )
     };
     assert_eq!(report(), report());
 }

@@ -1,4 +1,4 @@
-//! What the CAP report is made of: runs that measure the same whoever makes them, and count no stale read twice.
+//! The runs behind the CAP report give the same results with any number of jobs, and count each stale read once.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -19,7 +19,7 @@ fn jobs_change_no_result_and_what_is_done_is_not_done_again() {
     let one = survey(&cells, &SETTINGS, 2, 1, &Done::new(), &hear);
     let done = heard.into_inner().unwrap_or_else(PoisonError::into_inner);
     assert_eq!((one.len(), one[0].len(), done.len()), (2, 2, 4));
-    let nothing = |cell: &Cell, run: u64, _: &CapRun| panic!("{cell} {run} was made again");
+    let nothing = |cell: &Cell, run: u64, _: &CapRun| panic!("{cell} {run} was repeated");
     assert_eq!(survey(&cells, &SETTINGS, 2, 2, &done, &nothing), one);
     assert_eq!(survey(&cells, &SETTINGS, 2, 2, &Done::new(), &|_, _, _| {}), one);
 }
@@ -28,7 +28,7 @@ fn jobs_change_no_result_and_what_is_done_is_not_done_again() {
 fn every_stale_read_is_among_those_of_its_age() {
     let cell = Cell { nodes: 3, read: Level::ONE, write: Level::ONE, fault: Fault::MinorityCutOff };
     let measured = measure(&cell, &SETTINGS, 0);
-    assert!(measured.stale > 0, "reads at one are stale on a side that is cut off");
+    assert!(measured.stale > 0, "reads at level one are stale on the isolated side");
     let classes = measured.reads_by_age.iter().zip(&measured.stale_by_age);
     assert!(classes.clone().all(|(reads, stale)| stale <= reads), "{measured:?}");
     assert_eq!(measured.stale_by_age.iter().sum::<u64>(), measured.stale);

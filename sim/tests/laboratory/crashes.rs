@@ -1,4 +1,4 @@
-//! The explorer finds nothing in the engine on an honest disk, and something on a disk that lies.
+//! The crash explorer finds no violation on a correct disk, and finds one on a disk that ignores syncs.
 
 use std::ops::ControlFlow;
 
@@ -18,7 +18,7 @@ fn explore_seeds(seeds: std::ops::Range<u64>, states: u64, disk: DiskSettings) -
     (seen, violations)
 }
 
-/// Every change of the disk that a life of the engine makes, and where.
+/// Every kind of disk mutation that the engine performs, with its file kind.
 const BOUNDARIES: [(FileKind, &str); 29] = [
     (FileKind::Segment, "create"),
     (FileKind::Segment, "append"),
@@ -65,7 +65,7 @@ fn no_crash_state_of_the_engine_loses_what_was_durable_or_holds_what_was_not_wri
         (states, rotated) = (states + explored.states, rotated + explored.manifests_rotated);
     }
     assert!(states >= 2_000, "only {states} states");
-    assert!(rotated > 0, "no manifest grew long enough to be replaced");
+    assert!(rotated > 0, "no manifest was rotated");
     let missing: Vec<_> = BOUNDARIES.iter().filter(|boundary| !seen.contains(boundary)).collect();
     assert!(missing.is_empty(), "power was never lost at {missing:?}");
 }
@@ -114,7 +114,7 @@ fn a_failing_call_or_damage_gives_a_right_answer_or_an_error_that_names_the_file
         assert!(violations.is_empty(), "{violations:#?}");
     }
     let kinds: std::collections::BTreeSet<_> = endings.keys().map(|(phase, kind, _)| (*phase, *kind)).collect();
-    assert_eq!(kinds.len(), 14, "some faults never struck: {endings:?}");
+    assert_eq!(kinds.len(), 14, "some faults had no hits: {endings:?}");
     for ending in [Ending::Right, Ending::Refused, Ending::CutShort] {
         assert!(endings.keys().any(|(_, _, seen)| *seen == ending), "no trial ended {ending:?}: {endings:?}");
     }

@@ -1,5 +1,5 @@
-//! Whole runs, one fault each: that every fault meets something, that one which meets nothing proves nothing, and that a
-//! node which refuses is told and not waited for.
+//! Full runs with one fault each: every fault has hits, a fault without hits makes the run vacuous, and a node that
+//! refuses to start is reported instead of awaited.
 
 use reports::facts::{ExpectationFact, Held, Verdict};
 use sim::run::{Run, run};
@@ -23,7 +23,7 @@ fn expectation<'r>(run: &'r Run, name: &str) -> &'r ExpectationFact {
     found.unwrap_or_else(|| panic!("{name:?} is not in {:#?}", run.facts.expectations))
 }
 
-/// Of faults that can be several things: what the example of their declaration is not.
+/// Fault variants that the example in the fault's declaration does not cover.
 const VARIANTS: [&str; 3] = [
     "disk_error: { node: n1, operation: append, file: table, count: 1 }",
     "disk_error: { node: n1, operation: read, file: table, share: 20% }",
@@ -43,8 +43,8 @@ fn every_fault_meets_something_and_leaves_another_trace_than_a_run_without() {
         let cluster = format!("{{ nodes: 5, memtable_bytes: 4096, metadata: {metadata} }}");
         let run = run_in(&cluster, &format!("faults: [{{ at: 1s, {fault} }}]\n"));
         let met: Vec<u64> = run.facts.faults.iter().map(|fault| fault.met).collect();
-        assert!(met.len() == 1 && met[0] > 0, "{fault}: met {met:?}; see how sim/src/run/inject/ carries it out");
-        assert_ne!(run.trace, calm, "{fault} changed nothing; see how sim/src/run/inject/ carries it out");
+        assert!(met.len() == 1 && met[0] > 0, "{fault}: hits {met:?}; see its injection in sim/src/run/inject/");
+        assert_ne!(run.trace, calm, "{fault} had no effect; see its injection in sim/src/run/inject/");
         assert_eq!(expectation(&run, "phantom_reads").held, Held::Yes, "{fault}");
         assert_eq!(run.facts.failure, None, "{fault}");
     }
@@ -80,7 +80,7 @@ fn a_fault_waits_for_what_its_trigger_names_and_happens_at_that_moment() {
         .collect();
     let [(first, at), (second, then)] = &crashes[..] else { panic!("{crashes:?}") };
     assert_eq!((first.as_str(), second.as_str()), ("n3", "n4"));
-    assert_eq!(then - at, 100_000, "n4 goes when n3 is started again");
+    assert_eq!(then - at, 100_000, "n4 crashes when n3 restarts");
 }
 
 #[test]

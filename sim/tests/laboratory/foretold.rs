@@ -1,5 +1,5 @@
-//! What `storm amplify` foretells of a slow disk, beside what the real engine does on one: two configs, and the scenarios of
-//! the library that belong to them.
+//! Compares the write stalls that `storm amplify` predicts on a slow disk with the real engine, using two configs and
+//! their library scenarios.
 
 use std::path::Path;
 
@@ -10,12 +10,12 @@ use sim::amplify::{Config, facts};
 use sim::run::{engine_options, run};
 use sim::scenario::{Action, load};
 
-/// What is foretold of a config, once it was seen that its scenario is about the same thing and holds.
+/// The prediction for a config, after checking that its scenario matches it and passes.
 #[track_caller]
 fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
     let house = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let text = std::fs::read_to_string(house.join("amplify").join(config)).expect("the config is there");
-    let config = Config::parse(&text).expect("a config");
+    let text = std::fs::read_to_string(house.join("amplify").join(config)).expect("the config file exists");
+    let config = Config::parse(&text).expect("the config is valid");
     let plan = load(&house.join("../scenarios").join(scenario)).expect("a scenario");
     let (options, workload) = (engine_options(&plan, NodeId(1)), &plan.workload);
     assert_eq!((&config.strategy, config.memtable_bytes), (&options.strategy, options.memtable_bytes as u64));
@@ -26,10 +26,13 @@ fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
         (config.workload.keys, config.workload.value_bytes as u32),
         (u64::from(workload.key_count), workload.value_bytes_most)
     );
-    let disk = config.pace.as_ref().expect("it names a disk").disk_bytes_per_second;
+    let disk = config.pace.as_ref().expect("the config has a disk").disk_bytes_per_second;
     let throttled =
         |action: &Action| matches!(action, Action::ThrottledDisk { bytes_per_second, .. } if *bytes_per_second == disk);
-    assert!(plan.faults.iter().any(|fault| throttled(&fault.action)), "another disk");
+    assert!(
+        plan.faults.iter().any(|fault| throttled(&fault.action)),
+        "the config and the scenario have different disks"
+    );
     assert_eq!(run(&plan, plan.seed).facts.verdict, Verdict::Holds, "{scenario}");
     facts(&config, String::new(), None).expect("the engine can be measured")
 }

@@ -1,19 +1,18 @@
-//! The laboratory from outside, with the real engine and cluster in it: what needs whole runs.
+//! Integration tests that need full simulator runs with the real engine and cluster.
 //!
 //! ```text
-//!   faults         one of each kind meets something; one that meets nothing proves nothing
-//!   crashes        no crash state of the engine breaks a promise; disks that lie are found out
-//!   transactions   the engine keeps its isolation, and write skew is seen where it is allowed
-//!   soundness      an image of a disk is verified, and one flipped bit is placed
+//!   faults         every fault kind has hits; a fault without hits makes the run vacuous
+//!   crashes        no crash state violates a guarantee; disks that ignore syncs are detected
+//!   transactions   isolation levels hold, and write skew is observed where it is allowed
+//!   soundness      a disk image is verified, and a flipped bit is located
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
-//!   shrinking      a plan whose draws are written down is the same run again
-//!   amplification  the model writes and keeps what the engine does
-//!   cap            the runs of the CAP report measure the same whoever makes them
-//!   foretold       what the model says of a slow disk happens to a real node on one
+//!   shrinking      a plan with its random choices made explicit gives the same run
+//!   amplification  the model's write and space amplification match the engine's
+//!   cap            the runs of the CAP report do not depend on the number of jobs
+//!   predictions    write stalls that the model predicts occur on a real node with a slow disk
 //! ```
 //!
-//! They stand here and not beside the code, because unit tests of the library would build the engine and the cluster for the
-//! sealed world a second time.
+//! These are not unit tests, because those would build the engine and the cluster for the simulator a second time.
 
 mod amplification;
 mod cap;

@@ -1,12 +1,12 @@
-//! What the shrinker rests on, with real runs: a plan whose draws are written down, or whose operations are, is the same run
-//! again, and a violation names what it is about.
+//! Tests the shrinker's assumptions on real runs: a plan with explicit random choices or explicit operations gives the
+//! same run, and a violation identifies the operations involved.
 
 use sim::campaign::shrink::{Evidence, concrete, operations_of};
 use sim::history::OperationKind;
 use sim::run::{Run, run};
 use sim::scenario::{ListedOperation, Plan, is_valid, parse, with_operations, write};
 
-/// A plan with these lines beside the required ones.
+/// A plan with these lines in addition to the required ones.
 fn plan(lines: &str) -> Plan {
     let text = format!("name: made up\nabout: For tests.\nexpect: {{ lost_writes: 0, converged: true }}\n{lines}");
     parse("x.yaml", &text).unwrap_or_else(|error| panic!("{error}"))
@@ -34,7 +34,7 @@ fn a_run_of_the_listed_operations_sends_them_again() {
     assert!(is_valid(&listed), "{}", write(&listed, &[]));
     let second = run(&listed, 3);
     assert_eq!(operations_of(&listed, &second.history), operations);
-    // The same sessions, keys and moments are the same run, but for what waits after the last operation.
+    // The same sessions, keys and times give the same run, except for waits after the last operation.
     let outcomes =
         |run: &Run| -> Vec<bool> { run.history.operations.iter().map(|operation| operation.outcome.is_ok()).collect() };
     assert_eq!(outcomes(&first), outcomes(&second));
@@ -46,7 +46,7 @@ fn a_run_that_reads_old_values_names_the_read_and_the_writes() {
                  at_least: { read: 1, write: 1 }\nfaults:\n  - { at: 1s, for: 2s, isolate: { node: n1 } }\n";
     let mut plan = plan(lines);
     plan.expect =
-        parse("y.yaml", "name: y\nabout: y\nexpect: { stale_reads: 0 }\n").expect("what is required is there").expect;
+        parse("y.yaml", "name: y\nabout: y\nexpect: { stale_reads: 0 }\n").expect("all required fields are set").expect;
     let evidence = Evidence::of(&plan, &run(&plan, 1));
     let (reads, writes): (Vec<&ListedOperation>, Vec<&ListedOperation>) =
         evidence.operations.iter().partition(|operation| operation.kind == OperationKind::Read);

@@ -1,4 +1,4 @@
-//! Whether a node's files are sound is seen from an image of its disk.
+//! Verifies a node's files from a disk image.
 
 use std::path::Path;
 
@@ -13,9 +13,9 @@ fn machine() -> SoloMachine {
     let machine = SoloMachine::new(DiskSettings::default(), 1);
     machine.run(1, async |world: SoloWorld| {
         let (db, _) = Db::open(world, Path::new("/data"), Options::default()).await.expect("it opens");
-        db.put(b"storm", b"glass").await.expect("it is kept");
+        db.put(b"storm", b"glass").await.expect("the write succeeds");
         db.flush().await.expect("it is flushed");
-        db.put(b"rain", b"bow").await.expect("it is kept");
+        db.put(b"rain", b"bow").await.expect("the write succeeds");
         db.close().await.expect("it closes");
     });
     machine

@@ -1,4 +1,4 @@
-//! The engine keeps what it promises, and the check sees what it does not promise.
+//! The engine provides its isolation levels, and the checker detects the anomalies that they allow.
 
 use sim::check::cycles::Phenomenon;
 use sim::history::transactions::write_transactions;
@@ -24,7 +24,7 @@ fn serializable_transactions_of_the_engine_show_no_anomaly() {
     }
     let Tally { committed, conflicts, too_old, cut_off, unknown, given_up } = tally;
     let least = [committed / 20, conflicts, too_old, cut_off, unknown, given_up].into_iter().min();
-    assert!(least > Some(3), "some endings hardly happened: {tally:?}");
+    assert!(least > Some(3), "some outcomes are too rare: {tally:?}");
 }
 
 #[test]

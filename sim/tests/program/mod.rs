@@ -1,15 +1,15 @@
-//! `stormglass` for the tests of `storm`: the program belongs to another package, so Cargo does not build it for them.
+//! Builds `stormglass` for the tests of `storm`. It belongs to another package, so Cargo does not build it for them.
 //!
 //! ```text
-//!   target/debug/storm        what a test runs
-//!   target/debug/stormglass   built beside it, with the features that `cargo test --workspace` chose
+//!   target/debug/storm        the binary under test
+//!   target/debug/stormglass   built next to it, with the features that `cargo test --workspace` selects
 //! ```
 
 use std::path::Path;
 use std::process::Command;
 
-/// Builds the program. Cargo builds a package's programs for its tests, and with tests of both packages it chooses the features that
-/// `cargo test --workspace` chose: nothing is built a second time.
+/// Builds the binary. Cargo builds a package's binaries for its tests, and selecting tests of both packages gives the
+/// same features as `cargo test --workspace`, so nothing is rebuilt.
 pub(crate) fn build_stormglass() {
     let folder = Path::new(env!("CARGO_BIN_EXE_storm")).parent().unwrap();
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");

@@ -95,7 +95,8 @@ fn asked(arguments: &Amplify) -> Result<(Config, String), Failed> {
     };
     let world = RealWorld::standalone();
     let found = block_on(found(world.disk(), directory)).map_err(|error| Failed::usage(error.to_string()))?;
-    let found = found.ok_or_else(|| named(directory, "it has no tables yet: `stormglass flush` writes them".into()))?;
+    let found = found
+        .ok_or_else(|| named(directory, "the directory has no tables yet: run `stormglass flush` first".into()))?;
     let config = Config::parse_over(text.as_deref(), found).map_err(|why| named(file, why))?;
     let file = arguments.config.as_ref().map_or(String::new(), |path| format!("{} ", path.display()));
     Ok((config, format!("{file}--from {}", directory.display())))
@@ -104,7 +105,7 @@ fn asked(arguments: &Amplify) -> Result<(Config, String), Failed> {
 fn answer(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Failed> {
     let (config, asked) = asked(arguments)?;
     if arguments.seeds.is_some() && config.pace.is_none() {
-        return Err(Failed::usage("--seeds: the config names no `disk`, so nobody is ever held back".to_string()));
+        return Err(Failed::usage("--seeds requires `disk` in the config: without it, writes never stall".to_string()));
     }
     arguments.out.as_deref().map_or(Ok(()), results::folder)?;
     let sweeps = if arguments.sweep { " --sweep" } else { "" };
@@ -115,9 +116,9 @@ fn answer(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Failed> {
     };
     let sweeping = arguments.sweep.then_some(&told as Progress<'_>);
     let facts = facts(&config, format!("storm amplify {asked}{sweeps}"), sweeping)
-        .map_err(|error| Failed::environment(format!("the engine could not be measured: {error}")))?;
+        .map_err(|error| Failed::environment(format!("cannot measure the engine: {error}")))?;
     let odds = arguments.seeds.map_or(Ok(Vec::new()), |seeds| odds(&config, seeds, &told));
-    let odds = odds.map_err(|error| Failed::environment(format!("the engine could not be measured: {error}")))?;
+    let odds = odds.map_err(|error| Failed::environment(format!("cannot measure the engine: {error}")))?;
     bar.finish_and_clear();
     if let Some(out) = &arguments.out {
         let page = reports::write_amplification(out, &facts).map_err(|error| Failed::environment(error.to_string()))?;
@@ -126,9 +127,9 @@ fn answer(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Failed> {
         }
     }
     if is_json {
-        let mut answer = serde_json::to_value(&facts).expect("facts are plain values");
+        let mut answer = serde_json::to_value(&facts).expect("facts serialize to JSON");
         if !odds.is_empty() {
-            answer["odds"] = serde_json::to_value(&odds).expect("odds are plain values");
+            answer["odds"] = serde_json::to_value(&odds).expect("stall estimates serialize to JSON");
         }
         print(&answer.to_string());
     } else {
@@ -140,8 +141,8 @@ fn answer(arguments: &Amplify, is_json: bool) -> Result<ExitCode, Failed> {
 fn against_engine(is_json: bool) -> Result<ExitCode, Failed> {
     let mut off: Vec<f64> = Vec::new();
     if !is_json {
-        print("bytes written for each byte put, and bytes kept: the model's, the engine's\n");
-        print("strategy     workload                  written  engine     off    kept      off");
+        print("write amplification and disk usage: model versus engine\n");
+        print("strategy     workload                    model  engine   error    size    error");
     }
     for case in cases() {
         let compared = compare(&case, 1).map_err(|error| Failed::environment(error.to_string()))?;
@@ -154,11 +155,7 @@ fn against_engine(is_json: bool) -> Result<ExitCode, Failed> {
     if is_json {
         print(&json!({ "median_off": median, "worst_off": worst, "holds": holds }).to_string());
     } else {
-        print(&format!(
-            "\nhalf of all figures are within {:.1}%, the worst is {:.1}% off",
-            median * 100.0,
-            worst * 100.0
-        ));
+        print(&format!("\nmedian error {:.1}%, maximum error {:.1}%", median * 100.0, worst * 100.0));
     }
     Ok(ExitCode::from(u8::from(!holds)))
 }

@@ -10,23 +10,23 @@ use sim::amplify::Odds;
 pub(crate) fn odds_text(odds: &[Odds]) -> String {
     let Some((now, changes)) = odds.split_first() else { return String::new() };
     let Odds { seeds, stalls, .. } = now;
-    let mut text = format!("\n\nWill writers be held back? In {stalls} of {seeds} seeds they were");
+    let mut text = format!("\n\nWrites stalled in {stalls} of {seeds} seeds");
     if let Some(first) = now.first_seconds_median {
         let first = humantime::format_duration(Duration::from_secs(first as u64));
-        text += &format!(", in half of these within {first}");
+        text += &format!("; median time to the first stall: {first}");
     }
     text += &match now.headroom() * 100.0 {
-        left if left < 0.0 => format!(".\nThe disk never catches up: {:.0}% more is asked of it than it can.\n", -left),
-        left => format!(".\nWhile writes come as usual, {left:.0}% of the disk is left.\n"),
+        left if left < 0.0 => format!(".\nThe disk never catches up: demand exceeds its bandwidth by {:.0}%.\n", -left),
+        left => format!(".\nAt the normal write rate, {left:.0}% of the disk bandwidth is unused.\n"),
     };
-    text += &format!("\n  {:38}{:>11}{:>13}{:>11}\n", "change", "held back", "of the time", "disk left");
+    text += &format!("\n  {:38}{:>11}{:>13}{:>11}\n", "change", "P(stall)", "stall time", "headroom");
     for odds in odds {
-        let change = if odds.change.is_empty() { "as it is" } else { &odds.change };
+        let change = if odds.change.is_empty() { "no change" } else { &odds.change };
         let [held_back, of_time, left] = [odds.probability(), odds.held_back_part, odds.headroom()].map(percent);
         text += &format!("  {change:38}{held_back:>11}{of_time:>13}{left:>11}\n");
     }
     if changes.is_empty() && *stalls > 0 {
-        text += "No single change that was tried helps.\n";
+        text += "None of the single changes tried helps.\n";
     }
     text.truncate(text.trim_end().len());
     text

@@ -19,8 +19,8 @@ use crate::print;
 pub(crate) fn against_theory(is_json: bool) -> ExitCode {
     let mut holds = true;
     if !is_json {
-        print("growing trees of three levels: bytes written for each byte put\n");
-        print("fan-out  tree          levels go down    simulated  theory");
+        print("write amplification of growing three-level trees\n");
+        print("fan-out  tree          level spills      simulated  theory");
     }
     for GrowthFact { fanout, tree, spills, simulated, expected } in growing() {
         holds &= (simulated / expected - 1.0).abs() < 0.001;
@@ -40,10 +40,8 @@ pub(crate) fn against_theory(is_json: bool) -> ExitCode {
 /// write to a full last level.
 fn overwritten(is_json: bool) -> bool {
     if !is_json {
-        print(
-            "\ntrees that are only overwritten: bytes kept for each that lives, and written to the last level for each put",
-        );
-        print("fan-out  tree           kept  at most  whole merges  theory  table by table");
+        print("\noverwrite-only trees: space amplification, and write amplification of the last level");
+        print("fan-out  tree          space    bound   full merges  theory       per table");
     }
     let mut holds = true;
     for fanout in [4, 10] {
@@ -71,7 +69,7 @@ fn overwritten(is_json: bool) -> bool {
 /// Checks reads of absent keys, with filter memory allocated as the engine does.
 fn missed(is_json: bool) -> bool {
     if !is_json {
-        print("\nabsent keys: blocks read by mistake for each key looked for, with 10 bits of filter a key");
+        print("\nabsent keys: false-positive block reads per lookup, with 10 filter bits per key");
         print("fan-out  tree            simulated  optimum");
     }
     let mut holds = true;

@@ -168,7 +168,7 @@ pub(crate) fn parse_seeds(text: &str) -> Result<(u64, u64), String> {
         None => (parse(text)?, parse(text)?),
     };
     if first > last {
-        Err(format!("`{text}` has no seed: write the smaller one first, as in 1..50"))
+        Err(format!("empty seed range `{text}`: put the smaller seed first, as in 1..50"))
     } else {
         Ok((first, last))
     }

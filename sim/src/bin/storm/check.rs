@@ -160,7 +160,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     let started = Instant::now();
     let Reading { mut journal, bytes } = read(arguments, jobs)?;
     let read_in = started.elapsed();
-    bar.set_message(format!("judging {} calls", journal.calls.len()));
+    bar.set_message(format!("checking {} calls", journal.calls.len()));
     let started = Instant::now();
     let (bounds, stop) = (Bounds { memory_bytes: arguments.memory, jobs }, stop_after(arguments.time));
     let judgement = order::judge_until(&journal, &bounds, &stop);
@@ -177,7 +177,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     write(arguments, &facts, &remarks)?;
     match json {
         true => {
-            print(&serde_json::to_string(&Told { facts: &facts, remarks: &remarks }).expect("facts are plain values"))
+            print(&serde_json::to_string(&Told { facts: &facts, remarks: &remarks }).expect("facts serialize to JSON"))
         }
         false => tell(&facts, &remarks),
     }
@@ -212,23 +212,23 @@ fn remarks(journal: &Journal, facts: &HistoryFacts, is_vacuous: bool, readings: 
     .to_string();
     let note = |reading: &OtherReading| match reading {
         OtherReading::NilIsAbsence => {
-            "some reads returned nil, which was taken to say nothing; if it says that there was no value, the history is not \
-             linearizable: --nil-reads absent"
+            "nil reads were treated as unknown values; if nil means that the key was absent, the history is not \
+             linearizable: use --nil-reads absent"
         }
         OtherReading::NilIsUnknown => {
-            "some reads returned nil, which was taken to say that there was no value; if it says nothing, as for Knossos, the \
-             history is linearizable: --nil-reads unknown"
+            "nil reads were treated as reads of an absent key; if nil means unknown, as in Knossos, the history is \
+             linearizable: use --nil-reads unknown"
         }
         OtherReading::FailedCasDiffered => {
-            "some cas failed, which was taken to say only that nothing happened; if it says that the register held another \
-             value, the history is not linearizable: --failed-cas-differed"
+            "a failed cas was treated as a no-op; if it means that the register held a different value, the history \
+             is not linearizable: use --failed-cas-differed"
         }
     };
     remarks.notes = readings.iter().map(note).map(str::to_string).collect();
     if is_vacuous {
-        let acknowledged = "no acknowledged call returned anything that another order could contradict";
+        let acknowledged = "no acknowledged call returned a result that could reveal a violation";
         let why =
-            if facts.calls == 0 { "the file has no call of a client that may have happened" } else { acknowledged };
+            if facts.calls == 0 { "the file has no client call that may have taken effect" } else { acknowledged };
         remarks.notes.push(why.to_string());
     }
     remarks.clients =
@@ -331,7 +331,7 @@ fn write(arguments: &Check, facts: &HistoryFacts, remarks: &Remarks) -> Result<(
         fs::create_dir_all(directory).map_err(|error| failed(directory, error))?;
         let (page, data) = (directory.join("verdict.html"), directory.join("verdict.json"));
         fs::write(&page, history_page_with(facts, remarks)).map_err(|error| failed(&page, error))?;
-        let json = serde_json::to_string_pretty(&Told { facts, remarks }).expect("facts are plain values");
+        let json = serde_json::to_string_pretty(&Told { facts, remarks }).expect("facts serialize to JSON");
         fs::write(&data, json + "\n").map_err(|error| failed(&data, error))?;
     }
     if let Some(page) = &arguments.html {
@@ -343,15 +343,15 @@ fn write(arguments: &Check, facts: &HistoryFacts, remarks: &Remarks) -> Result<(
 fn tell(facts: &HistoryFacts, remarks: &Remarks) {
     let HistoryFacts { file, model, keys, calls, failed_keys, undecided, violations, .. } = facts;
     let verdict = remarks.verdict.to_uppercase();
-    print(&format!("{verdict}  {file}  {calls} calls of {keys} keys, each judged as a {model}"));
+    print(&format!("{verdict}  {file}  {calls} calls on {keys} keys, each checked as a {model}"));
     for violation in violations {
         print(&format!("\n{}.", violation.sentence));
         let (prefix, completed) = (violation.prefix_calls, violation.completed_calls);
-        print(&format!("  the longest prefix that has an order: {prefix} of {completed} acknowledged calls"));
+        print(&format!("  longest linearizable prefix: {prefix} of {completed} acknowledged calls"));
         let shown = &violation.needed[violation.needed.len().saturating_sub(PRINTED_MAX)..];
         let left_out = violation.needed.len() - shown.len();
         let before = if left_out > 0 { format!(" (and {left_out} earlier ones)") } else { String::new() };
-        print(&format!("  the fewest calls found that show it{before}:"));
+        print(&format!("  smallest counterexample found{before}:"));
         for call in shown {
             let mark = if call.is_culprit { "✗" } else { " " };
             print(&format!("  {mark} {:<12} {:<24} {}", remarks.process(call.process), call.label, call.place));
@@ -359,7 +359,7 @@ fn tell(facts: &HistoryFacts, remarks: &Remarks) {
     }
     let told = violations.len() as u64;
     if *failed_keys > told {
-        print(&format!("\n{} more keys have no order", failed_keys - told));
+        print(&format!("\n{} more keys are not linearizable", failed_keys - told));
     }
     for undecided in undecided {
         print(&format!("\n{} ({} calls) is undecided: {}", undecided.key, undecided.calls, undecided.reason));
@@ -368,5 +368,5 @@ fn tell(facts: &HistoryFacts, remarks: &Remarks) {
         print(&format!("\nnote: {note}"));
     }
     let megabytes = facts.bytes as f64 / 1e6;
-    print(&format!("read {megabytes:.1} MB in {:.3} s, judged in {:.3} s", facts.read_seconds, facts.check_seconds));
+    print(&format!("read {megabytes:.1} MB in {:.3} s, checked in {:.3} s", facts.read_seconds, facts.check_seconds));
 }

@@ -62,7 +62,7 @@ fn live(arguments: &Consensus, json: bool) -> ExitCode {
     let bar = progress::bar(
         json,
         (last < u64::MAX).then(|| last - first + 1),
-        "{wide_bar} {pos} lives, {per_sec}, {elapsed}",
+        "{wide_bar} {pos} executions, {per_sec}, {elapsed}",
     );
     let has_time = || arguments.time.is_none_or(|time| started.elapsed() < time);
     let work = || {
@@ -109,9 +109,9 @@ fn show(seen: &Seen, took: Duration, json: bool) {
     for (seed, what) in broken {
         print(&format!("seed {seed}: {what}\n    replay: {}", replay(seed)));
     }
-    print(&format!("{committed} entries committed, {reads} reads answered, {changes} changes of members"));
+    print(&format!("{committed} entries committed, {reads} reads served, {changes} membership changes"));
     let (seconds, failed) = (took.as_secs_f64(), broken.len());
-    print(&format!("{seeds} lives in {seconds:.1} s: {:.0} a second, {failed} broken", *seeds as f64 / seconds));
+    print(&format!("{seeds} executions in {seconds:.1} s: {:.0}/s, {failed} failed", *seeds as f64 / seconds));
 }
 
 fn explore_all(json: bool) -> ExitCode {
@@ -128,7 +128,7 @@ fn explore_all(json: bool) -> ExitCode {
                 facts.push(json!({ "scope": scope.name, "states": states, "steps": steps }));
                 if !json {
                     print(&format!(
-                        "{}: {states} states, {steps} steps, to entry {committed}, {seconds:.1} s",
+                        "{}: {states} states, {steps} steps, max commit index {committed}, {seconds:.1} s",
                         scope.name
                     ));
                 }

@@ -168,7 +168,7 @@ fn replay_trial(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> 
         }
         (None, last) => {
             let trials = last.map_or(0, |trial| trial.number);
-            return Err(Failed::usage(format!("--trial {wanted}: seed {seed} has {trials} trials")));
+            return Err(Failed::usage(format!("invalid --trial {wanted}: seed {seed} has {trials} trials")));
         }
     }
     Ok(ExitCode::from(u8::from(violation.is_some())))
@@ -201,7 +201,7 @@ fn replay(seed: u64, wanted: u64, json: bool) -> Result<ExitCode, Failed> {
         (None, Some(state)) if state.number == wanted => print(&json!({ "seed": seed, "state": wanted }).to_string()),
         (None, _) => {
             let states = explored.states;
-            return Err(Failed::usage(format!("--state {wanted}: seed {seed} has {states} states")));
+            return Err(Failed::usage(format!("invalid --state {wanted}: seed {seed} has {states} states")));
         }
     }
     Ok(ExitCode::from(u8::from(violation.is_some())))
@@ -222,8 +222,8 @@ fn tell(violation: &Violation, json: bool) {
     print(&format!("seed {seed}: {message}"));
     let Some(replay) = replay else { return };
     if state.is_some() {
-        print(&format!("    power lost at boundary {boundary} of the {phase} ({operation}, {file}); {survivor}"));
-        print(&format!("    expected: {} to {} writes, in order, whole", expected.0, expected.1));
+        print(&format!("    power lost at crash point {boundary} of the {phase} ({operation}, {file}); {survivor}"));
+        print(&format!("    expected: a prefix of {} to {} complete writes", expected.0, expected.1));
     }
     for (name, length) in files {
         print(&format!("    {name}{}", length.map_or_else(|| "/".to_string(), |length| format!("  {length} bytes"))));
@@ -244,18 +244,23 @@ fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
         print(&format!("{states:>10}  power lost at {operation} of {file}, {phase}"));
     }
     for ((kind, phase), Endings { right, refused, cut_short }) in trials {
-        let told = format!("right {right}, refused by file {refused}, unproven end cut and reported {cut_short}");
+        let told =
+            format!("correct {right}, rejected naming the file {refused}, tail truncated and reported {cut_short}");
         print(&format!("{:>10}  {kind}, {phase}: {told}", right + refused + cut_short));
     }
     if hashes.is_empty() && !trials.is_empty() {
         let made: u64 = trials.values().map(|Endings { right, refused, cut_short }| right + refused + cut_short).sum();
-        return print(&format!("{made} trials with faults, {seeds} seeds, {} violations", violations.len()));
+        return print(&format!("{made} fault injection trials, {seeds} seeds, {} violations", violations.len()));
     }
     let rate = hashes.len() as f64 / seconds;
     print(&format!(
-        "{boundaries} boundaries of {seeds} seeds, {manifests_rotated} manifests rotated, in {seconds:.1} s, {jobs} at a time: {rate:.0} states/s"
+        "{boundaries} crash points in {seeds} seeds, {manifests_rotated} manifest rotations, {seconds:.1} s, {jobs} \
+         jobs: {rate:.0} states/s"
     ));
-    print("a state is a distinct disk, every name and byte of it; trials with faults are not among them");
+    print(
+        "a crash state is a distinct disk image (file names and contents); fault injection trials are counted \
+         separately",
+    );
     print(&format!("{} crash states, {} violations", hashes.len(), violations.len()));
 }
 

@@ -42,7 +42,8 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
     let started = Instant::now();
     let source = source(&arguments.scenarios)?;
     let jobs = jobs(arguments.jobs);
-    let folder = tempfile::tempdir().map_err(|error| Failed::environment(format!("a temporary folder: {error}")))?;
+    let folder = tempfile::tempdir()
+        .map_err(|error| Failed::environment(format!("cannot create a temporary directory: {error}")))?;
     let here = here(arguments, &source, jobs, &folder.path().join("here"), !json && std::io::stderr().is_terminal())?;
     let there = there(arguments, jobs + 1, &folder.path().join("there"))?;
     let mut hash = Xxh3::new();
@@ -63,12 +64,12 @@ pub(crate) fn determinism(arguments: &Determinism, json: bool) -> Result<ExitCod
         print(&told.to_string());
     } else {
         for one in differing.iter().take(TOLD_MAX) {
-            print(&format!("DIFFERS  {} seed {}: another process gave another trace", one.scenario, one.seed));
+            print(&format!("DIFFERS  {} seed {}: a second process produced a different trace", one.scenario, one.seed));
         }
         let word = if same { "identical" } else { "NOT identical" };
         print(&format!("{runs} runs, each twice in this process and once in another: traces {word}"));
         if !same {
-            print(&format!("{twice} differ within this process, {} in the other", differing.len()));
+            print(&format!("{twice} differ within this process, {} across processes", differing.len()));
         }
         print(&format!("all traces {traces}, {:.0} s", started.elapsed().as_secs_f64()));
     }
@@ -105,7 +106,7 @@ fn here(
 
 /// Runs everything once in a child process with a deliberately different environment.
 fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outcome>, Failed> {
-    let told = |error: std::io::Error| Failed::environment(format!("this program, started again: {error}"));
+    let told = |error: std::io::Error| Failed::environment(format!("cannot start a second storm process: {error}"));
     let (first, last) = arguments.seeds;
     let ended = Command::new(std::env::current_exe().map_err(told)?)
         .arg("fuzz")
@@ -123,7 +124,7 @@ fn there(arguments: &Determinism, jobs: usize, folder: &Path) -> Result<Vec<Outc
         Some(0 | 1 | 4) => {}
         code => {
             let (code, errors) = (code.unwrap_or(-1), String::from_utf8_lossy(&ended.stderr));
-            return Err(Failed::environment(format!("the other process ended with {code}: {errors}")));
+            return Err(Failed::environment(format!("the second process exited with {code}: {errors}")));
         }
     }
     let text = std::fs::read_to_string(folder.join("results.jsonl")).map_err(told)?;

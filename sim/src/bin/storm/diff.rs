@@ -69,9 +69,7 @@ fn events(file: &Path, seed: Option<u64>) -> Result<Lines, Failed> {
     }
     if let Some(seed) = seed {
         let file = file.display();
-        return Err(Failed::usage(format!(
-            "{file}: a saved trace has its seed already; --seed {seed} is for scenarios"
-        )));
+        return Err(Failed::usage(format!("{file}: --seed {seed} applies only to scenarios, not to saved traces")));
     }
     saved_events(file)
 }
@@ -106,10 +104,11 @@ fn saved_events(path: &Path) -> Result<Lines, Failed> {
                 return Some(Err(Failed::usage(format!("{name}: {error}"))));
             }
             if line.len() as u64 == LINE_BYTES_MAX {
-                return Some(Err(Failed::usage(format!("{name}:{number}: no trace has a line as long as this"))));
+                return Some(Err(Failed::usage(format!("{name}:{number}: line is too long for a trace"))));
             }
             if line.is_empty() {
-                let empty = || Failed::usage(format!("{name}: has no events; save one with `storm run --trace`"));
+                let empty =
+                    || Failed::usage(format!("{name}: no trace events found; save a trace with `storm run --trace`"));
                 return (!found).then(|| {
                     found = true;
                     Err(empty())
@@ -127,7 +126,7 @@ fn saved_events(path: &Path) -> Result<Lines, Failed> {
 fn show(difference: &Difference, json: bool) {
     match difference {
         Difference::None(count) if json => print(&json!({ "equal": true, "shared_count": count }).to_string()),
-        Difference::None(count) => print(&format!("the same: {count} events")),
+        Difference::None(count) => print(&format!("identical: {count} events")),
         Difference::Parting(Parting { shared_count, shared, first, second }) if json => {
             let parting = json!({
                 "equal": false, "shared_count": shared_count, "shared": shared, "a": first, "b": second,
@@ -135,11 +134,11 @@ fn show(difference: &Difference, json: bool) {
             print(&parting.to_string());
         }
         Difference::Parting(Parting { shared_count, shared, first, second }) => {
-            print(&format!("they part after {shared_count} events"));
+            print(&format!("the runs diverge after {shared_count} events"));
             for (mark, lines) in [(" ", shared), ("a", first), ("b", second)] {
                 lines.iter().for_each(|line| print(&format!("{mark} {line}")));
                 if lines.is_empty() && mark != " " {
-                    print(&format!("{mark} (over)"));
+                    print(&format!("{mark} (end of trace)"));
                 }
             }
         }

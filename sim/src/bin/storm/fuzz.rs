@@ -126,7 +126,7 @@ pub(crate) fn program() -> String {
 pub(crate) fn source(scenarios: &[PathBuf]) -> Result<Source, Failed> {
     if scenarios.iter().any(|scenario| named::is_swarm(scenario)) {
         if scenarios.len() > 1 {
-            return Err(Failed::usage("swarm draws every scenario itself: name no file beside it"));
+            return Err(Failed::usage("swarm generates its own scenarios and cannot be combined with scenario files"));
         }
         return Ok(Source::Drawn { name: swarm::NAME.to_string(), draw: swarm::draw });
     }
@@ -143,10 +143,11 @@ fn growing(source: Source, arguments: &Fuzz) -> Result<Source, Failed> {
             Ok(Source::Grown { name: swarm::GROWN.to_string(), corpus: swarm::Corpus::default() })
         }
         Source::Drawn { .. } => {
-            let why = "--grow: no seed alone draws what has grown, so say with --out where failures are kept";
+            let why =
+                "--grow requires --out to save failures: a mutated scenario cannot be reproduced from a seed alone";
             Err(Failed::usage(why))
         }
-        _ => Err(Failed::usage("--grow is for scenarios that are drawn: storm fuzz swarm --grow --out DIR")),
+        _ => Err(Failed::usage("--grow applies only to generated scenarios: storm fuzz swarm --grow --out DIR")),
     }
 }
 
@@ -180,7 +181,7 @@ fn write_causes(
             let file = file.display();
             return Err(Failed {
                 code: 1,
-                message: format!("{file}: does not fail in another process, a bug of storm"),
+                message: format!("{file}: the failure does not reproduce in another process; this is a bug in storm"),
             });
         }
     }
@@ -227,7 +228,7 @@ impl Progress {
         let coverage = if summary.states == 0 { String::new() } else { format!("coverage {}, ", summary.states) };
         let (failures, causes) = (summary.failures(), summary.causes.len());
         let failures =
-            if failures == 0 { "no failure".to_string() } else { format!("{failures} failures, {causes} causes") };
+            if failures == 0 { "no failures".to_string() } else { format!("{failures} failures, {causes} causes") };
         self.bar.set_position(summary.runs);
         self.bar.set_message(format!("{runs_per_second:.1}/s, {speed_ratio:.0} x real time, {coverage}{failures}"));
     }
@@ -269,12 +270,12 @@ fn tell(campaign: &Campaign<'_>, summary: &Summary, found: &[Found], out: Option
     }
     let Pace { seconds, runs, runs_per_second, speed_ratio } = pace;
     let earlier = summary.runs - runs;
-    let resumed = if earlier == 0 { String::new() } else { format!(", and {earlier} before") };
+    let resumed = if earlier == 0 { String::new() } else { format!(", plus {earlier} earlier") };
     let coverage = if summary.states == 0 { String::new() } else { format!(", coverage {}", summary.states) };
     let idle = summary.vacuous;
-    let idle = if idle == 0 { String::new() } else { format!(", in {idle} of them some fault met nothing") };
+    let idle = if idle == 0 { String::new() } else { format!(", {idle} with a fault that had no hits") };
     print(&format!(
-        "{runs} runs in {seconds:.1} s{resumed}, {} at a time: {runs_per_second:.1} a second, {speed_ratio:.0} x real \
+        "{runs} runs in {seconds:.1} s{resumed}, {} jobs: {runs_per_second:.1} runs/s, {speed_ratio:.0} x real \
          time{coverage}{idle}",
         campaign.jobs
     ));

@@ -16,7 +16,8 @@ pub(crate) fn is_swarm(scenario: &Path) -> bool {
 /// The named scenario and its seed: the given one, or else the scenario's own.
 pub(crate) fn plan(scenario: &Path, seed: Option<u64>) -> Result<(Plan, u64), Failed> {
     if is_swarm(scenario) {
-        let seed = seed.ok_or_else(|| Failed::usage("swarm: say which seed draws the scenario, as in --seed 17"))?;
+        let seed =
+            seed.ok_or_else(|| Failed::usage("swarm needs a seed to generate a scenario: pass one, as in --seed 17"))?;
         return Ok((swarm::draw(seed), seed));
     }
     let plan = scenario::find(scenario).map_err(Failed::usage)?;

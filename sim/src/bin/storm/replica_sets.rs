@@ -69,7 +69,7 @@ pub(crate) fn replica_sets(arguments: &ReplicaSets, json: bool) -> ExitCode {
             match story {
                 Some(story) if !arguments.brief => print(&format!("\nneeded  {rule}; without it:\n{story}")),
                 Some(_) => print(&format!("needed  {rule}")),
-                None => print(&format!("NEEDLESS  {rule}")),
+                None => print(&format!("UNNEEDED  {rule}")),
             }
         }
     }

@@ -114,7 +114,7 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
     if json {
         print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed }).to_string());
     } else {
-        print(&format!("{} runs, {failed} did not hold", facts.runs.len()));
+        print(&format!("{} runs, {failed} did not pass", facts.runs.len()));
         print(&page.display().to_string());
     }
     Ok(ExitCode::SUCCESS)
@@ -127,7 +127,7 @@ fn parse_messages(text: &str) -> Result<Choice, String> {
     }
     let time = |part: &str| humantime::parse_duration(part.trim()).map_err(|error| format!("`{part}`: {error}"));
     let Some((from, until)) = text.split_once("..") else {
-        return Err("write a part of the workload, as in 5s..5200ms, or none".to_string());
+        return Err("expected a time range of the workload, such as 5s..5200ms, or none".to_string());
     };
     let micros = |part: &str| time(part).map(|time| u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
     let window = Window { from_micros: micros(from)?, until_micros: micros(until)? };

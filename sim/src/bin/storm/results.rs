@@ -9,7 +9,7 @@ use crate::Failed;
 /// Creates an output directory and checks that it is writable.
 pub(crate) fn folder(folder: &Path) -> Result<(), Failed> {
     if folder.is_file() {
-        return Err(Failed::usage(format!("{} is a file: name a folder for the results", folder.display())));
+        return Err(Failed::usage(format!("{} is a file: expected a directory for the results", folder.display())));
     }
     let writable = create_dir_all(folder).and_then(|()| tempfile::tempfile_in(folder));
     writable.map(drop).map_err(|error| Failed::environment(format!("{}: {error}", folder.display())))
@@ -20,7 +20,7 @@ pub(crate) fn file(file: &Path) -> Result<(), Failed> {
     if file.is_dir() {
         let name = file.display();
         return Err(Failed::usage(format!(
-            "{name} is a directory: name a file, as in {}",
+            "{name} is a directory: expected a file, such as {}",
             file.join("result").display()
         )));
     }

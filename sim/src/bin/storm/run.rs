@@ -42,7 +42,7 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
         write(directory, &run, &detail)?;
     }
     if json {
-        print(&serde_json::to_string(&run.facts).expect("facts are plain values"));
+        print(&serde_json::to_string(&run.facts).expect("facts serialize to JSON"));
     } else {
         for event in &run.trace_tail {
             print(event);
@@ -86,26 +86,26 @@ pub(crate) fn with_progress(
     let run = run.join();
     // A closed pipe is not an error.
     let _ = printed.lock().unwrap_or_else(PoisonError::into_inner).flush();
-    run.map_err(|_| Failed::environment("the run panicked, which is a bug: the message above says where"))
+    run.map_err(|_| Failed::environment("the run panicked; this is a bug, see the message above for the location"))
 }
 
 /// Runs the scenario with real node processes, after listing the parts that are omitted or substituted.
 fn with_real_nodes(plan: &Plan, seed: u64, program: Option<&Path>, json: bool) -> Result<(Run, RunDetail), Failed> {
-    let feasible = real::feasible(plan).map_err(|reason| Failed::usage(format!("not with --real: {reason}")))?;
+    let feasible = real::feasible(plan).map_err(|reason| Failed::usage(format!("cannot run with --real: {reason}")))?;
     let program = real::program(program).map_err(Failed::environment)?;
     if !json {
-        feasible.left_out.iter().for_each(|part| eprintln!("left out: {part}"));
+        feasible.left_out.iter().for_each(|part| eprintln!("omitted:  {part}"));
         feasible.instead.iter().for_each(|part| eprintln!("instead:  {part}"));
     }
     let progress = Progress::default();
     let inside = progress.clone();
     let run = thread::spawn(move || real::run(&feasible, seed, &program, &inside));
     if !json {
-        show_progress(plan, &progress, "real, then final reads", || run.is_finished());
+        show_progress(plan, &progress, "real time, then final reads", || run.is_finished());
     }
     let run = run
         .join()
-        .map_err(|_| Failed::environment("the run panicked, which is a bug: the message above says where"))?;
+        .map_err(|_| Failed::environment("the run panicked; this is a bug, see the message above for the location"))?;
     run.map_err(Failed::environment)
 }
 

@@ -121,7 +121,8 @@ pub(crate) fn message(standing: &Standing) -> String {
 
 /// Runs a scenario file in a process of its own, and says whether it fails with this signature.
 pub(crate) fn fails_in_another_process(file: &Path, signature: &Signature) -> Result<bool, Failed> {
-    let program = std::env::current_exe().map_err(|error| Failed::environment(format!("this program: {error}")))?;
+    let program =
+        std::env::current_exe().map_err(|error| Failed::environment(format!("cannot run storm itself: {error}")))?;
     let output = Command::new(&program).arg("run").arg(file).arg("--json").output();
     let output = output.map_err(|error| Failed::environment(format!("{}: {error}", program.display())))?;
     let facts: Option<RunFacts> = serde_json::from_slice(&output.stdout).ok();
@@ -132,7 +133,7 @@ pub(crate) fn fails_in_another_process(file: &Path, signature: &Signature) -> Re
 fn factor(before: usize, after: usize) -> String {
     match (before, after) {
         (_, 0) => String::new(),
-        _ if before == after => " (as before)".to_string(),
+        _ if before == after => " (unchanged)".to_string(),
         _ => format!(" ({:.1} times fewer)", before as f64 / after as f64),
     }
 }
@@ -180,9 +181,9 @@ fn show(shrunk: &Shrunk, out: &Path, took: Duration, fails: bool, json: bool) {
         print(&format!("kept        {signature}"));
     }
     print(&format!("shrunk      {}", told(before, after)));
-    let end = if *bounded { "; a bound ended it, more could go with more --time or --runs" } else { "" };
+    let end = if *bounded { "; stopped at the limit, raise --time or --runs to shrink further" } else { "" };
     print(&format!("in          {:.1} s, {runs} runs{end}", took.as_secs_f64()));
     print(&format!("written     {}", out.display()));
-    let again = if fails { "fails the same way" } else { "DOES NOT FAIL the same way, which is a bug of storm" };
+    let again = if fails { "fails the same way" } else { "DOES NOT FAIL the same way (a bug in storm)" };
     print(&format!("replayed    storm run {}: {again} in another process", out.display()));
 }

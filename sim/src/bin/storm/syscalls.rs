@@ -123,12 +123,14 @@ pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Fai
 
 /// The `stormglass` executable next to this one.
 pub(crate) fn beside() -> Result<PathBuf, Failed> {
-    let storm = std::env::current_exe().map_err(|error| Failed::environment(format!("where is storm? {error}")))?;
+    let storm = std::env::current_exe()
+        .map_err(|error| Failed::environment(format!("cannot locate the storm executable: {error}")))?;
     let stormglass = storm.with_file_name(format!("stormglass{}", std::env::consts::EXE_SUFFIX));
     if !stormglass.is_file() {
         let path = stormglass.display();
         return Err(Failed::environment(format!(
-            "{path} is missing: build it as storm was built (cargo build -p cluster), or name another with --stormglass"
+            "{path} not found: build it with the same profile as storm (cargo build -p cluster), or pass its path \
+             with --stormglass"
         )));
     }
     Ok(stormglass)
@@ -198,9 +200,9 @@ fn tell(violation: &Violation, json: bool) {
     }
     print(&format!("seed {seed}, crash state {state}: {message}"));
     print(&format!("    power lost in {moment}, in a {phase}; {survivor}"));
-    print(&format!("    expected: {} to {} writes, in order, whole", expected.0, expected.1));
+    print(&format!("    expected: a prefix of {} to {} complete writes", expected.0, expected.1));
     if let Some(kept) = kept {
-        print(&format!("    kept: {0}   look: stormglass verify {0}/data", kept.display()));
+        print(&format!("    saved: {0}   inspect: stormglass verify {0}/data", kept.display()));
     }
 }
 
@@ -219,7 +221,7 @@ fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
         return print(&facts.to_string());
     }
     print(&format!(
-        "{calls} system calls of {seeds} seeds, {moments} states of the disk, in {seconds:.1} s, {jobs} at a time: {:.0} crash \
+        "{calls} system calls in {seeds} seeds, {moments} crash points, {seconds:.1} s, {jobs} jobs: {:.0} crash \
          states/s",
         *states as f64 / seconds
     ));

@@ -36,14 +36,14 @@ pub(crate) fn threads(arguments: &Threads, json: bool) -> Result<ExitCode, Faile
     let threads = arguments.threads.unwrap_or(4 * processors);
     let settings = Settings { seed: arguments.seed, time: arguments.time, threads };
     let folder = tempfile::Builder::new().prefix("storm-threads-").tempdir();
-    let folder = folder.map_err(|error| Failed::environment(format!("no folder for the data: {error}")))?;
+    let folder = folder.map_err(|error| Failed::environment(format!("cannot create the data directory: {error}")))?;
     let bar = progress::bar(json, None, "{spinner} {pos} rounds, {msg}, {elapsed}");
     let began = Instant::now();
     let seen = stress(folder.path(), &settings, |seen| {
         bar.set_position(seen.rounds);
         bar.set_message(format!("{} writes, {} reads", seen.writes, seen.reads));
     });
-    let seen = seen.map_err(|error| Failed::environment(format!("no threads: {error}")))?;
+    let seen = seen.map_err(|error| Failed::environment(format!("cannot start threads: {error}")))?;
     bar.finish_and_clear();
     let kept = seen.violation.is_some().then(|| folder.keep());
     show(&seen, &settings, began.elapsed(), kept, json);
@@ -69,11 +69,12 @@ fn show(seen: &Seen, settings: &Settings, took: Duration, kept: Option<PathBuf>,
     }
     let seconds = took.as_secs_f64();
     print(&format!(
-        "{rounds} rounds on {} threads in {seconds:.1} s: {writes} writes, {reads} reads, {flushes} flushes, {compactions} merges",
+        "{rounds} rounds on {} threads in {seconds:.1} s: {writes} writes, {reads} reads, {flushes} flushes, \
+         {compactions} compactions",
         settings.threads
     ));
     match violation {
-        None => print("nothing wrong was read, and nobody waited for ever"),
+        None => print("no incorrect reads and no hangs"),
         Some(violation) => print(&format!("WRONG: {violation}\nthe data is kept in {}", kept.unwrap_or_default())),
     }
 }

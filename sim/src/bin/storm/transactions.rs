@@ -128,8 +128,7 @@ impl Found {
             return Some("no transaction was committed");
         }
         let is_blind = snapshot.is_some_and(|of| of.seeds >= SEEDS_THAT_MUST_SKEW && of.skewed == 0);
-        is_blind
-            .then_some("no seed under snapshot isolation showed write skew, which it allows: the check sees nothing")
+        is_blind.then_some("no seed showed write skew, which snapshot isolation allows: the check may be ineffective")
     }
 }
 
@@ -235,8 +234,8 @@ fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
         let OfIsolation { seeds, tally, operations, anomalies, .. } = of;
         let Tally { committed, conflicts, too_old, cut_off, unknown, given_up } = tally;
         print(&format!(
-            "{isolation}: {seeds} seeds, {} transactions of {operations} operations: {committed} committed, {conflicts} conflicts, \
-             {too_old} snapshots too old, {cut_off} cut off, {} unknown",
+            "{isolation}: {seeds} seeds, {} transactions with {operations} operations: {committed} committed, \
+             {conflicts} conflicts, {too_old} snapshots too old, {cut_off} interrupted, {} unknown",
             tally.transactions(),
             unknown + given_up,
         ));
@@ -253,7 +252,7 @@ fn show(found: &Found, elapsed: Duration, jobs: usize, json: bool) {
     }
     let rate = found.seeds as f64 / seconds;
     let failed = found.failures.len();
-    print(&format!("{} seeds in {seconds:.1} s, {jobs} at a time: {rate:.0} seeds/s, {failed} failed", found.seeds));
+    print(&format!("{} seeds in {seconds:.1} s, {jobs} jobs: {rate:.0} seeds/s, {failed} failed", found.seeds));
 }
 
 fn summary(found: &Found, seconds: f64) -> serde_json::Value {

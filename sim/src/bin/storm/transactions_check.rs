@@ -79,7 +79,7 @@ fn model_named(name: &str) -> TransactionModel {
 
 pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     let file = arguments.history.display();
-    let level = Level::named(&arguments.isolation).expect("clap lets nothing else pass");
+    let level = Level::named(&arguments.isolation).expect("clap rejects other values");
     let jobs = thread::available_parallelism().map_or(1, usize::from);
     let started = Instant::now();
     let history = if arguments.history == Path::new("-") {
@@ -97,7 +97,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
     {
         let (wanted, model) = (wanted.name(), model.name());
         return Err(Failed::usage(format!(
-            "{file}: its operations are of {model}, not of {wanted}: give --model {model}"
+            "{file}: the history has {model} operations, not {wanted}: use --model {model}"
         )));
     }
     let Verification { verdict, report, search_steps_max, .. } =
@@ -126,7 +126,7 @@ pub(crate) fn check(arguments: &Check, json: bool) -> Result<ExitCode, Failed> {
                  {search_steps_max} steps; raise --search-steps"
             ));
         }
-        print(&format!("read in {read_seconds:.2} s, judged in {:.2} s", seconds - read_seconds));
+        print(&format!("read in {read_seconds:.2} s, checked in {:.2} s", seconds - read_seconds));
     }
     Ok(ExitCode::from(code))
 }
@@ -160,7 +160,7 @@ fn show(report: &CycleReport, file: &str, verdict: &str) {
         print(&format!("this rules out {}", ruled_out.join(", ")));
     }
     if report.is_vacuous() {
-        print("no read could have shown anything");
+        print("no read could have revealed a violation");
     }
 }
 

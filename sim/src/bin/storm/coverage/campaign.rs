@@ -68,14 +68,14 @@ const RAN: &str = "campaign.json";
 impl Ran {
     /// Saves this record.
     pub(super) fn keep(&self, counts: &Path) -> Result<(), Failed> {
-        let (path, json) = (counts.join(RAN), serde_json::to_vec(self).expect("it is plain values"));
+        let (path, json) = (counts.join(RAN), serde_json::to_vec(self).expect("the campaign serializes to JSON"));
         std::fs::write(&path, json).map_err(|error| Failed::environment(format!("{}: {error}", path.display())))
     }
 
     /// Loads the last saved record.
     pub(super) fn last(counts: &Path) -> Result<Self, Failed> {
         let last = std::fs::read(counts.join(RAN)).ok().and_then(|json| serde_json::from_slice(&json).ok());
-        last.ok_or_else(|| Failed::usage("there was no campaign yet: leave --again out"))
+        last.ok_or_else(|| Failed::usage("no previous campaign to re-evaluate: run without --again"))
     }
 }
 
@@ -155,7 +155,7 @@ mod tests {
 
     #[test]
     fn what_did_not_hold_is_told_and_without_time_nothing_is_begun() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let campaign = |time| Campaign {
             storm: PathBuf::from("sh"),
             root: folder.path(),
@@ -171,10 +171,10 @@ mod tests {
 
     #[test]
     fn the_last_campaign_is_remembered() {
-        let folder = tempfile::tempdir().expect("a folder");
-        assert_eq!(Ran::last(folder.path()).expect_err("there was none").code, 2);
+        let folder = tempfile::tempdir().expect("create a temporary directory");
+        assert_eq!(Ran::last(folder.path()).expect_err("no campaign is saved yet").code, 2);
         let ran = Ran { seeds: (1, 3), pieces: 7, left_out: 0, not_held: vec!["storm x".to_string()] };
         ran.keep(folder.path()).expect("a file");
-        assert_eq!(Ran::last(folder.path()).expect("there was one"), ran);
+        assert_eq!(Ran::last(folder.path()).expect("the campaign was saved"), ran);
     }
 }

@@ -36,9 +36,7 @@ pub(super) fn root() -> Result<PathBuf, Failed> {
         ["Cargo.toml", "engine/src", "cluster/src", "sim/src"].iter().all(|part| folder.join(part).exists())
     };
     let root = here.ancestors().find(is_root).map(Path::to_path_buf);
-    root.ok_or_else(|| {
-        Failed::usage("coverage is of the source tree, and this is not in one: run it in the repository")
-    })
+    root.ok_or_else(|| Failed::usage("no source tree found: run `storm coverage` in the repository"))
 }
 
 /// The path of the instrumented executable in `folder`.
@@ -69,7 +67,11 @@ fn compile(root: &Path, folder: &Path, wrapper: &Path, is_quiet: bool) -> Result
     cargo.current_dir(root).env("CARGO_TARGET_DIR", &target).env("RUSTC_WORKSPACE_WRAPPER", wrapper);
     let ended = cargo.stdin(Stdio::null()).stdout(Stdio::null()).status();
     let ended = ended.map_err(|error| Failed::environment(format!("cargo: {error}")))?;
-    if ended.success() { Ok(program(folder)) } else { Err(Failed::usage("the source tree does not build: see above")) }
+    if ended.success() {
+        Ok(program(folder))
+    } else {
+        Err(Failed::usage("the source tree does not build: see the errors above"))
+    }
 }
 
 #[cfg(unix)]
@@ -80,5 +82,5 @@ fn executable(path: &Path) -> std::io::Result<()> {
 
 #[cfg(not(unix))]
 fn executable(_path: &Path) -> std::io::Result<()> {
-    Err(std::io::Error::other("the compiler is started by a shell script: run it on Linux or macOS"))
+    Err(std::io::Error::other("coverage requires Linux or macOS: the compiler wrapper is a shell script"))
 }

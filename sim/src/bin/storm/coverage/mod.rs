@@ -128,7 +128,7 @@ fn run(arguments: &Coverage, is_json: bool, root: &Path, folder: &Path, counts: 
     let ran = campaign.run(&scenarios, arguments.seeds, &bar)?;
     bar.finish_and_clear();
     if ran.pieces == 0 {
-        return Err(Failed::usage("no run was begun: give more --time"));
+        return Err(Failed::usage("no run was started: increase --time"));
     }
     ran.keep(counts)?;
     Ok(ran)

@@ -36,7 +36,7 @@ fn parse(text: &str) -> Result<Vec<Reason>, String> {
     }
     let reasons: Vec<Reason> = serde_yaml::from_str(text).map_err(|error| error.to_string())?;
     match reasons.iter().find(|reason| reason.reason.trim().is_empty() || reason.code.is_empty()) {
-        Some(empty) => Err(format!("{empty:?} explains nothing: give a reason, and the code that it is for")),
+        Some(empty) => Err(format!("incomplete entry {empty:?}: it needs a reason and the code that it applies to")),
         None => Ok(reasons),
     }
 }
@@ -72,8 +72,8 @@ pub(super) fn judge(functions: &[Function], reasons: &[Reason]) -> (Vec<Function
     let stale = lines.filter_map(|line| {
         let meant: Vec<&Function> = functions.iter().filter(|function| means(line, function)).collect();
         let why = match meant.iter().all(|function| function.is_reached()) {
-            _ if meant.is_empty() => "there is no such function",
-            true => "it was reached",
+            _ if meant.is_empty() => "no such function",
+            true => "it is now covered",
             false => return None,
         };
         Some(StaleFact { code: line.clone(), why: why.to_string() })
@@ -114,9 +114,9 @@ mod tests {
         let code = "[engine/src/a.rs A::whole, engine/src/a.rs A::gone, 'engine/src/a.rs A::s*', engine/src/c/*]";
         let (_, stale) = judged(&format!("- {{ reason: x, code: {code} }}"));
         let told: Vec<(&str, &str)> = stale.iter().map(|stale| (stale.code.as_str(), stale.why.as_str())).collect();
-        let gone = "there is no such function";
+        let gone = "no such function";
         let expected = [
-            ("engine/src/a.rs A::whole", "it was reached"),
+            ("engine/src/a.rs A::whole", "it is now covered"),
             ("engine/src/a.rs A::gone", gone),
             ("engine/src/c/*", gone),
         ];

@@ -27,17 +27,17 @@ impl Tools {
         let Some(tools) = folders.iter().find_map(|folder| Self::of(folder)) else {
             let where_to = given.map_or_else(String::new, |folder| format!(" in {}", folder.display()));
             return Err(Failed::environment(format!(
-                "llvm-profdata and llvm-cov are missing{where_to}: get them with `rustup component add llvm-tools`; without rustup \
-                 install LLVM {} and name the folder of its programs with --llvm",
-                needed.map_or_else(|| "of the compiler's version".to_string(), |needed| format!("{needed} or newer"))
+                "llvm-profdata and llvm-cov not found{where_to}: run `rustup component add llvm-tools`; without \
+                 rustup, install LLVM {} and pass its bin directory with --llvm",
+                needed.map_or_else(|| "(the compiler's version)".to_string(), |needed| format!("{needed} or newer"))
             )));
         };
         // Query llvm-cov, because an old llvm-profdata has no `--version`.
         let found = version(&asked(Command::new(&tools.cov).arg("--version"))?);
         match (found, needed) {
             (Some(found), Some(needed)) if found < needed => Err(Failed::environment(format!(
-                "{} is of LLVM {found}, which cannot read what code of LLVM {needed} counts: get the compiler's own with `rustup \
-                 component add llvm-tools`, or name the folder of a newer one with --llvm",
+                "{} is from LLVM {found} and cannot read LLVM {needed} coverage data: run `rustup component add \
+                 llvm-tools`, or pass the bin directory of a newer LLVM with --llvm",
                 tools.cov.display()
             ))),
             _ => Ok(tools),
@@ -99,8 +99,8 @@ mod tests {
 
     #[test]
     fn a_folder_without_them_is_named_with_what_to_do() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let failed = Tools::find(Some(folder.path())).expect_err("nothing is there");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
+        let failed = Tools::find(Some(folder.path())).expect_err("the tools are missing");
         let is_told = |word: &str| failed.message.contains(word);
         assert_eq!(failed.code, 3);
         assert!(

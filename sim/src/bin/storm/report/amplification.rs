@@ -51,7 +51,7 @@ pub(super) fn amplification(arguments: &AmplificationReport, json: bool) -> Resu
         bar.set_length(all as u64);
         bar.set_position(done as u64);
     };
-    let engine_failed = |error| Failed::environment(format!("the engine could not be measured: {error}"));
+    let engine_failed = |error| Failed::environment(format!("cannot measure the engine: {error}"));
     let facts = EvidenceFacts {
         filters: experiment(&stormglass, &FILTERS)?,
         cache: experiment(&stormglass, &CACHE)?,
@@ -86,7 +86,7 @@ fn experiment<Row: DeserializeOwned>(stormglass: &Path, words: &[&str]) -> Resul
     let lines: Result<Vec<Value>, _> = text.lines().map(serde_json::from_str).collect();
     let mut lines = lines.map_err(|error| failed(error.to_string()))?;
     let Some(last) = lines.pop().filter(|last| last["line"] == "conclusion") else {
-        return Err(failed(format!("it ended early: {}", String::from_utf8_lossy(&output.stderr).trim())));
+        return Err(failed(format!("it exited early: {}", String::from_utf8_lossy(&output.stderr).trim())));
     };
     let rows: Result<Vec<Row>, _> = lines.into_iter().map(serde_json::from_value).collect();
     let rows = rows.map_err(|error| failed(error.to_string()))?;

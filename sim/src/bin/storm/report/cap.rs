@@ -100,7 +100,7 @@ fn chosen(words: &[String]) -> Result<Vec<Surveyed>, Failed> {
     let all = surveyed();
     if let Some(word) = words.iter().find(|word| !all.iter().any(|cell| cell.to_string().contains(word.as_str()))) {
         return Err(Failed::usage(format!(
-            "--cells {word}: no cell's name holds that; names are N, R, W, fault, as in {} or {}",
+            "--cells {word}: no cell name contains this; names consist of N, R, W and the fault, as in {} or {}",
             all[0],
             all[all.len() - 1]
         )));
@@ -122,22 +122,22 @@ fn make(
     // Rewrite the earlier runs, so that nothing is appended to a truncated last line.
     let mut file = File::create(path).map_err(|error| environment(path, &error))?;
     let made = Made { seed: settings.seed, duration_micros: settings.duration_micros };
-    let mut text = serde_json::to_string(&made).expect("settings are plain values") + "\n";
+    let mut text = serde_json::to_string(&made).expect("settings serialize to JSON") + "\n";
     for ((cell, run), measured) in done {
         let line = RunLine { cell: cell.clone(), run: *run, measured: measured.clone() };
-        text.push_str(&(serde_json::to_string(&line).expect("measures are plain values") + "\n"));
+        text.push_str(&(serde_json::to_string(&line).expect("measurements serialize to JSON") + "\n"));
     }
     file.write_all(text.as_bytes()).map_err(|error| environment(path, &error))?;
     let bar = progress::bar(
         json,
         Some(arguments.runs * chosen.len() as u64),
-        "{bar:40} {pos}/{len} runs, {per_sec}, {eta} to go",
+        "{bar:40} {pos}/{len} runs, {per_sec}, {eta} left",
     );
     // A run that cannot be recorded still goes into the report. The first write error is returned at the end.
     let written: Mutex<(File, Option<std::io::Error>)> = Mutex::new((file, None));
     let hear = |cell: &Surveyed, run: u64, measured: &CapRun| {
         let line = RunLine { cell: cell.to_string(), run, measured: measured.clone() };
-        let line = serde_json::to_string(&line).expect("measures are plain values");
+        let line = serde_json::to_string(&line).expect("measurements serialize to JSON");
         let (file, trouble) = &mut *written.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = writeln!(file, "{line}") {
             trouble.get_or_insert(error);
@@ -161,7 +161,7 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
         Err(error) => return Err(environment(path, &error)),
     };
     let refused = |line: usize, why: &str| {
-        Failed::usage(format!("{}:{line}: {why}; leave out --resume to begin anew", path.display()))
+        Failed::usage(format!("{}:{line}: {why}; omit --resume to start over", path.display()))
     };
     let (mut done, mut reader, mut bytes) = (Done::new(), BufReader::new(file), Vec::new());
     for number in 1.. {
@@ -175,7 +175,7 @@ fn read_done(path: &Path, settings: &Settings) -> Result<Done, Failed> {
             let made: Made = serde_json::from_slice(&bytes).map_err(|error| refused(1, &error.to_string()))?;
             if made != (Made { seed: settings.seed, duration_micros: settings.duration_micros }) {
                 let (seed, duration) = (made.seed, time_text(made.duration_micros));
-                return Err(refused(1, &format!("these runs were made with --seed {seed} --duration {duration}")));
+                return Err(refused(1, &format!("the saved runs used --seed {seed} --duration {duration}")));
             }
             continue;
         }
@@ -198,7 +198,8 @@ fn same_build(path: &Path, settings: &Settings, done: &Done) -> Result<(), Faile
     }
     let path = path.display();
     Err(Failed::usage(format!(
-        "{path}: run {run} of {name} is another one now: these runs are of another build; leave out --resume to begin anew"
+        "{path}: run {run} of {name} does not reproduce, so the saved runs are from another build; omit --resume to \
+         start over"
     )))
 }
 
@@ -206,7 +207,7 @@ fn parse_duration(text: &str) -> Result<Duration, String> {
     let duration = humantime::parse_duration(text).map_err(|error| error.to_string())?;
     let least = Duration::from_micros(Settings::DURATION_MICROS_MIN);
     if duration < least || duration > Duration::from_micros(TIME_MICROS_MAX / 24) {
-        return Err(format!("give at least {} and at most 1h", humantime::format_duration(least)));
+        return Err(format!("expected at least {} and at most 1h", humantime::format_duration(least)));
     }
     Ok(duration)
 }
@@ -263,7 +264,7 @@ mod tests {
 
     #[test]
     fn runs_of_other_settings_or_of_another_build_are_not_gone_on_with() {
-        let folder = tempfile::tempdir().expect("a folder");
+        let folder = tempfile::tempdir().expect("create a temporary directory");
         let path = folder.path().join("runs.jsonl");
         let settings = Settings { seed: 1, duration_micros: Settings::DURATION_MICROS_MIN };
         assert!(read_done(&path, &settings).is_ok_and(|done| done.is_empty()));
@@ -273,7 +274,7 @@ mod tests {
         let line = |measured: CapRun| {
             serde_json::to_string(&RunLine { cell: cell.to_string(), run: 0, measured }).expect("JSON")
         };
-        let write = |text: String| fs::write(&path, text).expect("the test may write");
+        let write = |text: String| fs::write(&path, text).expect("the directory is writable");
         write(format!("{head}\n{}\n{{\"cell\":\"n3", line(measured.clone())));
         assert!(read_done(&path, &settings).is_ok_and(|done| done.len() == 1), "a last line may be torn");
         let other = Settings { seed: 2, ..settings };
