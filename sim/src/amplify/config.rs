@@ -22,7 +22,7 @@ use serde::{Deserialize, Deserializer};
 
 use super::arrivals::{Arrivals, Burst};
 use super::contents::Habits;
-use super::found::Found;
+use super::existing::Found;
 use super::pace::Pace;
 use super::popularity::Distribution;
 use super::workload::{Load, Workload};

@@ -13,7 +13,7 @@ use engine::compaction::{
 };
 
 use super::contents::Contents;
-use super::found::{Found, Spread};
+use super::existing::{Found, Spread};
 use super::merge::{Keys, Packing, Table, key, merge};
 
 /// The source and destination levels of a flush or compaction.

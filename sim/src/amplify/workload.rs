@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use super::contents::Habits;
-use super::found::Found;
+use super::existing::Found;
 use super::popularity::Distribution;
 
 /// The order in which keys are written for the first time.

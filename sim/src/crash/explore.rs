@@ -17,14 +17,14 @@ use cluster::world::NodeId;
 use engine::Options;
 use engine::world::{Rng, TaskHandle};
 
+use super::disk_states::survivors;
 use super::ledger::{Bounds, Ledger, Log};
 use super::live::{Lived, live};
-use super::onlookers::look_first;
 use super::plan::Plan;
+use super::read_only::look_first;
 use super::recover::{Interrupted, Unfit, judge_copied, recover, recover_recording};
 use super::removal::remove_oldest;
-use super::survivors::survivors;
-use super::{FileKind, Phase, Settings, State, Violation, aging, caught, restored};
+use super::{FileKind, Phase, Settings, State, Violation, caught, fifo, restored};
 use crate::world::{Boundary, DiskSettings, Laboratory, Latency, NodeSettings, SoloMachine, Survivor, run_sealed};
 
 /// Crash points sampled per plan that is not explored exhaustively. Points with no unsynced data are skipped.
@@ -116,7 +116,7 @@ fn lived(seed: u64, disk: DiskSettings) -> Result<(), String> {
     recovered.map_err(|unfit| format!("after the last process was killed, {unfit}"))?;
     caught(|| remove_oldest(&machine, seed))??;
     if seed.is_multiple_of(AGE_ONE_IN) {
-        caught(|| aging::age(seed))?.map_err(|message| format!("with FIFO compaction, {message}"))?;
+        caught(|| fifo::age(seed))?.map_err(|message| format!("with FIFO compaction, {message}"))?;
     }
     if seed.is_multiple_of(RESTORE_ONE_IN) {
         caught(|| restored::live_on(&last.image, seed, &plan.options, &log))??;

@@ -2,33 +2,33 @@
 //! outcomes that the disk allows. The recovered data must be a prefix of the writes that includes all durable ones.
 //!
 //! ```text
-//!   plan        process lifetimes, generated from a seed        live       runs them on the real engine
-//!   ledger      requests, acknowledgements and durability       survivors  selects the post-crash disk states to test
-//!   recover     opens and checks one state                      explore    all states of a seed
-//!   reads       checks reads on a running engine                streams    checks change streams
-//!   claims      checks conditional writes                       removal    removing a backup leaves the others intact
-//!   restored    restores backups and writes to them             aging      FIFO compaction drops only the oldest data
-//!   onlookers   read-only openers change nothing                trial      I/O errors during operation and recovery
+//!   plan        process lifetimes, generated from a seed        live         runs them on the real engine
+//!   ledger      requests, acknowledgements and durability       disk_states  selects the post-crash disk states to test
+//!   recover     opens and checks one state                      explore      all states of a seed
+//!   reads       checks reads on a running engine                streams      checks change streams
+//!   conditional checks conditional writes                       removal      removing a backup leaves the others intact
+//!   restored    restores backups and writes to them             fifo         FIFO compaction drops only the oldest data
+//!   read_only   read-only openers change nothing                trial        I/O errors during operation and recovery
 //!   damage      corrupts synced data: expects correct reads or an error that names the file
 //! ```
 //!
 //! The workload runs in the deterministic simulator, where latencies make I/O overlap. States are recovered in `SoloWorld`, on the
 //! order of ten thousand per second.
 
-mod aging;
-mod claims;
+mod conditional;
 mod damage;
+mod disk_states;
 mod explore;
+mod fifo;
 mod ledger;
 mod live;
-mod onlookers;
 mod plan;
+mod read_only;
 mod reads;
 mod recover;
 mod removal;
 mod restored;
 mod streams;
-mod survivors;
 mod trial;
 
 use std::fmt;

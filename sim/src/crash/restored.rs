@@ -18,12 +18,12 @@ use std::sync::Arc;
 use engine::world::{Disk, Rng, World};
 use engine::{Error, Options, backup};
 
+use super::disk_states::survivors;
 use super::ledger::{Copy, Ledger, Log};
 use super::live::{BACKUPS, DIRECTORY, Lived, live};
 use super::plan::Plan;
 use super::recover::{judge_copy, recover_recording};
 use super::removal::remove_oldest;
-use super::survivors::survivors;
 use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, SoloWorld, Survivor};
 
 /// Databases that are restored, one after the other.

@@ -15,11 +15,11 @@ use engine::world::Rng;
 use engine::{Db, Error};
 
 use super::damage::{self, Damage};
+use super::disk_states::{survivors, uniform};
 use super::ledger::{Bounds, Ledger, Log};
 use super::live::{DIRECTORY, Lived, live};
 use super::plan::Plan;
 use super::recover::{Unfit, recover, recover_recording};
-use super::survivors::{survivors, uniform};
 use super::{Phase, Trial, Violation, caught};
 use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, Survival};
 

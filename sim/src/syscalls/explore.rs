@@ -15,11 +15,11 @@ use std::path::PathBuf;
 
 use engine::world::{Rng, World};
 
-use super::judge::{Case, Judged, Reality, made, within, write_out};
+use super::check::{Case, Judged, Reality, made, within, write_out};
+use super::ledger::{Bounds, Stamp, Story};
 use super::legal::{Choices, Survivor, hash};
 use super::model::{Model, Tree};
 use super::record::{Recording, Script, Studio};
-use super::story::{Bounds, Stamp, Story};
 use super::{Failure, Settings, Violation};
 
 /// The phase that starts with an empty directory.

@@ -4,8 +4,8 @@
 //! ```text
 //!   record    runs `stormglass` scripts under strace      strace   parses the trace
 //!   replay    applies the calls to the model              model    durable and unsynced names and bytes
-//!   legal     possible post-crash states                  story    writes issued and acknowledged by then
-//!   judge     opens and checks one state                  explore  all states of a seed
+//!   legal     possible post-crash states                  ledger   writes issued and acknowledged by then
+//!   check     opens and checks one state                  explore  all states of a seed
 //! ```
 //!
 //! The crash explorer (`crash`) sees only the engine's calls to the simulated disk. This module does not use the simulator, so it
@@ -13,13 +13,13 @@
 //!
 //! Only binaries refer to the production `World`, so the caller supplies it through [`Reality`].
 
+mod check;
 mod explore;
-mod judge;
+mod ledger;
 mod legal;
 mod model;
 mod record;
 mod replay;
-mod story;
 mod strace;
 
 #[cfg(test)]
@@ -27,8 +27,8 @@ mod tests;
 
 use std::path::PathBuf;
 
+pub use self::check::Reality;
 pub use self::explore::{Exploration, explore};
-pub use self::judge::Reality;
 
 /// Exploration limits and working directories.
 #[derive(Debug, Clone, PartialEq, Eq)]

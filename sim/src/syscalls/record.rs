@@ -20,11 +20,11 @@ use std::sync::{Arc, RwLock};
 use cluster::embedded::key_in_partition;
 use engine::world::Rng;
 
+use super::ledger::{Stamp, Story};
 use super::model::{Model, Tree};
 use super::replay::{Lasted, Note, Place, TRACED, replay};
-use super::story::{Stamp, Story};
 use super::strace::{Call, parse};
-use super::{Failure, judge};
+use super::{Failure, check};
 
 /// The data directory, below the root.
 pub(super) const DATA: &str = "data";
@@ -177,7 +177,7 @@ impl Studio<'_> {
         let _ = fs::remove_dir_all(self.scratch);
         let root = self.scratch.join("root");
         let io = |error: io::Error| Failure::Environment(format!("{}: {error}", root.display()));
-        judge::write_out(&root, &base.tree()).map_err(io)?;
+        check::write_out(&root, &base.tree()).map_err(io)?;
         // strace shows paths as the program passes them, so give it the canonical path.
         let root = root.canonicalize().map_err(io)?;
         let ledger = self.scratch.join("ledger.tsv");
@@ -222,7 +222,7 @@ impl Studio<'_> {
         if *run != Run::Checkpoint {
             command.args(&script.engine);
         }
-        let output = judge::run_program(&mut command, self.starts).map_err(|error| {
+        let output = check::run_program(&mut command, self.starts).map_err(|error| {
             let advice = "on Debian: apt-get install strace";
             Failure::Environment(format!("cannot run strace ({error}): install it ({advice})"))
         })?;

@@ -15,11 +15,11 @@ use engine::compaction::{Fifo, Strategy};
 use engine::world::{Clock, Rng, WallTime, World};
 use engine::{Db, Durability, Error, Options, Recovery};
 
+use super::disk_states::survivors;
 use super::ledger::{Bounds, Held, Ledger, Log};
 use super::live::{DIRECTORY, Handles, write};
 use super::plan::{Change, Plan, Step};
 use super::recover::judge_sequence;
-use super::survivors::survivors;
 use crate::world::{DiskSettings, SoloMachine, SoloWorld};
 
 /// Power losses tested per plan.

@@ -22,9 +22,9 @@ use engine::blocking::{BlockingDb, Wait};
 use engine::world::World;
 use engine::{Error, Options, ScanLimits};
 
+use super::ledger::{Bounds, Copy, Held, Stamp, Story};
 use super::model::Tree;
 use super::record::DATA;
-use super::story::{Bounds, Copy, Held, Stamp, Story};
 
 /// Access to the real engine and binary.
 pub struct Reality<'a, W: World> {
