@@ -111,7 +111,7 @@ fn what_fails_is_shrunk_to_a_scenario_that_fails_in_another_process() {
 }
 
 #[test]
-fn shrinking_what_holds_is_refused_and_says_what_to_do() {
+fn shrinking_a_passing_run_is_rejected_with_a_remedy() {
     let scratch = tempfile::tempdir().unwrap();
     let file = short(scratch.path(), QUORUM, "{ linearizable: true }");
     let refused = storm(&["shrink", &file, "--seed", "3"]);
@@ -157,7 +157,7 @@ fn a_trace_is_printed_whole_and_two_runs_are_compared_event_by_event() {
 }
 
 #[test]
-fn what_is_no_trace_and_no_scenario_is_refused() {
+fn a_file_that_is_neither_trace_nor_scenario_is_rejected() {
     let scratch = tempfile::tempdir().unwrap();
     let garbage = scratch.path().join("garbage.txt");
     std::fs::write(&garbage, vec![0xff; 1 << 20]).unwrap();
@@ -202,7 +202,7 @@ fn shard_in_shell(line: &str, variables: &[(&str, String)]) -> Shard {
 }
 
 #[test]
-fn the_matrix_of_a_ci_is_the_whole() {
+fn the_ci_matrix_covers_all_shards() {
     let workflow: Value = serde_yaml::from_str(&manifest("github-actions.yml")).unwrap();
     let job = &workflow["jobs"]["storm"];
     let numbers = job["strategy"]["matrix"]["shard"].as_array().unwrap();
@@ -218,7 +218,7 @@ fn the_matrix_of_a_ci_is_the_whole() {
 }
 
 #[test]
-fn the_pods_of_an_indexed_job_are_the_whole() {
+fn the_pods_of_an_indexed_job_cover_all_shards() {
     let job: Value = serde_yaml::from_str(&manifest("kubernetes-job.yml")).unwrap();
     let spec = &job["spec"];
     assert_eq!((&job["kind"], &spec["completionMode"]), (&"Job".into(), &"Indexed".into()));
@@ -230,7 +230,7 @@ fn the_pods_of_an_indexed_job_are_the_whole() {
 }
 
 #[test]
-fn the_tasks_of_an_array_are_the_whole() {
+fn the_tasks_of_a_slurm_array_cover_all_shards() {
     let script = manifest("slurm.sbatch");
     let checked = Command::new("bash").args(["-n", &scenario("campaigns/slurm.sbatch")]).output().unwrap();
     assert!(checked.status.success(), "{}", text(&checked.stderr));

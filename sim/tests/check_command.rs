@@ -43,7 +43,7 @@ fn a_linearizable_history_ends_with_zero_and_tells_both_times() {
 }
 
 #[test]
-fn a_history_that_is_not_ends_with_one_names_the_misfit_and_draws_it() {
+fn a_non_linearizable_history_exits_with_one_and_names_and_draws_the_violation() {
     let folder = tempfile::tempdir().unwrap();
     let evil = LEGAL.replace("\"ab\"", "\"b<script>\"");
     let file = written(folder.path(), "bad.edn", &evil);
@@ -109,7 +109,7 @@ fn too_little_memory_ends_with_four_and_says_what_to_do() {
 }
 
 #[test]
-fn what_is_generated_is_judged_as_it_was_meant() {
+fn generated_histories_get_their_intended_verdict() {
     let folder = tempfile::tempdir().unwrap();
     for model in ["register", "cas-register", "kv", "set", "counter", "queue", "lock"] {
         for (format, illegal) in [("edn", false), ("jsonl", true)] {

@@ -141,7 +141,7 @@ fn the_library_is_listed_one_line_each() {
 }
 
 #[test]
-fn crash_states_are_counted_replayed_and_told_to_programs() {
+fn crash_states_are_counted_replayed_and_reported_as_json() {
     let output = storm(&["crashes", "--states", "300", "--jobs", "1", "--seed", "5"]);
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(0), "{printed}");

@@ -191,7 +191,7 @@ fn values_are_compared_by_their_meaning() {
 }
 
 #[test]
-fn a_nil_that_was_read_is_named_where_the_verdict_hangs_on_it() {
+fn nil_reads_are_noted_when_the_verdict_depends_on_them() {
     let calls = [("0", "write", "3", "3"), ("0", "read", "nil", "nil"), ("0", "read", "nil", "3")];
     let deleted = [("0", "write", "3", "3"), ("0", "delete", "nil", "nil"), ("0", "read", "nil", "nil")];
     let lost = [
@@ -217,7 +217,7 @@ fn a_nil_that_was_read_is_named_where_the_verdict_hangs_on_it() {
 }
 
 #[test]
-fn jepsens_lines_are_read_and_what_else_a_log_tells_is_not() {
+fn jepsen_log_events_are_read_and_other_lines_are_ignored() {
     let history = "0\t:invoke\t:write\t5\n0\t:ok\t:write\t5\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t5\n";
     let log = history
         .replace("\n0\t", "\nINFO  jepsen.util - 0\t")
@@ -327,7 +327,7 @@ fn files_come_with_marks_line_ends_and_other_encodings() {
 }
 
 #[test]
-fn a_hard_history_ends_with_its_time() {
+fn a_hard_history_stops_at_the_time_limit() {
     let mut history = String::new();
     for process in 0..30 {
         history +=

@@ -47,7 +47,7 @@ pub fn beside(path: &std::path::Path, later: std::time::Duration) -> (std::path:
 ";
 
 #[test]
-fn engine_and_cluster_may_not_reach_past_their_world() {
+fn engine_and_cluster_may_not_bypass_the_io_abstraction() {
     let everything = [&ONLY_IN_A_WORLD[..], &NOWHERE_IN_A_RUN[..]].concat();
     for name in ["engine", "cluster"] {
         every_line_is_told(name, &everything);
@@ -55,7 +55,7 @@ fn engine_and_cluster_may_not_reach_past_their_world() {
 }
 
 #[test]
-fn the_laboratory_may_use_the_machine_but_no_random_order() {
+fn the_simulator_may_use_real_io_but_no_nondeterministic_order() {
     every_line_is_told("sim", &NOWHERE_IN_A_RUN);
     let machine: Vec<&str> = ONLY_IN_A_WORLD.iter().map(|(_, line)| *line).collect();
     passes("sim", &machine.join("\n"));

@@ -52,7 +52,7 @@ fn the_first_command_gives_the_trace_that_is_shown() {
 }
 
 #[test]
-fn no_link_leads_nowhere() {
+fn no_link_is_broken() {
     let mut dead = Vec::new();
     for name in &pages() {
         let text = page(name);

@@ -26,7 +26,7 @@ const WRITE_SKEW: &str = r#"
 "#;
 
 #[test]
-fn a_history_with_write_skew_is_no_serializable_one_and_is_told_with_its_smallest_part() {
+fn write_skew_is_not_serializable_and_is_reported_with_a_minimal_example() {
     let folder = tempfile::tempdir().unwrap();
     let file = path(folder.path(), "skew.edn");
     std::fs::write(&file, WRITE_SKEW).unwrap();
@@ -52,7 +52,7 @@ fn a_history_with_write_skew_is_no_serializable_one_and_is_told_with_its_smalles
 }
 
 #[test]
-fn what_cannot_be_judged_ends_with_two_and_the_line() {
+fn an_invalid_history_exits_with_two_and_names_the_line() {
     let folder = tempfile::tempdir().unwrap();
     let file = path(folder.path(), "history.edn");
     std::fs::write(&file, WRITE_SKEW.replace(":process 1, :time 4", ":process 7, :time 4")).unwrap();

@@ -362,7 +362,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_says_what_differs_from_the_defaults() {
+    fn a_config_file_overrides_the_defaults() {
         let text = "workload: { keys: 100M, distribution: { zipf: 0.99 }, deletes: 10%, expires: 7d }\n\
                     engine: { memtable: 32MiB, strategy: { kind: tiered, runs: 8 } }";
         let config = Config::parse(text).expect("the config is valid");
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_answer_is_refused_with_the_reason() {
+    fn invalid_configs_are_rejected_with_a_reason() {
         for (text, reason) in [
             ("workload: { keys: 0 }", "workload.keys must be at least 1"),
             ("workload: { keys: 1M }\nengine: { strategy: { kind: leveled, fanout: 1 } }", "fanout"),

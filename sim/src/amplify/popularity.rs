@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_touches_nothing_and_enough_touches_all() {
+    fn no_writes_touch_no_keys_and_many_writes_touch_all() {
         for distribution in [Distribution::Uniform, Distribution::Zipf { exponent: 0.99 }] {
             let popularity = Popularity::new(1_000_000, distribution);
             assert_eq!(popularity.touched(0.0), 0.0);

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_kept_beside_what_lives_stays_within_the_bound_of_dynamic_level_sizes() {
+    fn space_amplification_stays_within_the_bound_of_dynamic_level_sizes() {
         for (fanout, leveled, lazy) in [(4, 1.331, 1.246), (10, 1.110, 1.090)] {
             let bound = fanout as f64 / (fanout as f64 - 1.0);
             for ((name, strategy), golden) in strategies(fanout).into_iter().zip([leveled, lazy]) {

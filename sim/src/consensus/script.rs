@@ -335,7 +335,7 @@ fn play(script: &str) -> String {
 }
 
 #[test]
-fn every_script_comes_to_what_it_says() {
+fn every_script_produces_its_recorded_output() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/consensus/scripts");
     let mut scripts: Vec<_> = std::fs::read_dir(&folder)
         .expect("the scripts are readable")

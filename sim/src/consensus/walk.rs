@@ -346,7 +346,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_lives_keep_the_papers_properties_and_end_with_one_leader_and_equal_logs() {
+    fn long_executions_keep_raft_safety_and_end_with_one_leader_and_equal_logs() {
         let (seeds, mut all) = (300, Walked::default());
         for seed in 0..seeds {
             let Walked { committed, reads, changes } =

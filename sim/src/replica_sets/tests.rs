@@ -11,7 +11,7 @@ fn no_promise_is_broken_while_a_disk_is_replaced() {
 }
 
 #[test]
-fn without_any_one_of_the_rules_a_client_is_deceived() {
+fn removing_any_rule_violates_a_guarantee() {
     for rule in Rule::ALL.into_iter().filter(|rule| *rule != Rule::FilledInOneEpoch) {
         let story = explore(&Scope::REPLACED, Some(rule), &mut |_| {}).expect_err(&rule.to_string());
         assert!(story.contains("the client receives: nothing"), "{rule}:\n{story}");

@@ -158,7 +158,7 @@ fn unsynced_writes_are_kept_in_any_selection_and_what_was_synced_never_changes()
 }
 
 #[test]
-fn a_cut_that_was_not_synced_may_come_back_and_a_cut_file_is_never_shorter() {
+fn an_unsynced_truncation_may_be_undone_but_never_truncates_further() {
     let calls = r#"
         openat(AT_FDCWD, "/r/log", O_RDWR) = 3
         ftruncate(3, 4) = 0
@@ -189,7 +189,7 @@ fn a_sync_covers_only_what_had_ended_when_it_began() {
 }
 
 #[test]
-fn a_descriptor_that_is_given_again_is_another_file() {
+fn a_reused_descriptor_is_another_file() {
     let calls = r#"
         openat(AT_FDCWD, "/r/a", O_RDWR|O_CREAT, 0666) = 3
         close(3) = 0
@@ -228,7 +228,7 @@ fn each_state_of_the_disk_is_shown_once_until_the_call_that_ends_it() {
 }
 
 #[test]
-fn what_the_model_does_not_know_is_refused_with_its_line_and_what_lies_elsewhere_is_not() {
+fn unmodelled_calls_are_rejected_with_their_line_unless_outside_the_directory() {
     let refused = |calls: &str| play(&tree(&[("a", Some(b"")), ("d", None)]), calls, |_, _| ()).unwrap_err();
     for call in [
         r#"symlink("/r/a", "/r/b") = 0"#,
@@ -255,7 +255,7 @@ fn what_the_model_does_not_know_is_refused_with_its_line_and_what_lies_elsewhere
 }
 
 #[test]
-fn survivors_beyond_the_bound_are_a_sample_with_the_simple_ones_first() {
+fn crash_states_beyond_the_limit_are_sampled_with_the_simple_ones_first() {
     let many: String =
         (0..12).map(|file| format!("openat(AT_FDCWD, \"/r/{file:02}\", O_RDWR|O_CREAT, 0666) = 3\n")).collect();
     let (model, _) = play(&Tree::new(), &many, |_, _| ()).unwrap();

@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_read_finds_what_is_known_or_newer_and_then_nobody_finds_less() {
+    fn reads_are_monotonic_and_never_older_than_what_is_known() {
         let register = Register::default();
         assert_eq!(register.judge(register.least(), None), Ok(()));
         assert!(register.judge(0, Some(1)).is_err_and(|told| told.contains("only 0 have begun")));

@@ -31,7 +31,7 @@ const VARIANTS: [&str; 3] = [
 ];
 
 #[test]
-fn every_fault_meets_something_and_leaves_another_trace_than_a_run_without() {
+fn every_fault_has_hits_and_changes_the_trace() {
     let calm = run_of("").trace;
     let examples = sim::fault::all().map(|declared| {
         let lasts = if declared.lasts_as_said() { "for: 1s, " } else { "" };
@@ -93,7 +93,7 @@ fn a_trigger_that_never_fires_and_a_rule_that_strikes_nothing_make_a_run_vacuous
 }
 
 #[test]
-fn a_node_whose_pointer_has_rotted_refuses_to_start_and_is_told_and_not_waited_for() {
+fn a_node_with_a_corrupt_current_file_refuses_to_start_and_is_reported_not_awaited() {
     let run = run_of(
         "faults:\n  - { at: 1s, bit_rot: { node: n2, file: current, bytes: 20 } }\n  \
          - { at: 2s, crash: { node: n2, power: kept, down: 100ms } }\n",

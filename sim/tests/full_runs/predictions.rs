@@ -38,7 +38,7 @@ fn foretold(config: &str, scenario: &str) -> AmplificationFacts {
 }
 
 #[test]
-fn writers_are_held_back_where_that_is_foretold_and_the_change_that_is_named_first_helps() {
+fn writes_stall_as_predicted_and_the_first_suggested_change_helps() {
     let leveled =
         foretold("leveled-on-a-slow-disk.yaml", "leveled-compaction-that-outruns-its-disk-holds-writers-back.yaml");
     assert_eq!(leveled.changes[0].change, "tiered compaction");

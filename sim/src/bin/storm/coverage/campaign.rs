@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_did_not_hold_is_told_and_without_time_nothing_is_begun() {
+    fn failed_runs_are_reported_and_none_starts_after_the_deadline() {
         let folder = tempfile::tempdir().expect("create a temporary directory");
         let campaign = |time| Campaign {
             storm: PathBuf::from("sh"),

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_export_is_refused() {
+    fn an_invalid_export_is_rejected() {
         assert!(functions(b"{}", Path::new("/"), &[]).is_err());
         assert!(functions(b"", Path::new("/"), &[]).is_err());
     }

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_without_them_is_named_with_what_to_do() {
+    fn missing_tools_are_reported_with_a_remedy() {
         let folder = tempfile::tempdir().expect("create a temporary directory");
         let failed = Tools::find(Some(folder.path())).expect_err("the tools are missing");
         let is_told = |word: &str| failed.message.contains(word);

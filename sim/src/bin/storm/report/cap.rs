@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_of_other_settings_or_of_another_build_are_not_gone_on_with() {
+    fn runs_of_other_settings_or_of_another_build_are_not_resumed() {
         let folder = tempfile::tempdir().expect("create a temporary directory");
         let path = folder.path().join("runs.jsonl");
         let settings = Settings { seed: 1, duration_micros: Settings::DURATION_MICROS_MIN };
