@@ -54,7 +54,7 @@ impl From<Error> for Unfit {
 impl fmt::Display for Unfit {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Refused(error) => write!(formatter, "refused to open: {error}"),
+            Self::Refused(error) => write!(formatter, "the engine refused the data: {error}"),
             Self::Wrong(message) => formatter.write_str(message),
         }
     }
