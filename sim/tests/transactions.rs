@@ -1,5 +1,5 @@
-//! `storm transactions`: campaigns of the engine's transactions, and histories of anybody's, judged from the command line.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+//! Tests `storm transactions`: campaigns on the engine, and checks of external histories.
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -26,7 +26,7 @@ const WRITE_SKEW: &str = r#"
 "#;
 
 #[test]
-fn a_history_with_write_skew_is_no_serializable_one_and_is_told_with_its_smallest_part() {
+fn write_skew_is_not_serializable_and_is_reported_with_a_minimal_example() {
     let folder = tempfile::tempdir().unwrap();
     let file = path(folder.path(), "skew.edn");
     std::fs::write(&file, WRITE_SKEW).unwrap();
@@ -52,7 +52,7 @@ fn a_history_with_write_skew_is_no_serializable_one_and_is_told_with_its_smalles
 }
 
 #[test]
-fn what_cannot_be_judged_ends_with_two_and_the_line() {
+fn an_invalid_history_exits_with_two_and_names_the_line() {
     let folder = tempfile::tempdir().unwrap();
     let file = path(folder.path(), "history.edn");
     std::fs::write(&file, WRITE_SKEW.replace(":process 1, :time 4", ":process 7, :time 4")).unwrap();
@@ -60,7 +60,7 @@ fn what_cannot_be_judged_ends_with_two_and_the_line() {
     assert!(code == 2 && errors.contains("history.edn: line 5: process 7 completes"), "{errors}");
     std::fs::write(&file, WRITE_SKEW).unwrap();
     let (code, _, errors) = storm(&["check", &file, "--model", "rw-register"]);
-    assert!(code == 2 && errors.contains("give --model list-append"), "{errors}");
+    assert!(code == 2 && errors.contains("use --model list-append"), "{errors}");
     let (code, _, errors) = storm(&["check", "/no/such/history"]);
     assert!(code == 2 && errors.contains("/no/such/history"), "{errors}");
     assert_eq!(storm(&["check", &file, "--isolation", "repeatable"]).0, 2);

@@ -20,11 +20,11 @@ use std::sync::{Arc, RwLock};
 use cluster::embedded::key_in_partition;
 use engine::world::Rng;
 
+use super::ledger::{Stamp, Story};
 use super::model::{Model, Tree};
 use super::replay::{Lasted, Note, Place, TRACED, replay};
-use super::story::{Stamp, Story};
 use super::strace::{Call, parse};
-use super::{Failure, judge};
+use super::{Failure, check};
 
 /// The data directory, below the root.
 pub(super) const DATA: &str = "data";
@@ -177,7 +177,7 @@ impl Studio<'_> {
         let _ = fs::remove_dir_all(self.scratch);
         let root = self.scratch.join("root");
         let io = |error: io::Error| Failure::Environment(format!("{}: {error}", root.display()));
-        judge::write_out(&root, &base.tree()).map_err(io)?;
+        check::write_out(&root, &base.tree()).map_err(io)?;
         // strace shows paths as the program passes them, so give it the canonical path.
         let root = root.canonicalize().map_err(io)?;
         let ledger = self.scratch.join("ledger.tsv");
@@ -199,7 +199,7 @@ impl Studio<'_> {
         }
         if let Some(path) = differs(&model.tree(), &read(&root).map_err(io)?) {
             return Err(Failure::Program(format!(
-                "the calls in the trace do not lead to what is there: {path} differs"
+                "replaying the system call trace does not reproduce the directory: {path} differs"
             )));
         }
         Ok(Recording { base, runs, root: root_text, ledger: ledger_text, story })
@@ -222,18 +222,18 @@ impl Studio<'_> {
         if *run != Run::Checkpoint {
             command.args(&script.engine);
         }
-        let output = judge::run_program(&mut command, self.starts).map_err(|error| {
+        let output = check::run_program(&mut command, self.starts).map_err(|error| {
             let advice = "on Debian: apt-get install strace";
-            Failure::Environment(format!("strace does not run ({error}): install it ({advice})"))
+            Failure::Environment(format!("cannot run strace ({error}): install it ({advice})"))
         })?;
         let Output { status, stdout, stderr } = &output;
         let (stdout, stderr) = (String::from_utf8_lossy(stdout), String::from_utf8_lossy(stderr));
         match status.success() {
             true => Ok(stdout.into_owned()),
             false if stderr.contains("ptrace") || stderr.starts_with("strace:") => {
-                Err(Failure::Environment(format!("strace may not trace here: {}", stderr.trim())))
+                Err(Failure::Environment(format!("strace is not permitted to trace here: {}", stderr.trim())))
             }
-            false => Err(Failure::Program(format!("{command:?} ends with {status}: {stdout}{stderr}"))),
+            false => Err(Failure::Program(format!("{command:?} exited with {status}: {stdout}{stderr}"))),
         }
     }
 }
@@ -249,8 +249,9 @@ fn tell(story: &mut Story, run: &Run, number: usize, notes: &[Note], said: &str)
         Run::Flush | Run::Compact => {}
         Run::Checkpoint => {
             let facts: serde_json::Value = serde_json::from_str(said).map_err(|error| format!("{error}: {said}"))?;
-            let sequence =
-                facts["sequence"].as_u64().ok_or_else(|| format!("a checkpoint without a sequence: {said}"))?;
+            let sequence = facts["sequence"]
+                .as_u64()
+                .ok_or_else(|| format!("the checkpoint output has no sequence number: {said}"))?;
             story.copies(COPY.to_string(), sequence, number);
         }
     }
