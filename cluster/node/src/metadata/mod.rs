@@ -11,6 +11,7 @@
 //!   keyspaces    keyspace commands and catalog              kinds        data models, indexes and schemas
 //!   migrations   document migrations                        version      the cluster version and its commands
 //!   handover     pending sources and accepted losses        replication  replication factor changes
+//!   stored_text  frozen text of stored results
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
@@ -31,6 +32,7 @@ mod replication;
 mod state;
 mod steps;
 mod store;
+mod stored_text;
 mod table;
 mod version;
 mod voters;

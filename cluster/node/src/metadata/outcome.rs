@@ -5,7 +5,8 @@
 //!   change/...   {"at_micros":...,"epoch":1,"done":{"code":"met","of":"n4"}}                  shown as: n4 was met
 //! ```
 //!
-//! Version 1 (see [`RULES`]) stored the message text itself. Such entries must stay unchanged, because members compare their tables.
+//! Version 1 (see [`RULES`]) stored the message text itself. Members compare their tables, so that text is frozen in `stored_text.rs`.
+//! The messages here are only displayed. The serde names and the fields of the variants are stored.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +15,7 @@ use super::migrations::Turn;
 use super::moving::WEIGHT_MAX;
 use super::records::{Balance, Setting};
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
+use super::stored_text;
 use crate::cells::LayoutError;
 use crate::ring::{PartitionId, PlacementError};
 use crate::world::NodeId;
@@ -237,14 +239,14 @@ pub(super) enum Reason {
 impl Reason {
     pub(super) fn of(refused: &Refused, rules: u32) -> Self {
         if rules < 2 {
-            return Self::Words(refused.to_string());
+            return Self::Words(stored_text::refused(refused));
         }
         // Most codes are short, but some echo the request.
         let length = serde_json::to_vec(refused).map_or(0, |code| code.len());
         if length <= REFUSAL_BYTES_MAX {
             return Self::Code(refused.clone());
         }
-        Self::Words(refused.to_string().chars().take(REFUSAL_BYTES_MAX / 4).chain("...".chars()).collect())
+        Self::Words(stored_text::refused(refused).chars().take(REFUSAL_BYTES_MAX / 4).chain("...".chars()).collect())
     }
 
     pub(super) fn words(&self) -> String {

@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::outcome::{Done, Refused};
 use super::records::{Balance, Command, Keyspace, Plan};
 use super::state::Metadata;
+use super::stored_text::DEFAULT_KEYSPACE;
 use super::version::Extension;
 use crate::outcome::Level;
 use crate::ring::{DATA_KEYSPACE, Factor};
@@ -73,7 +74,7 @@ impl Metadata {
         if replication > plan.nodes.len() {
             self.set_balance(Balance { evenly: true, ..self.balance() })?;
         }
-        Ok(Done::KeyspaceChanged(if name.is_empty() { "(default)" } else { name }.to_string()))
+        Ok(Done::KeyspaceChanged(if name.is_empty() { DEFAULT_KEYSPACE } else { name }.to_string()))
     }
 
     /// The changes that can begin: enough nodes own partitions, and a set that shrinks has no pending source.

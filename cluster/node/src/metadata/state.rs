@@ -19,6 +19,7 @@ use super::keyspaces::Keyspaces;
 use super::moving::{OWNERS, arrangement, weight_of};
 use super::outcome::{Done, FOUNDED_RULES, Reason, Refused, StoredChange};
 use super::records::{Command, ExpectedSetting, Founding, Member, Plan, Proposal, Setting};
+use super::stored_text;
 use super::table::{Table, Unreadable};
 use super::version::{CLUSTER_VERSION, SPEAKS_MIN};
 use crate::ring::{Arrangement, Handover, Placement, PlacementError};
@@ -309,7 +310,8 @@ impl Metadata {
             }
             self.expire_abandoned();
             let (at_micros, epoch) = (proposal.at_micros, self.plan().map_or(0, |plan| plan.epoch));
-            let (what, done) = if rules < 2 { (Some(done.to_string()), None) } else { (None, Some(done.clone())) };
+            let (what, done) =
+                if rules < 2 { (Some(stored_text::done(done)), None) } else { (None, Some(done.clone())) };
             self.table.put(format!("change/{index:016}"), &StoredChange { at_micros, epoch, what, done });
         }
         let refused = applied.as_ref().err().map(|refused| Reason::of(refused, rules));
@@ -540,19 +542,12 @@ impl Metadata {
         check_name(name)?;
         let document = format!("setting/{name}");
         let found: Option<Setting> = self.table.get(&document);
-        let refused = match expected {
-            None => None,
-            Some(ExpectedSetting::Absent) => found.is_some().then(|| "absent".to_string()),
-            Some(ExpectedSetting::Value(value)) => {
-                let is_it = found.as_ref().is_some_and(|found| found.value == *value);
-                (!is_it).then(|| format!("`{value}`"))
-            }
-            Some(ExpectedSetting::At(at)) => {
-                let is_it = found.as_ref().is_some_and(|found| found.index == *at);
-                (!is_it).then(|| format!("of entry {at}"))
-            }
+        let is_met = |expected: &&ExpectedSetting| match expected {
+            ExpectedSetting::Absent => found.is_none(),
+            ExpectedSetting::Value(value) => found.as_ref().is_some_and(|found| found.value == *value),
+            ExpectedSetting::At(at) => found.as_ref().is_some_and(|found| found.index == *at),
         };
-        if let Some(expected) = refused {
+        if let Some(expected) = expected.filter(|expected| !is_met(expected)).map(stored_text::expected_setting) {
             return Err(Refused::OtherSetting { name: name.to_string(), found, expected });
         }
         let Some(value) = value else {

@@ -15,6 +15,7 @@ use super::handover::{HANDOVER, SetSources};
 use super::outcome::{Done, RULES, Refused};
 use super::records::Command;
 use super::state::Metadata;
+use super::stored_text::VERSION_3_GATE;
 use crate::ring::Handover;
 use crate::world::NodeId;
 
@@ -110,7 +111,7 @@ impl Metadata {
         if self.admits_build(speaks) {
             return Ok(());
         }
-        Err(Refused::TooOld { gate: "cluster version 3".to_string(), needs: SPEAKS_MIN, node, speaks })
+        Err(Refused::TooOld { gate: VERSION_3_GATE.to_string(), needs: SPEAKS_MIN, node, speaks })
     }
 
     pub(super) fn apply_extension(&mut self, encoded: &str) -> Result<Done, Refused> {
