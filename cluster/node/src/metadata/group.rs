@@ -25,6 +25,7 @@ use engine::world::{Clock, Tasks};
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use super::error_codes::failure_of_reply;
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
@@ -33,7 +34,7 @@ use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
 use super::voters;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
 use crate::rpc::Exchanges;
@@ -213,11 +214,12 @@ impl<W: ClusterWorld> Group<W> {
             self.hear_placement_documents(self.request(read, number, timeout).await?);
             return Ok((keyspace, kind.unwrap_or_default()));
         }
-        if known.was_removed(name) {
-            return Err(Failure::not_applied(FailureKind::Refused, format!("the keyspace `{name}` was removed")));
-        }
-        let reason = format!("there is no keyspace `{name}`: make it with `stormglass keyspace create {name}`");
-        Err(Failure::not_applied(FailureKind::Refused, reason))
+        let reason = if known.was_removed(name) {
+            format!("the keyspace `{name}` was removed")
+        } else {
+            format!("there is no keyspace `{name}`: make it with `stormglass keyspace create {name}`")
+        };
+        Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::KeyspaceNotFound))
     }
 
     /// Reads one document through the leader.
@@ -231,7 +233,9 @@ impl<W: ClusterWorld> Group<W> {
         let Answer::Documents { mut documents, .. } = self.request(request, number, timeout).await? else {
             return Ok(None);
         };
-        let unreadable = |error| Failure::not_applied(FailureKind::Refused, format!("{name}: {error}"));
+        let unreadable = |error| {
+            Failure::not_applied(FailureKind::Refused, format!("{name}: {error}")).with_code(ErrorCode::CorruptData)
+        };
         documents.remove(name).map(serde_json::from_value).transpose().map_err(unreadable)
     }
 
@@ -360,7 +364,9 @@ impl<W: ClusterWorld> Group<W> {
     pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
         let reply = match serde_json::from_slice(&ask.request) {
             Ok(request) => self.ask_here(request, (ask.client, ask.sequence), ask.since).await,
-            Err(error) => Reply::Refused(format!("the request makes no sense here: {error}")),
+            Err(error) => {
+                Reply::refused(ErrorCode::UpgradeRequired, &format!("the request makes no sense here: {error}"))
+            }
         };
         MetadataReply { reply: json(&reply) }
     }
@@ -390,13 +396,10 @@ impl<W: ClusterWorld> Group<W> {
             let is_over = clock.now() + PAUSE >= deadline;
             let why = match reply {
                 // An earlier attempt may still commit without this node.
-                Reply::Unable(why) if !is_local || is_over => {
-                    let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
-                    return Err(failure(FailureKind::Refused, why));
-                }
+                Reply::Unable(why) if !is_local || is_over => return Err(failure_of_reply(&why, may_have_applied)),
                 Reply::Unable(why) => why,
                 Reply::Done(answer) => return Ok(answer),
-                Reply::Refused(reason) => return Err(Failure::not_applied(FailureKind::Refused, reason)),
+                Reply::Refused(reason) => return Err(failure_of_reply(&reason, false)),
                 Reply::Again(why) => {
                     may_have_applied |= matches!(request, Request::Change(_));
                     why
@@ -406,7 +409,9 @@ impl<W: ClusterWorld> Group<W> {
             if is_over {
                 let reason = format!("{why}: no answer in time");
                 let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
-                return Err(failure(FailureKind::Timeout, reason));
+                let failure = failure(FailureKind::Timeout, reason);
+                let has_no_cluster = !may_have_applied && self.view().status.cluster == 0;
+                return Err(if has_no_cluster { failure.with_code(ErrorCode::NoCluster) } else { failure });
             }
             clock.sleep_until(clock.now() + PAUSE).await;
             leader = self.view().status.leader;

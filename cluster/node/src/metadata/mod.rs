@@ -11,13 +11,14 @@
 //!   keyspaces    keyspace commands and catalog              kinds        data models, indexes and schemas
 //!   migrations   document migrations                        version      the cluster version and its commands
 //!   handover     pending sources and accepted losses        replication  replication factor changes
-//!   stored_text  frozen text of stored results
+//!   stored_text  frozen text of stored results              error_codes  error codes of rejections
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
 
 mod check;
 mod disks;
+mod error_codes;
 mod gates;
 mod group;
 mod handover;

@@ -248,13 +248,6 @@ impl Reason {
         }
         Self::Words(stored_text::refused(refused).chars().take(REFUSAL_BYTES_MAX / 4).chain("...".chars()).collect())
     }
-
-    pub(super) fn words(&self) -> String {
-        match self {
-            Self::Words(words) => words.clone(),
-            Self::Code(refused) => refused.to_string(),
-        }
-    }
 }
 
 /// A stored history entry.

@@ -30,7 +30,6 @@ use self::founding::ByFile;
 pub(crate) use self::founding::NodesOfFile;
 use self::questions::refused;
 pub(super) use self::restored::Restored;
-use super::group::begin;
 use super::outcome::RULES;
 use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
 use super::state::{Diverged, Metadata, NotDone};
@@ -230,39 +229,6 @@ impl<W: ClusterWorld> Participant<W> {
         let is_other = |member: &Member| member.disk != 0 && member.disk != self.identity.disk;
         let is_unknown = self.restored.is_some() || self.members.get(&self.node).is_some_and(is_other);
         if is_unknown { None } else { self.metadata.placement() }
-    }
-
-    /// Handles a pending bootstrap request.
-    async fn found(&mut self) -> Result<(), Stopped> {
-        let Some((founding, reply)) = self.founding.take() else { return Ok(()) };
-        while self.writing.is_some() {
-            self.written().await?;
-        }
-        let own = founding.members.get(&self.node).map(|member| member.disk);
-        let refused = match self.identity.cluster {
-            0 if own == Some(self.identity.disk) => None,
-            0 => Some(Reply::Refused(format!("{} is not who it was said to be: look at it again", self.node))),
-            // Another bootstrap member is already leader and reached this node first. It will send the initial state.
-            cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
-            cluster => Some(Reply::Refused(format!("{} belongs to cluster {cluster:016x} already", self.node))),
-        };
-        if let Some(refused) = refused {
-            let _ = reply.send(refused);
-            return Ok(());
-        }
-        match begin(self.node, &founding) {
-            Ok((identity, is_new, stored, (metadata, applied))) => {
-                self.machine = Machine::new(self.node, self.settings, stored);
-                (self.identity, self.is_new, self.applied) = (identity, is_new, applied);
-                self.metadata = metadata;
-                self.meet_members();
-                self.keep_founding().await?;
-                self.tell_of_founding();
-                let _ = reply.send(Reply::Done(Answer::Founded));
-            }
-            Err(error) => drop(reply.send(Reply::Refused(error.to_string()))),
-        }
-        Ok(())
     }
 
     /// Reloads the members from the metadata and passes their addresses to the network.

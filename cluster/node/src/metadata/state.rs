@@ -89,7 +89,7 @@ pub type Applied = Result<u64, NotDone>;
 /// Why a command had no effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotDone {
-    /// The command was rejected and never applied.
+    /// The command was rejected and never applied. The text ends with the [code](Refused::code) in square brackets.
     #[error("{0}")]
     Refused(String),
     /// The command is too old to deduplicate. It may have been applied earlier.
@@ -267,8 +267,8 @@ impl Metadata {
         let remembered: Option<Remembered> = self.table.get(&name);
         match &remembered {
             Some(before) if before.sequence == proposal.sequence => {
-                let refused = before.refused.as_ref().map(Reason::words);
-                return refused.map_or(Ok(before.index), |reason| Err(NotDone::Refused(reason)));
+                let Some(reason) = &before.refused else { return Ok(before.index) };
+                return Err(self.repeat_rejection(index, &proposal.command, reason));
             }
             // The client has since sent a later request.
             Some(before) if before.sequence > proposal.sequence => return Err(NotDone::Forgotten),
@@ -316,7 +316,7 @@ impl Metadata {
         }
         let refused = applied.as_ref().err().map(|refused| Reason::of(refused, rules));
         self.table.put(name, &Remembered { sequence: proposal.sequence, index, refused });
-        applied.map(|_| index).map_err(|refused| NotDone::Refused(refused.to_string()))
+        applied.map(|_| index).map_err(|refused| refused.not_done())
     }
 
     /// The cluster version, which determines how commands are applied.
@@ -343,7 +343,7 @@ impl Metadata {
         self.table.put("cluster".to_string(), &cluster);
     }
 
-    fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
+    pub(super) fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
         if let Command::Set { value: Some(encoded), .. } = command
             && command.is_extension()
             && self.rules() >= CLUSTER_VERSION

@@ -130,7 +130,9 @@ impl<'a, C: Clock> Loader<'a, C> {
                 Ok(Outcome::Written | Outcome::Unchanged) if values.len() < row.values.len() => {
                     return rejected(format!("only the newest {} of {} siblings fit", values.len(), row.values.len()));
                 }
-                Err(failure) if failure.kind == FailureKind::BadRequest => return rejected(failure.reason),
+                Err(failure) if failure.kind == FailureKind::BadRequest => {
+                    return rejected(failure.message().to_string());
+                }
                 Err(failure) => self.retry.back_off(began, failure).await?,
                 outcome => return outcome,
             }

@@ -16,7 +16,7 @@ use super::{RestoreError, describe_keyspace};
 use crate::cells::Selection;
 use crate::client::Client;
 use crate::metadata::{Answer, Command, Kind, Metadata, Request};
-use crate::outcome::{Failure, FailureKind, Level};
+use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
 use crate::world::ClusterWorld;
 
 /// For how many request timeouts an operation is retried.
@@ -130,7 +130,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
                     self.set_record(&plan.name, None).await?;
                 }
                 let keyspace = describe_keyspace(&plan.name);
-                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.reason)));
+                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.message())));
             }
             self.retry.back_off(began, failure).await?;
         }
@@ -143,7 +143,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
             return Ok(());
         }
         let reason = format!("{} was truncated or dropped meanwhile", describe_keyspace(&plan.name));
-        Err(Failure::not_applied(FailureKind::Refused, reason))
+        Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::Conflict))
     }
 
     pub(super) async fn set_schema(&mut self, plan: &Plan) -> Result<(), Failure> {

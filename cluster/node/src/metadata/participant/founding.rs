@@ -13,9 +13,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use tokio::sync::oneshot;
 
-use super::Participant;
-use crate::metadata::records::{Founding, Member, Stranger};
+use super::{Participant, Stopped};
+use crate::metadata::group::begin;
+use crate::metadata::records::{Answer, Founding, Member, Reply, Stranger};
 use crate::metadata::store::Identity;
+use crate::outcome::ErrorCode;
+use crate::raft::Machine;
 use crate::wire::{self, GroupMessage, SPEAK_VERSION};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
@@ -86,6 +89,45 @@ impl ByFile {
 }
 
 impl<W: ClusterWorld> Participant<W> {
+    /// Handles a pending bootstrap request.
+    pub(super) async fn found(&mut self) -> Result<(), Stopped> {
+        let Some((founding, reply)) = self.founding.take() else { return Ok(()) };
+        while self.writing.is_some() {
+            self.written().await?;
+        }
+        let own = founding.members.get(&self.node).map(|member| member.disk);
+        let refused = match self.identity.cluster {
+            0 if own == Some(self.identity.disk) => None,
+            0 => Some(Reply::refused(
+                ErrorCode::Conflict,
+                &format!("{} is not who it was said to be: look at it again", self.node),
+            )),
+            // Another bootstrap member is already leader and reached this node first. It will send the initial state.
+            cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
+            cluster => Some(Reply::refused(
+                ErrorCode::AlreadyExists,
+                &format!("{} belongs to cluster {cluster:016x} already", self.node),
+            )),
+        };
+        if let Some(refused) = refused {
+            let _ = reply.send(refused);
+            return Ok(());
+        }
+        match begin(self.node, &founding) {
+            Ok((identity, is_new, stored, (metadata, applied))) => {
+                self.machine = Machine::new(self.node, self.settings, stored);
+                (self.identity, self.is_new, self.applied) = (identity, is_new, applied);
+                self.metadata = metadata;
+                self.meet_members();
+                self.keep_founding().await?;
+                self.tell_of_founding();
+                let _ = reply.send(Reply::Done(Answer::Founded));
+            }
+            Err(error) => drop(reply.send(Reply::refused(ErrorCode::InvalidRequest, &error.to_string()))),
+        }
+        Ok(())
+    }
+
     /// What a node without a cluster waits for, if it has a file or was restored.
     pub(in crate::metadata) fn waits_for(&self) -> Option<String> {
         if self.restored.is_some() {

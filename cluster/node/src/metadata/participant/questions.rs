@@ -12,6 +12,7 @@ use engine::world::Clock;
 use super::{Ask, Participant, Read};
 use crate::metadata::outcome::told;
 use crate::metadata::records::{Answer, Command, GroupStatus, Proposal, Reply, Request};
+use crate::outcome::ErrorCode;
 use crate::raft::Refusal;
 use crate::wire::SPEAK_VERSION;
 use crate::world::{ClusterWorld, NodeId};
@@ -61,7 +62,7 @@ impl<W: ClusterWorld> Participant<W> {
                 Err(refusal) => refused(refusal),
             },
             Request::Change(command) => match self.check(&command) {
-                Err(reason) => Reply::Unable(reason),
+                Err((code, message)) => Reply::Unable(code.attach(&message)),
                 Ok(()) => {
                     // Translate the command of older builds, so that the new disk is rebuilt before it serves.
                     let command = match command {
@@ -77,10 +78,13 @@ impl<W: ClusterWorld> Participant<W> {
                         self.proposals.push((entry.into(), reply));
                         return;
                     }
-                    Reply::Refused(format!(
-                        "the change measures {} bytes, and may have {COMMAND_BYTES_MAX}: keep large values as rows of a keyspace",
-                        entry.len()
-                    ))
+                    Reply::refused(
+                        ErrorCode::ValueTooLarge,
+                        &format!(
+                            "the change measures {} bytes, and may have {COMMAND_BYTES_MAX}: keep large values as rows of a keyspace",
+                            entry.len()
+                        ),
+                    )
                 }
             },
         };
@@ -89,22 +93,26 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     /// Checks the preconditions that depend on leader-only state.
-    fn check(&self, command: &Command) -> Result<(), String> {
+    fn check(&self, command: &Command) -> Result<(), (ErrorCode, String)> {
         let membership = &self.machine.status().membership;
         match command {
             Command::RemoveNode { node } if !self.is_silent(*node) && self.is_handing_over(*node) => {
-                Err(format!("{node} is still handing its rows over: try again in a moment"))
+                Err((ErrorCode::Conflict, format!("{node} is still handing its rows over: try again in a moment")))
             }
-            Command::AcceptLoss { node } if !self.is_silent(*node) && self.metadata.filling(*node).is_err() => {
-                Err(format!("{node} answers, and its disk is not being filled: there is no loss to accept"))
-            }
+            Command::AcceptLoss { node } if !self.is_silent(*node) && self.metadata.filling(*node).is_err() => Err((
+                ErrorCode::InvalidState,
+                format!("{node} answers, and its disk is not being filled: there is no loss to accept"),
+            )),
             Command::RemoveNode { node } if membership.is_voter(*node) => {
                 let left: BTreeSet<NodeId> = membership.voters.iter().copied().filter(|voter| voter != node).collect();
                 let alive = left.iter().filter(|voter| !self.is_silent(**voter)).count();
                 if left.is_empty() || alive <= left.len() / 2 {
                     let left = left.len();
-                    return Err(format!(
-                        "without {node} the metadata group would lose its quorum: of {left} voters left, {alive} answer"
+                    return Err((
+                        ErrorCode::InvalidState,
+                        format!(
+                            "without {node} the metadata group would lose its quorum: of {left} voters left, {alive} answer"
+                        ),
                     ));
                 }
                 Ok(())
@@ -112,7 +120,10 @@ impl<W: ClusterWorld> Participant<W> {
             Command::KnowDisk { node, instead_of, .. } | Command::ReplaceDisk { node, instead_of, .. }
                 if *instead_of != 0 && membership.nodes().contains(node) =>
             {
-                Err(format!("{node} is still a member of the metadata group with its old disk: wait a moment"))
+                Err((
+                    ErrorCode::Conflict,
+                    format!("{node} is still a member of the metadata group with its old disk: wait a moment"),
+                ))
             }
             _ => Ok(()),
         }
@@ -178,9 +189,11 @@ impl<W: ClusterWorld> Participant<W> {
 
 /// Converts a Raft refusal into a client reply.
 pub(super) fn refused(refusal: Refusal) -> Reply {
+    let unable = |code: ErrorCode| Reply::Unable(code.attach(&refusal.to_string()));
     match refusal {
         Refusal::NotLeader { leader } => Reply::AskAnother { leader },
         Refusal::Transferring { to } => Reply::AskAnother { leader: Some(to) },
-        refusal => Reply::Unable(refusal.to_string()),
+        Refusal::ChangeUnderWay | Refusal::NotSettled => unable(ErrorCode::Conflict),
+        Refusal::NoVoters | Refusal::NoSuccessor { .. } => unable(ErrorCode::InvalidState),
     }
 }

@@ -17,6 +17,7 @@ use super::{Participant, Stopped};
 use crate::metadata::records::{Answer, Reply};
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
+use crate::outcome::ErrorCode;
 use crate::raft::{HardState, Machine, Membership, Snapshot, Stored};
 use crate::world::ClusterWorld;
 
@@ -33,9 +34,13 @@ impl<W: ClusterWorld> Participant<W> {
         while self.writing.is_some() {
             self.written().await?;
         }
-        let refused = if self.restored.is_some() { self.refuses_restored() } else { self.needs_no_recovery() };
-        if let Some(reason) = refused {
-            let _ = reply.send(Reply::Refused(reason));
+        let refused = if self.restored.is_some() {
+            self.refuses_restored().map(|why| (ErrorCode::InvalidState, why))
+        } else {
+            self.needs_no_recovery()
+        };
+        if let Some((code, reason)) = refused {
+            let _ = reply.send(Reply::refused(code, &reason));
             return Ok(());
         }
         if self.restored.is_some() {
@@ -88,19 +93,23 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(())
     }
 
-    fn needs_no_recovery(&self) -> Option<String> {
+    fn needs_no_recovery(&self) -> Option<(ErrorCode, String)> {
         let voters = &self.machine.status().membership.voters;
         let alive = voters.iter().filter(|voter| !self.is_silent(**voter)).count();
         let now = self.world.clock().now();
         let led = self.led_by.map_or(self.began, |(_, at)| at);
         match () {
-            () if self.identity.cluster == 0 => Some("this node belongs to no cluster: ask one that does".to_string()),
-            () if self.machine.is_leader() || alive > voters.len() / 2 => {
-                Some(format!("{alive} of {} voters answer: the group needs no recovery", voters.len()))
+            () if self.identity.cluster == 0 => {
+                Some((ErrorCode::NoCluster, "this node belongs to no cluster: ask one that does".to_string()))
             }
-            () if now.saturating_since(led) < ELECTION => Some(
+            () if self.machine.is_leader() || alive > voters.len() / 2 => Some((
+                ErrorCode::InvalidState,
+                format!("{alive} of {} voters answer: the group needs no recovery", voters.len()),
+            )),
+            () if now.saturating_since(led) < ELECTION => Some((
+                ErrorCode::Conflict,
                 "there was a leader a moment ago, and another one may follow: ask again in a few seconds".to_string(),
-            ),
+            )),
             () => None,
         }
     }

@@ -82,7 +82,7 @@ impl Requests {
         let key = Bytes::copy_from_slice(&ended.key[..ended.key.len().min(KEY_BYTES_MAX)]);
         let (is_write, keyspace, report, at) =
             (ended.is_write, ended.keyspace.to_string(), ended.report.clone(), ended.at);
-        let failure = ended.failure.map(|failure| failure.reason.clone());
+        let failure = ended.failure.map(|failure| failure.message().to_string());
         let mut slow = self.slow.lock().unwrap_or_else(PoisonError::into_inner);
         if slow.len() == KEPT_MAX {
             slow.pop_front();
