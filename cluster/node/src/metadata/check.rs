@@ -49,7 +49,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "gate" => is::<u64>(document),
             "client" => is::<Remembered>(document),
             "change" => is::<StoredChange>(document),
-            _ => Err("this build knows nothing of the kind".to_string()),
+            _ => Err("unknown record type".to_string()),
         };
         checked.map_err(|reason| Unreadable { name: name.to_string(), reason })?;
     }

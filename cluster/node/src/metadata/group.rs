@@ -215,9 +215,9 @@ impl<W: ClusterWorld> Group<W> {
             return Ok((keyspace, kind.unwrap_or_default()));
         }
         let reason = if known.was_removed(name) {
-            format!("the keyspace `{name}` was removed")
+            format!("keyspace `{name}` was dropped")
         } else {
-            format!("there is no keyspace `{name}`: make it with `stormglass keyspace create {name}`")
+            format!("keyspace `{name}` does not exist; create it with `stormglass keyspace create {name}`")
         };
         Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::KeyspaceNotFound))
     }
@@ -234,7 +234,8 @@ impl<W: ClusterWorld> Group<W> {
             return Ok(None);
         };
         let unreadable = |error| {
-            Failure::not_applied(FailureKind::Refused, format!("{name}: {error}")).with_code(ErrorCode::CorruptData)
+            Failure::not_applied(FailureKind::Refused, format!("cannot decode metadata record {name}: {error}"))
+                .with_code(ErrorCode::CorruptData)
         };
         documents.remove(name).map(serde_json::from_value).transpose().map_err(unreadable)
     }
@@ -364,9 +365,10 @@ impl<W: ClusterWorld> Group<W> {
     pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
         let reply = match serde_json::from_slice(&ask.request) {
             Ok(request) => self.ask_here(request, (ask.client, ask.sequence), ask.since).await,
-            Err(error) => {
-                Reply::refused(ErrorCode::UpgradeRequired, &format!("the request makes no sense here: {error}"))
-            }
+            Err(error) => Reply::refused(
+                ErrorCode::UpgradeRequired,
+                &format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
+            ),
         };
         MetadataReply { reply: json(&reply) }
     }
@@ -390,7 +392,7 @@ impl<W: ClusterWorld> Group<W> {
                 _ => tokio::select! {
                     biased;
                     reply = self.ask_here(request.clone(), number, since) => reply,
-                    () = clock.sleep_until(deadline) => Reply::Again("this node leads, and hears no majority".to_string()),
+                    () = clock.sleep_until(deadline) => Reply::Again("this node is the metadata leader but cannot reach a quorum".to_string()),
                 },
             };
             let is_over = clock.now() + PAUSE >= deadline;
@@ -404,10 +406,10 @@ impl<W: ClusterWorld> Group<W> {
                     may_have_applied |= matches!(request, Request::Change(_));
                     why
                 }
-                Reply::AskAnother { .. } => "the metadata group has no leader that can be reached".to_string(),
+                Reply::AskAnother { .. } => "no metadata leader is reachable".to_string(),
             };
             if is_over {
-                let reason = format!("{why}: no answer in time");
+                let reason = format!("timed out: {why}");
                 let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
                 let failure = failure(FailureKind::Timeout, reason);
                 let has_no_cluster = !may_have_applied && self.view().status.cluster == 0;
@@ -427,9 +429,9 @@ impl<W: ClusterWorld> Group<W> {
         let ask = Ask { request, client, sequence, since, reply };
         if self.shared.inbox.try_send(Event::Ask(Box::new(ask))).is_err() {
             let stopped = self.view().status.stopped.clone();
-            return Reply::Unable(stopped.unwrap_or_else(|| "the metadata group has too much to do".to_string()));
+            return Reply::Unable(stopped.unwrap_or_else(|| "the metadata request queue is full".to_string()));
         }
-        answer.await.unwrap_or_else(|_| Reply::Again("the metadata group has stopped here".to_string()))
+        answer.await.unwrap_or_else(|_| Reply::Again("the metadata service on this node has stopped".to_string()))
     }
 
     async fn ask_other(
@@ -449,9 +451,9 @@ impl<W: ClusterWorld> Group<W> {
         let reply = tokio::select! {
             biased;
             (_, reply) = exchange.reply() => reply,
-            () = &mut deadline => return Reply::Again(format!("{leader} does not answer")),
+            () = &mut deadline => return Reply::Again(format!("{leader} did not respond")),
         };
-        let unreadable = |error| Reply::Again(format!("the answer of {leader} makes no sense: {error}"));
+        let unreadable = |error| Reply::Again(format!("malformed response from {leader}: {error}"));
         serde_json::from_slice(&reply.reply).unwrap_or_else(unreadable)
     }
 }
@@ -466,7 +468,7 @@ impl<W: ClusterWorld> Shared<W> {
 }
 
 fn json<T: serde::Serialize>(value: &T) -> Bytes {
-    serde_json::to_vec(value).expect("requests and replies are plain values").into()
+    serde_json::to_vec(value).expect("requests and replies serialize to JSON").into()
 }
 
 /// The initial on-disk state of a bootstrap member.
@@ -474,10 +476,12 @@ pub(super) fn begin(
     node: NodeId,
     founding: &Founding,
 ) -> Result<(Identity, bool, Stored, (Metadata, u64)), super::table::Unreadable> {
-    let metadata = Metadata::found(founding)
-        .map_err(|error| super::table::Unreadable { name: "the founding".to_string(), reason: error.to_string() })?;
+    let metadata = Metadata::found(founding).map_err(|error| super::table::Unreadable {
+        name: "bootstrap record".to_string(),
+        reason: error.to_string(),
+    })?;
     let disk = founding.members.get(&node).map_or(0, |member| member.disk);
-    assert!(disk != 0, "{node} founds no cluster that it is not a member of");
+    assert!(disk != 0, "{node} must be a member of the cluster that it bootstraps");
     let membership: Membership = voters::founders(&founding.members);
     // Entry 1 represents the bootstrap state, so members that join later must receive it as a snapshot.
     let snapshot = Snapshot { index: 1, term: 1, membership, data: metadata.encode() };

@@ -56,17 +56,17 @@ pub enum MigrationStep {
 /// A state transition of a migration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Turn {
-    #[error("begins")]
+    #[error("started")]
     Begun,
-    #[error("rests")]
+    #[error("paused")]
     Paused,
-    #[error("goes on")]
+    #[error("resumed")]
     Resumed,
-    #[error("turns round")]
+    #[error("changed direction")]
     Undone,
-    #[error("is closed")]
+    #[error("closed")]
     Closed,
 }
 

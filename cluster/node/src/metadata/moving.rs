@@ -356,7 +356,7 @@ mod tests {
     use super::super::records::{Founding, Proposal};
     use super::*;
 
-    /// Applies commands as entries, each asked for by a client of its own.
+    /// Applies each command as a log entry from a new client.
     struct Tried(Metadata, u64);
 
     impl Tried {
@@ -385,7 +385,7 @@ mod tests {
             self.0.placement().unwrap().held_by(NodeId(node)).count()
         }
 
-        /// Does what the leader proposes, and what whoever is filled says, until nothing is left to do.
+        /// Applies the leader's proposals and the receivers' reports until the rebalance ends.
         fn settle(&mut self) -> usize {
             let mut steps = 0;
             while let Some(command) = self.0.next_step() {
@@ -393,7 +393,7 @@ mod tests {
                 steps += 1;
                 let (placement, epoch) = (self.0.placement().unwrap(), self.0.plan().unwrap().epoch);
                 for node in placement.arriving() {
-                    assert!(self.0.next_step().is_none(), "a step ends before the next begins");
+                    assert!(self.0.next_step().is_none(), "a step must end before the next begins");
                     self.apply(Command::PartitionsFilled { node, disk: u64::from(node.0), epoch }).unwrap();
                 }
             }
@@ -405,11 +405,11 @@ mod tests {
     fn a_node_gets_its_share_step_by_step_and_gives_it_back_before_it_leaves() {
         let mut tried = Tried::new(3, 3);
         tried.add(4);
-        assert_eq!((tried.settle(), tried.held(4)), (0, 0), "nobody has asked for it");
+        assert_eq!((tried.settle(), tried.held(4)), (0, 0), "no rebalance was requested");
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
         assert!(tried.settle() > 2);
         assert!((1..=4).all(|node| (23..=25).contains(&tried.held(node))));
-        assert_eq!(tried.0.balance(), Balance::default(), "it is over");
+        assert_eq!(tried.0.balance(), Balance::default(), "the rebalance has finished");
         assert!(tried.apply(Command::RemoveNode { node: NodeId(2) }).is_err());
         tried.apply(Command::DrainNode { node: NodeId(2) }).unwrap();
         tried.settle();
@@ -427,7 +427,7 @@ mod tests {
         }
         assert!(tried.apply(Command::Weigh { node: NodeId(1), percent: 0 }).is_err());
         assert!(tried.apply(Command::Weigh { node: NodeId(9), percent: 50 }).is_err());
-        assert_eq!(tried.settle(), 0, "nobody has asked for it");
+        assert_eq!(tried.settle(), 0, "no rebalance was requested");
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
         tried.settle();
         // 64 replicas over 200 + 50 + 100 + 100.
@@ -476,25 +476,25 @@ mod tests {
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
         let step = tried.0.next_step().unwrap();
         tried.apply(step.clone()).unwrap();
-        assert!(tried.apply(step).is_err(), "it was made for an epoch that is over");
+        assert!(tried.apply(step).is_err(), "the step was planned for an earlier epoch");
         let (moving, epoch) = (tried.0.placement().unwrap(), tried.0.plan().unwrap().epoch);
         assert!(moving.is_moving() && moving.arriving().contains(&NodeId(4)));
-        // Another disk is new since: whoever was filled has not read it.
+        // Another disk was replaced since, and the receivers have not read it.
         tried.apply(Command::ReplaceDisk { node: NodeId(1), disk: 11, instead_of: 1, speaks: 1 }).unwrap();
         assert!(tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 4, epoch }).is_err());
         let epoch = epoch + 1;
-        assert!(tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 9, epoch }).is_err(), "another disk");
+        assert!(tried.apply(Command::PartitionsFilled { node: NodeId(4), disk: 9, epoch }).is_err(), "wrong disk id");
         tried.apply(Command::GiveUpMoving).unwrap();
         let placement = tried.0.placement().unwrap();
         assert_eq!((placement.is_moving(), placement.owners()), (false, &before[..]));
         assert!(tried.apply(Command::GiveUpMoving).is_err());
-        // Nothing goes to whoever is leaving, also when it was on its way.
+        // A draining node receives nothing, even from a move in progress.
         let step = tried.0.next_step().unwrap();
         tried.apply(step).unwrap();
         tried.apply(Command::DrainNode { node: NodeId(4) }).unwrap();
         assert_eq!(tried.0.next_step(), Some(Command::GiveUpMoving));
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: true })).unwrap();
         tried.apply(Command::GiveUpMoving).unwrap();
-        assert_eq!(tried.0.next_step(), None, "it is paused");
+        assert_eq!(tried.0.next_step(), None, "the rebalance is paused");
     }
 }

@@ -1,8 +1,8 @@
 //! Command results, stored as codes so that builds with different message text still compute the same table.
 //!
 //! ```text
-//!   client/...   {"sequence":9,"index":41,"refused":{"code":"no_such_node","of":"n9"}}        shown as: n9 is not a member: ...
-//!   change/...   {"at_micros":...,"epoch":1,"done":{"code":"met","of":"n4"}}                  shown as: n4 was met
+//!   client/...   {"sequence":9,"index":41,"refused":{"code":"no_such_node","of":"n9"}}        shown as: n9 is not a member ...
+//!   change/...   {"at_micros":...,"epoch":1,"done":{"code":"met","of":"n4"}}                  shown as: n4 joined
 //! ```
 //!
 //! Version 1 (see [`RULES`]) stored the message text itself. Members compare their tables, so that text is frozen in `stored_text.rs`.
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::gates::gate_names;
 use super::migrations::Turn;
 use super::moving::WEIGHT_MAX;
-use super::records::{Balance, Setting};
+use super::records::{Balance, ExpectedSetting, Setting};
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
 use super::stored_text;
 use crate::cells::LayoutError;
@@ -29,199 +29,224 @@ pub(super) const FOUNDED_RULES: u32 = 2;
 /// Why a command was rejected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "code", content = "of", rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Refused {
-    #[error("{0} is not a member: see `stormglass cluster status`")]
+    #[error("{0} is not a member of the cluster; see `stormglass cluster status`")]
     NoSuchNode(NodeId),
-    #[error("{0} is a member already, at {1}")]
+    #[error("{0} is already a member, at {1}")]
     NodeExists(NodeId, String),
-    #[error("{1} is the address of {0}: every node needs its own")]
+    #[error("address {1} is already used by {0}; each node needs its own")]
     AddressTaken(NodeId, String),
-    #[error("`{0}` is no address: write host:port")]
+    #[error("invalid address `{0}`: expected host:port")]
     BadAddress(String),
-    #[error("{0} is at another address than it was said to be: look again at `stormglass cluster status`")]
+    #[error("the address of {0} does not match the request; check `stormglass cluster status` and retry")]
     OtherAddress(NodeId),
-    #[error("{0} holds {1} partitions: move them away first, with `stormglass cluster drain {0}`")]
+    #[error("{0} holds {1} partitions; move them first, with `stormglass cluster drain {0}`")]
     HoldsPartitions(NodeId, usize),
-    #[error("the disk of {0} is a copy: it was started as often before")]
+    #[error("the disk of {0} is a stale copy: its incarnation number was already used")]
     OldCopy(NodeId),
-    #[error("`{0}` is no zone: write eu/a for the zone a of the data centre eu, or one name for both")]
+    #[error("invalid zone `{0}`: expected eu/a for zone a of data centre eu, or one name for both")]
     BadZone(String),
     #[error(
-        "{0} holds {1} partitions, and its zone decides where they are: empty it with `stormglass cluster drain {0}`, then say its \
-         zone, then keep it with `stormglass cluster drain {0} --abort`"
+        "cannot change the zone while {0} holds {1} partitions; run `stormglass cluster drain {0}`, set the zone, \
+         then run `stormglass cluster drain {0} --abort`"
     )]
     ZoneIsFixed(NodeId, usize),
-    #[error("{0} is not leaving")]
+    #[error("{0} is not draining")]
     StaysAnyway(NodeId),
-    #[error("{0} is leaving already")]
+    #[error("{0} is already draining")]
     DrainsAlready(NodeId),
-    #[error("without {node} there would be {left} nodes for {replication} replicas: add a node first")]
+    #[error("draining {node} would leave {left} nodes for replication factor {replication}; add a node first")]
     TooFewLeft { node: NodeId, left: usize, replication: usize },
-    #[error("{0}% of a usual share: 1 to {WEIGHT_MAX} is possible, and `stormglass cluster drain` empties a node")]
+    #[error(
+        "invalid weight {0}: expected 1 to {WEIGHT_MAX} (percent); to empty a node, run `stormglass cluster drain`"
+    )]
     BadWeight(u32),
-    #[error("{0} has another disk than it was said to have: look again at `stormglass cluster status`")]
+    #[error("the disk id of {0} does not match the request; check `stormglass cluster status` and retry")]
     OtherDisk(NodeId),
-    #[error("the disk of {0} is not being filled: see `stormglass cluster status`")]
+    #[error("{0} is not being rebuilt; see `stormglass cluster status`")]
     NotFilling(NodeId),
-    #[error("the plan was made for epoch {plan}, the cluster is in {epoch}: make it anew")]
+    #[error("the plan is for epoch {plan}, but the cluster is at epoch {epoch}; retry with a new plan")]
     StalePlan { plan: u64, epoch: u64 },
     #[error("{0}")]
     Placement(#[from] PlacementError),
     #[error(
-        "partition {partition} would move to {to}, which does not have its data: use `stormglass cluster rebalance`"
+        "partition {partition} would move to {to}, which does not have its data; use `stormglass cluster rebalance`"
     )]
     WouldMove { partition: PartitionId, to: NodeId },
-    #[error("partitions are on their way already: see `stormglass cluster status`")]
+    #[error("a rebalance is already in progress; see `stormglass cluster status`")]
     MovesAlready,
-    #[error("nothing is on its way")]
+    #[error("no rebalance is in progress")]
     NothingMoves,
-    #[error("there is a keyspace `{0}` already")]
+    #[error("keyspace `{0}` already exists")]
     KeyspaceExists(String),
-    #[error("there is no keyspace `{0}`")]
+    #[error("keyspace `{0}` does not exist")]
     NoSuchKeyspace(String),
-    #[error(
-        "there was a keyspace `{0}`, and a node that has not heard of its removal may still write to it: take another name"
-    )]
+    #[error("keyspace `{0}` was dropped, and a node that missed the drop may still write to it; choose another name")]
     KeyspaceWasRemoved(String),
     #[error(
-        "the keys of {name} have {replication} replicas, not {asked}: data cannot be moved yet, so make another keyspace"
+        "this request cannot change the replication factor of keyspace `{name}` from {replication} to {asked}; run \
+         `stormglass keyspace alter {name} --replication {asked}`, which needs cluster version 3"
     )]
     ReplicationIsFixed { name: String, replication: usize, asked: usize },
-    #[error("versions of a document are no documents together: leave out `--conflict siblings`")]
+    #[error("`--conflict siblings` cannot be used with `--kind document`")]
     SiblingDocuments,
-    #[error("the newest write of a cell wins: leave out `--conflict`")]
+    #[error("wide keyspaces always use last-write-wins; omit `--conflict`")]
     CellsAreLww,
-    #[error("`{0}` has no families: it was made without `--kind wide`")]
+    #[error("keyspace `{0}` has no column families: it was created without `--kind wide`")]
     NotWide(String),
     #[error("{0}")]
     Layout(#[from] LayoutError),
-    #[error("only documents have indexes, and `{0}` was made without `--kind document`")]
+    #[error("keyspace `{0}` does not hold documents: indexes, schemas and migrations need `--kind document`")]
     NotDocuments(String),
-    #[error("`{0}` is no path: write address.city, or /address/city")]
+    #[error("invalid path `{0}`: expected a path such as address.city or /address/city")]
     BadPath(String),
-    #[error("there is an index `{0}` on {1} already")]
+    #[error("index `{0}` on {1} already exists")]
     IndexExists(String, String),
-    #[error("`{0}` has no index `{1}`")]
+    #[error("keyspace `{0}` has no index `{1}`")]
     NoSuchIndex(String, String),
-    #[error("there are {0} indexes, and each makes every write dearer: drop one that nobody asks")]
+    #[error("the keyspace has reached the limit of {0} indexes, each of which slows writes; drop an unused one")]
     TooManyIndexes(usize),
-    #[error("step {0} is open: close it first, or undo it and then close it")]
+    #[error("migration {0} is still open; close it first, or undo it and then close it")]
     MigrationIsOpen(u32),
-    #[error("`{0}` has no open step: begin one")]
+    #[error("keyspace `{0}` has no open migration; start one with `stormglass keyspace migration begin`")]
     NoMigration(String),
-    #[error(
-        "documents are rewritten only if nobody has changed them meanwhile, and `{0}` was made without `--conflict linearizable`"
-    )]
+    #[error("migrations need conditional writes, but keyspace `{0}` was created without `--conflict linearizable`")]
     NotLinearizable(String),
-    #[error("these changes could not be undone")]
+    #[error("invalid migration: the changes are malformed or not reversible")]
     BadChanges,
-    #[error("the index `{0}` is on a value that changes: drop it, and make it anew when the step is closed")]
+    #[error(
+        "index `{0}` covers a path that the migration changes; drop it, and recreate it after closing the migration"
+    )]
     IndexOnMigration(String),
-    #[error("the value changes its shape in step {0}: make the index when that is closed")]
+    #[error("migration {0} changes this path; create the index after closing the migration")]
     MigrationUnderIndex(u32),
-    #[error("this node belongs to no cluster")]
+    #[error("this node does not belong to a cluster")]
     NoCluster,
-    #[error("keys have {replication} replicas, not {asked}: data cannot be moved yet")]
+    #[error(
+        "a placement plan cannot change the replication factor from {replication} to {asked}; run `stormglass \
+         cluster replication {asked}`, which needs cluster version 3"
+    )]
     OtherReplication { replication: usize, asked: usize },
-    #[error("{0} replicas of each key need as many nodes; there are {1}")]
+    #[error("invalid replication factor {0}: expected 1 to {1}, because each replica needs its own node")]
     TooFewNodes(usize, usize),
-    #[error("`{0}` is not a level: one, quorum, local_quorum, all, or a number up to the replication")]
+    #[error(
+        "invalid consistency level `{0}`: expected one, quorum, local_quorum, all, or a number up to the \
+         replication factor"
+    )]
     BadLevel(String),
     // Only produced by earlier versions: gates now open automatically.
-    #[error("`{0}` was closed, because not every node knew it: ask again")]
+    #[error("feature `{0}` was disabled because some nodes did not support it; retry")]
     GateClosed(String),
-    #[error("how versions of `{0}` are brought together is settled when it is made: make another keyspace")]
+    #[error("the conflict mode of keyspace `{0}` cannot be changed; create a new keyspace")]
     ConflictIsFixed(String),
-    #[error("there is no gate `{0}`: this build knows {known}", known = gate_names())]
+    #[error("unknown feature gate `{0}`: this build supports {known}", known = gate_names())]
     NoSuchGate(String),
-    #[error("`{gate}` needs every node to speak version {needs}, and {node} speaks {speaks}: upgrade it first")]
+    #[error(
+        "`{gate}` needs protocol version {needs} on every node, but {node} supports only version {speaks}; upgrade \
+         it first"
+    )]
     TooOld { gate: String, needs: u32, node: NodeId, speaks: u32 },
-    #[error("{name} is {found}, not {expected}", found = .found.as_ref().map_or("not there".to_string(), |found| format!("`{}`, of entry {}", found.value, found.index)))]
+    #[error("setting `{name}` is {}; expected {}", describe_setting(.found.as_ref()), describe_expected(.expected))]
     OtherSetting { name: String, found: Option<Setting>, expected: String },
-    #[error("a name has 1 to {NAME_BYTES_MAX} bytes and no slash")]
+    #[error("invalid name: expected 1 to {NAME_BYTES_MAX} bytes without a slash")]
     BadName,
-    #[error("a value has at most {VALUE_BYTES_MAX} bytes")]
+    #[error("the value exceeds the limit of {VALUE_BYTES_MAX} bytes")]
     TooLong,
-    #[error("the metadata has no room for more: remove settings, or keep them as rows of a keyspace")]
+    #[error("the metadata has reached its size limit; remove settings, or store them in a keyspace")]
     Full,
-    #[error("the rules of version {rules} hold, and those of {asked} cannot follow them here")]
+    #[error(
+        "cannot change the cluster version from {rules} to {asked}: it rises one version at a time, and every \
+         member must support the new one"
+    )]
     OtherRules { asked: u32, rules: u32 },
+}
+
+fn describe_setting(setting: Option<&Setting>) -> String {
+    setting.map_or("not set".to_string(), |Setting { value, index }| format!("`{value}` (metadata index {index})"))
+}
+
+fn describe_expected(stored: &str) -> String {
+    match stored_text::decode_expected_setting(stored) {
+        ExpectedSetting::Absent => "no value".to_string(),
+        ExpectedSetting::Value(value) => format!("the value `{value}`"),
+        ExpectedSetting::At(index) => format!("metadata index {index}"),
+    }
 }
 
 /// The effect of a successful command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "code", content = "of", rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum Done {
-    #[error("{0} at {1} is a member")]
+    #[error("added {0} at {1}")]
     Added(NodeId, String),
-    #[error("{0} at {1} is a member, in zone {2}")]
+    #[error("added {0} at {1} in zone {2}")]
     AddedInZone(NodeId, String, String),
     #[error("{0} is in {zone}", zone = if .1.is_empty() { "a zone of its own".to_string() } else { format!("zone {}", .1) })]
     InZone(NodeId, String),
-    #[error("{0} is at {1} now")]
+    #[error("changed the address of {0} to {1}")]
     Moved(NodeId, String),
-    #[error("{0} is leaving")]
+    #[error("started draining {0}")]
     Leaving(NodeId),
-    #[error("{0} stays")]
+    #[error("cancelled the drain of {0}")]
     Stays(NodeId),
-    #[error("{0} has left")]
+    #[error("removed {0}")]
     Left(NodeId),
-    #[error("{0} was met")]
+    #[error("{0} joined")]
     Met(NodeId),
-    #[error("{0} is back with a new disk")]
+    #[error("{0} rejoined with a new disk")]
     NewDisk(NodeId),
-    #[error("{0} is back with a new disk, which is being filled")]
+    #[error("{0} rejoined with a new disk and is being rebuilt")]
     Filling(NodeId),
-    #[error("{0} has its old disk again")]
+    #[error("{0} rejoined with its old disk")]
     OldDisk(NodeId),
-    #[error("{0} was started: start {1} of its disk")]
+    #[error("{0} started (incarnation {1})")]
     Started(NodeId, u64),
-    #[error("the disk of {0} is filled")]
+    #[error("finished rebuilding {0}")]
     Filled(NodeId),
-    #[error("the loss of what only the old disk of {0} had is accepted")]
+    #[error("accepted the loss of writes held only by the old disk of {0}")]
     LossAccepted(NodeId),
-    #[error("{0} is to hold {1}% of a usual share")]
+    #[error("set the weight of {0} to {1}%")]
     Weighed(NodeId, u32),
     #[error("{}", match .0 {
-        Balance { is_paused: true, .. } => "nothing new begins to move",
-        Balance { evenly: true, .. } => "data moves until every node holds its share",
-        Balance { .. } => "every node holds its share, or is left as it is",
+        Balance { is_paused: true, .. } => "paused rebalancing",
+        Balance { evenly: true, .. } => "rebalancing until every node holds its share",
+        Balance { .. } => "rebalancing is finished or was not requested",
     })]
     Balance(Balance),
-    #[error("{0} partitions are on their way to other owners")]
+    #[error("started moving {0} partitions")]
     Moving(usize),
-    #[error("{0} has all that was on its way to it")]
+    #[error("{0} finished streaming its incoming partitions")]
     PartitionsFilled(NodeId),
-    #[error("what was on its way stays where it was")]
+    #[error("aborted the partition moves in progress")]
     GivenUp,
-    #[error("epoch {0} begins")]
+    #[error("started epoch {0}")]
     Placed(u64),
-    #[error("keyspace {0} was made")]
+    #[error("created keyspace `{0}`")]
     KeyspaceMade(String),
-    #[error("keyspace {0} was changed")]
+    #[error("altered keyspace `{0}`")]
     KeyspaceChanged(String),
-    #[error("keyspace {0} was removed")]
+    #[error("dropped keyspace `{0}`")]
     KeyspaceRemoved(String),
-    #[error("index {1} of {0} was made")]
+    #[error("keyspace `{0}`: created index `{1}`")]
     IndexMade(String, String),
-    #[error("documents of {0} are {how}", how = if *.1 { "held against a new schema" } else { "held against no schema any more" })]
+    #[error("keyspace `{0}`: {how} the schema", how = if *.1 { "set" } else { "removed" })]
     SchemaSet(String, bool),
-    #[error("step {1} of the documents of {0} {2}")]
+    #[error("keyspace `{0}`: migration {1} {2}")]
     Migrated(String, u32, Turn),
-    #[error("index {1} of {0} was removed")]
+    #[error("keyspace `{0}`: dropped index `{1}`")]
     IndexRemoved(String, String),
     /// The setting's name, a prefix of its value, and whether the value was truncated.
-    #[error("{0} is `{1}`{more}", more = if *.2 { "..." } else { "" })]
+    #[error("set {0} to `{1}`{more}", more = if *.2 { "..." } else { "" })]
     Set(String, String, bool),
-    #[error("{0} is gone")]
+    #[error("unset {0}")]
     Unset(String),
-    #[error("{0} is open")]
+    #[error("enabled feature `{0}`")]
     GateOpen(String),
-    #[error("the states of all nodes were compared")]
+    #[error("compared the members' metadata hashes")]
     Compared,
-    #[error("the rules of version {0} hold")]
+    #[error("upgraded to cluster version {0}")]
     Rules(u32),
 }
 

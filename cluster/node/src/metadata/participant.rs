@@ -258,7 +258,7 @@ impl<W: ClusterWorld> Participant<W> {
             Event::Addresses(addresses) => self.read_file(addresses),
             Event::Ask(ask) => self.ask(*ask),
             Event::Keep(done) => self.copying.push(done),
-            Event::Close(_) => unreachable!("whoever runs the member closes it"),
+            Event::Close(_) => unreachable!("the group task handles `Close`"),
         }
     }
 
@@ -436,7 +436,7 @@ impl<W: ClusterWorld> Participant<W> {
         if !self.machine.is_leader() {
             // The next leader may or may not keep these entries. Clients retry with the same sequence number.
             for (_, (_, reply)) in std::mem::take(&mut self.proposed) {
-                let _ = reply.send(Reply::Again("the leader has changed".to_string()));
+                let _ = reply.send(Reply::Again("the metadata leader changed".to_string()));
             }
         }
         Ok(())
@@ -488,13 +488,13 @@ impl<W: ClusterWorld> Participant<W> {
         } else if self.elected.is_none() {
             let (term, now) = (self.machine.status().term, self.world.clock().now());
             let why = match self.led_by {
-                _ if std::mem::take(&mut self.is_called) => "leadership was passed to it".to_string(),
+                _ if std::mem::take(&mut self.is_called) => "leadership was transferred to it".to_string(),
                 Some((leader, at)) => {
                     let silence =
                         humantime::format_duration(Duration::from_millis(now.saturating_since(at).as_millis() as u64));
                     format!("{leader} had been silent for {silence}")
                 }
-                None => "it had heard of no leader".to_string(),
+                None => "there was no known leader".to_string(),
             };
             let micros = self.world.clock().wall().micros;
             let at =
@@ -513,7 +513,7 @@ impl<W: ClusterWorld> Participant<W> {
         while self.applied < self.machine.applicable() {
             let index = self.applied + 1;
             let entry =
-                self.machine.log().entry(index).expect("what is committed is in the log or the snapshot").clone();
+                self.machine.log().entry(index).expect("a committed entry is in the log or the snapshot").clone();
             if let Body::Command(command) = entry.body {
                 let proposal: Proposal = serde_json::from_slice(&command)
                     .map_err(|error| Diverged::Unreadable { index, reason: error.to_string() })?;
@@ -525,7 +525,9 @@ impl<W: ClusterWorld> Participant<W> {
                 let applied = self.metadata.apply(index, &proposal);
                 if let Some((term, reply)) = self.proposed.remove(&index) {
                     let _ = reply.send(match applied {
-                        _ if term != entry.term => Reply::Again("another leader has taken its place".to_string()),
+                        _ if term != entry.term => {
+                            Reply::Again("a new metadata leader replaced the log entry".to_string())
+                        }
                         Ok(index) => Reply::Done(Answer::Changed { index }),
                         Err(NotDone::Refused(reason)) => Reply::Refused(reason),
                         Err(forgotten) => Reply::Unable(forgotten.to_string()),

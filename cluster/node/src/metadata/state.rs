@@ -93,7 +93,10 @@ pub enum NotDone {
     #[error("{0}")]
     Refused(String),
     /// The command is too old to deduplicate. It may have been applied earlier.
-    #[error("too late: what became of it is forgotten; look at the state and ask anew")]
+    #[error(
+        "the request is too old to deduplicate and may already have been applied; check the current state before \
+         retrying"
+    )]
     Forgotten,
 }
 
@@ -102,15 +105,15 @@ pub enum NotDone {
 pub enum Diverged {
     /// The same entries produced a different state hash.
     #[error(
-        "the metadata after entry {index} is not that of the leader: keep this disk for whoever looks into it, and \
-             take the node back with a new one"
+        "the metadata at index {index} differs from the leader's; keep this disk for investigation, and \
+             restart the node with an empty one"
     )]
     State {
         /// The log index.
         index: u64,
     },
     /// An entry cannot be parsed, typically because a newer build wrote it.
-    #[error("entry {index} of the metadata cannot be read ({reason}): upgrade this node")]
+    #[error("cannot parse metadata log entry {index} ({reason}); upgrade this node")]
     Unreadable {
         /// The log index.
         index: u64,
@@ -202,7 +205,8 @@ impl Metadata {
 
     /// Computes the placement from the plan.
     pub fn placement(&self) -> Option<Placement> {
-        let possible = |plan| placement(plan, self.arrangement.clone()).expect("a plan is only taken when it can be");
+        let possible =
+            |plan| placement(plan, self.arrangement.clone()).expect("a plan is validated before it is stored");
         let placement = self.plan().map(possible);
         placement.map(|placement| placement.of_cluster(self.cluster()))
     }

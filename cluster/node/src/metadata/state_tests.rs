@@ -1,4 +1,4 @@
-//! What the metadata must refuse, and that a refusal changes nothing.
+//! Tests of the metadata state machine: preconditions, retries, snapshots and recovery.
 
 use super::*;
 use crate::metadata::disks::RestoredDisk;
@@ -15,7 +15,7 @@ fn founding(nodes: u16) -> Founding {
     Founding { cluster: 7, members: (1..=nodes).map(member).collect(), replication: 3, partitions: 16 }
 }
 
-/// Metadata with the next entry's number.
+/// Metadata and its last log index.
 struct Tried {
     metadata: Metadata,
     index: u64,
@@ -39,9 +39,9 @@ impl Tried {
 
     fn is_refused(&mut self, command: Command, expected: &str) {
         let before = self.documents();
-        let refused = self.apply(command.clone()).expect_err("it was to be refused").to_string();
+        let refused = self.apply(command.clone()).expect_err("expected a rejection").to_string();
         assert!(refused.contains(expected), "{command:?}: {refused}");
-        assert_eq!(self.documents(), before, "{command:?} was refused, and changed something");
+        assert_eq!(self.documents(), before, "{command:?} was rejected but changed the metadata");
     }
 }
 
@@ -78,34 +78,48 @@ fn a_change_that_cannot_be_is_refused_with_the_reason_and_changes_nothing() {
     let mut tried = Tried::new();
     tried.apply(create("users", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
     tried.apply(add(4, "10.0.0.4:7101")).unwrap();
-    tried.is_refused(add(2, "10.0.0.9:7101"), "n2 is a member already, at 10.0.0.2:7101");
-    tried.is_refused(add(9, "10.0.0.2:7101"), "is the address of n2");
-    tried.is_refused(add(9, "nowhere"), "write host:port");
+    tried.is_refused(add(2, "10.0.0.9:7101"), "n2 is already a member, at 10.0.0.2:7101");
+    tried.is_refused(add(9, "10.0.0.2:7101"), "is already used by n2");
+    tried.is_refused(add(9, "nowhere"), "expected host:port");
     tried.is_refused(Command::RemoveNode { node: NodeId(9) }, "n9 is not a member");
     tried.is_refused(Command::RemoveNode { node: NodeId(2) }, "n2 holds 16 partitions");
     tried.is_refused(Command::DrainNode { node: NodeId(9) }, "n9 is not a member");
-    tried.is_refused(place(3, &[1, 2, 3], 3), "made for epoch 3, the cluster is in 1");
+    tried.is_refused(place(3, &[1, 2, 3], 3), "for epoch 3, but the cluster is at epoch 1");
     tried.is_refused(place(1, &[1, 2, 9], 3), "n9 is not a member");
     tried.is_refused(place(1, &[1, 2], 3), "replication is 3, but the cluster has 2");
     tried.is_refused(place(1, &[1, 2, 3, 4], 3), "would move to n4");
-    tried.is_refused(create("users", keyspace(3, Conflict::Lww, "one")), "a keyspace `users` already");
-    tried.is_refused(create("more", keyspace(5, Conflict::Lww, "one")), "5 replicas of each key need as many nodes");
-    tried.is_refused(create("more", keyspace(3, Conflict::Lww, "4")), "`4` is not a level");
-    tried.is_refused(create("more", keyspace(3, Conflict::Siblings, "one")), "n1 speaks 1: upgrade it first");
-    tried.is_refused(create("more", keyspace(3, Conflict::Linearizable, "one")), "to speak version 3, and n1 speaks 1");
-    tried.is_refused(create("a/b", keyspace(3, Conflict::Lww, "one")), "no slash");
-    tried.is_refused(drop("more"), "no keyspace `more`");
-    tried.is_refused(alter("more", keyspace(3, Conflict::Lww, "one")), "no keyspace `more`");
-    tried.is_refused(alter("users", keyspace(2, Conflict::Lww, "one")), "have 3 replicas, not 2");
-    tried.is_refused(alter("users", keyspace(3, Conflict::Linearizable, "one")), "is settled when it is made");
-    tried.is_refused(place(1, &[1, 2, 3], 2), "keys have 3 replicas, not 2");
-    tried.is_refused(Command::OpenGate { name: "siblings".to_string() }, "n1 speaks 1: upgrade it first");
+    tried.is_refused(create("users", keyspace(3, Conflict::Lww, "one")), "keyspace `users` already exists");
+    tried
+        .is_refused(create("more", keyspace(5, Conflict::Lww, "one")), "invalid replication factor 5: expected 1 to 3");
+    tried.is_refused(create("more", keyspace(3, Conflict::Lww, "4")), "invalid consistency level `4`");
+    tried.is_refused(
+        create("more", keyspace(3, Conflict::Siblings, "one")),
+        "n1 supports only version 1; upgrade it first",
+    );
+    tried.is_refused(
+        create("more", keyspace(3, Conflict::Linearizable, "one")),
+        "protocol version 3 on every node, but n1 supports only version 1",
+    );
+    tried.is_refused(create("a/b", keyspace(3, Conflict::Lww, "one")), "without a slash");
+    tried.is_refused(drop("more"), "keyspace `more` does not exist");
+    tried.is_refused(alter("more", keyspace(3, Conflict::Lww, "one")), "keyspace `more` does not exist");
+    tried.is_refused(alter("users", keyspace(2, Conflict::Lww, "one")), "of keyspace `users` from 3 to 2");
+    tried.is_refused(
+        alter("users", keyspace(3, Conflict::Linearizable, "one")),
+        "conflict mode of keyspace `users` cannot be changed",
+    );
+    tried.is_refused(place(1, &[1, 2, 3], 2), "replication factor from 3 to 2");
+    tried
+        .is_refused(Command::OpenGate { name: "siblings".to_string() }, "n1 supports only version 1; upgrade it first");
     tried.is_refused(
         Command::OpenGate { name: "teleport".to_string() },
-        "this build knows siblings, linearizable, documents, wide",
+        "this build supports siblings, linearizable, documents, wide",
     );
-    tried.is_refused(set("x", Some("1"), Some(ExpectedSetting::Value("0".to_string()))), "x is not there, not `0`");
-    tried.is_refused(set("", Some("1"), None), "a name has 1 to 255 bytes");
+    tried.is_refused(
+        set("x", Some("1"), Some(ExpectedSetting::Value("0".to_string()))),
+        "`x` is not set; expected the value `0`",
+    );
+    tried.is_refused(set("", Some("1"), None), "invalid name: expected 1 to 255 bytes");
 }
 
 #[test]
@@ -116,7 +130,7 @@ fn neither_the_number_nor_the_name_of_a_keyspace_is_given_twice() {
     tried.apply(create("two", settings.clone())).unwrap();
     tried.apply(alter("two", Keyspace { id: 7, write: "all".to_string(), ..settings.clone() })).unwrap();
     tried.apply(drop("two")).unwrap();
-    tried.is_refused(create("two", settings.clone()), "take another name");
+    tried.is_refused(create("two", settings.clone()), "choose another name");
     tried.apply(create("three", settings)).unwrap();
     let keyspaces = tried.metadata.keyspaces();
     let id = |name| keyspaces.get(name).map(|keyspace| keyspace.id);
@@ -131,7 +145,7 @@ fn a_keyspace_with_more_replicas_keeps_its_nodes() {
     let mut tried = Tried { metadata: Metadata::found(&Founding { replication: 1, ..founding(3) }).unwrap(), index: 1 };
     tried.apply(create("users", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
     tried.is_refused(place(1, &[1, 2], 1), "stormglass cluster rebalance");
-    tried.is_refused(Command::DrainNode { node: NodeId(1) }, "2 nodes for 3 replicas");
+    tried.is_refused(Command::DrainNode { node: NodeId(1) }, "2 nodes for replication factor 3");
     tried.is_refused(Command::RemoveNode { node: NodeId(1) }, "n1 holds 16 partitions");
 }
 
@@ -141,12 +155,12 @@ fn a_node_that_holds_nothing_may_come_and_go() {
     tried.apply(add(4, "10.0.0.4:7101")).unwrap();
     let disk = |disk, instead_of| Command::KnowDisk { node: NodeId(4), disk, instead_of, speaks: 1 };
     tried.apply(disk(40, 0)).unwrap();
-    tried.is_refused(disk(41, 0), "n4 has another disk");
+    tried.is_refused(disk(41, 0), "the disk id of n4 does not match");
     tried.apply(disk(41, 40)).unwrap();
     assert_eq!(tried.metadata.members()[&NodeId(4)].disk, 41);
     tried.apply(Command::DrainNode { node: NodeId(4) }).unwrap();
-    tried.is_refused(Command::DrainNode { node: NodeId(4) }, "n4 is leaving already");
-    tried.is_refused(Command::DrainNode { node: NodeId(1) }, "would be 2 nodes for 3 replicas");
+    tried.is_refused(Command::DrainNode { node: NodeId(4) }, "n4 is already draining");
+    tried.is_refused(Command::DrainNode { node: NodeId(1) }, "would leave 2 nodes for replication factor 3");
     let started = || Command::DiskStarted { node: NodeId(4), disk: 41, starts: 1, by: 7, speaks: 2 };
     tried.apply(started()).unwrap();
     tried.apply(Command::RemoveNode { node: NodeId(4) }).unwrap();
@@ -166,9 +180,9 @@ fn a_node_is_known_at_one_address_and_moves_from_the_one_that_it_had() {
         address: address.to_string(),
         instead_of: instead_of.to_string(),
     };
-    tried.is_refused(moves("h:1", ""), "n1 is at another address");
-    tried.is_refused(moves("h", &before), "`h` is no address");
-    tried.is_refused(moves(&other, &before), "is the address of n2");
+    tried.is_refused(moves("h:1", ""), "the address of n1 does not match");
+    tried.is_refused(moves("h", &before), "invalid address `h`");
+    tried.is_refused(moves(&other, &before), "is already used by n2");
     tried.apply(moves("h:1", &before)).unwrap();
     assert_eq!(tried.metadata.members()[&NodeId(1)].address, "h:1");
 }
@@ -182,11 +196,11 @@ fn what_is_asked_for_twice_is_done_once_and_answered_alike() {
     };
     assert_eq!(tried.metadata.apply(10, &proposal(1, "one")), Ok(10));
     let after = tried.documents();
-    assert_eq!(tried.metadata.apply(11, &proposal(1, "one")), Ok(10), "the same answer");
+    assert_eq!(tried.metadata.apply(11, &proposal(1, "one")), Ok(10), "a retry gets the same result");
     assert_eq!(tried.documents(), after);
     assert_eq!(tried.metadata.apply(12, &proposal(2, "two")), Ok(12));
     let late = tried.metadata.apply(13, &proposal(1, "one"));
-    assert!(late.is_err(), "an old request that comes late must not undo a new one");
+    assert!(late.is_err(), "a delayed request must not undo a newer one");
     assert!(
         tried
             .documents()
@@ -223,7 +237,7 @@ fn metadata_is_itself_again_from_a_snapshot_and_from_its_changes() {
     let changed = tried.metadata.take_changed();
     let names: Vec<&str> =
         changed.iter().map(|(name, _)| name.as_str()).filter(|name| !name.starts_with("c")).collect();
-    assert_eq!(names, ["keyspace/users", "placement"], "only what changed is written");
+    assert_eq!(names, ["keyspace/users", "placement"], "only changed records are written");
 }
 
 #[test]
@@ -238,7 +252,7 @@ fn metadata_with_something_unknown_is_refused() {
         ("placement", r#"{"epoch":1,"replication":3,"partitions":5,"nodes":["n1"]}"#),
         ("member/n1", "["),
     ] {
-        let error = documents(name, document).expect_err("it makes no sense");
+        let error = documents(name, document).expect_err("the record is invalid");
         assert_eq!(error.name, name);
     }
 }
@@ -253,27 +267,27 @@ fn a_new_disk_goes_the_way_of_the_rules_of_replica_sets() {
         placement.all().map(|partition| placement.configuration(partition)).collect::<Vec<_>>()
     };
     let founded = configurations(&tried);
-    tried.is_refused(replace(11, 5), "n1 has another disk");
-    tried.is_refused(Command::AcceptLoss { node: NodeId(1) }, "is not being filled");
+    tried.is_refused(replace(11, 5), "the disk id of n1 does not match");
+    tried.is_refused(Command::AcceptLoss { node: NodeId(1) }, "is not being rebuilt");
     tried.apply(replace(11, 1)).unwrap();
     for (before, now) in founded.iter().zip(configurations(&tried)) {
         assert_eq!((now.epoch(), now.filling().count()), (before.epoch() + 1, 1));
         assert!(now.completed(|_| false).is_none());
     }
-    tried.is_refused(filled(12, 2), "another disk");
-    tried.is_refused(filled(11, 1), "made for epoch 1, the cluster is in 2");
+    tried.is_refused(filled(12, 2), "the disk id of n1 does not match");
+    tried.is_refused(filled(11, 1), "for epoch 1, but the cluster is at epoch 2");
 
-    // The old disk is back before its place was taken: it serves as before.
+    // The old disk returns before the rebuild finishes, and serves as before.
     tried.apply(replace(1, 11)).unwrap();
     assert!(configurations(&tried).iter().all(|now| !now.is_changing() && now.epoch() == 3));
 
-    // Another one is lost while it is filled: reads count on the first one still.
+    // The new disk is lost during its rebuild. Reads still depend on the original.
     tried.apply(replace(12, 1)).unwrap();
     tried.apply(replace(13, 12)).unwrap();
     let changing = configurations(&tried);
     tried.apply(filled(13, 5)).unwrap();
     for (before, now) in changing.iter().zip(configurations(&tried)) {
-        assert_eq!(before.completed(|_| true), Some(now), "what the rules make of it");
+        assert_eq!(before.completed(|_| true), Some(now), "the replica set rules give the same result");
     }
     tried.apply(replace(14, 13)).unwrap();
     tried.apply(Command::AcceptLoss { node: NodeId(1) }).unwrap();
@@ -297,14 +311,10 @@ fn words_are_kept_as_they_were_until_all_members_change_over_to_codes() {
         refused(tried)
     };
     let before = commands(&mut tried);
-    assert_eq!(
-        tried.metadata.hash(),
-        FROM_E59AE59,
-        "members that applied these entries with e59ae59 have another table"
-    );
-    tried.is_refused(Command::Rules { version: 3 }, "cannot follow");
+    assert_eq!(tried.metadata.hash(), FROM_E59AE59, "the table differs from that of e59ae59 after the same entries");
+    tried.is_refused(Command::Rules { version: 3 }, "from 1 to 3");
     tried.apply(Command::Rules { version: 2 }).unwrap();
-    assert_eq!(refused(&mut tried), before, "whoever asks is told the same");
+    assert_eq!(refused(&mut tried), before, "the client gets the same message");
     let last = tried.metadata.documents("client/", "").last().unwrap().1.clone();
     assert!(last.ends_with(br#""refused":{"code":"no_such_node","of":"n9"}}"#), "{last:?}");
     let whole = Metadata::decode(&tried.metadata.encode()).unwrap();
@@ -320,7 +330,7 @@ fn a_cluster_that_goes_on_with_what_one_node_knows_gives_no_number_of_a_keyspace
     before.apply(Command::ReplaceDisk { node: NodeId(1), disk: 11, instead_of: 1, speaks: 1 }).unwrap();
     tried.metadata.follow(8);
     let epoch = |metadata: &Metadata| metadata.plan().unwrap().epoch;
-    assert!(epoch(&tried.metadata) > epoch(&before.metadata), "rows of that one may be there");
+    assert!(epoch(&tried.metadata) > epoch(&before.metadata), "rows of the lost epoch may exist");
     tried.apply(create("new", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
     let number = |metadata: &Metadata, name| metadata.keyspaces().get(name).unwrap().id;
     assert!(number(&tried.metadata, "new") > number(&before.metadata, "unheard-of"));

@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     impl Steps {
-        /// Forgets all but the first steps, as a power failure does; returns how many there were.
+        /// Drops all but the first steps, as a power failure does. Returns the original count.
         pub(in crate::metadata) fn keep(&mut self, most: usize) -> usize {
             self.next();
             let count = self.before.len();

@@ -48,10 +48,10 @@ pub(super) struct Identity {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The engine does not open, or cannot be read.
-    #[error("the metadata: {0}")]
+    #[error("metadata store: {0}")]
     Engine(#[from] engine::Error),
     /// The stored data is malformed.
-    #[error("the metadata: {0}")]
+    #[error("metadata store: {0}")]
     Unreadable(#[from] Unreadable),
 }
 
@@ -308,7 +308,7 @@ impl Found {
 
     fn take(&mut self, key: &[u8], value: Bytes) -> Result<(), Unreadable> {
         let name = String::from_utf8_lossy(key).into_owned();
-        let broken = || unreadable(&name, "it is damaged");
+        let broken = || unreadable(&name, "corrupt record");
         match key {
             b"identity" => {
                 let (cluster, disk) = two_numbers(&value).ok_or_else(broken)?;
@@ -330,7 +330,7 @@ impl Found {
                 let entry = Entry::decode(value).ok().and_then(Entry::into_entry).ok_or_else(broken)?;
                 self.stored.entries.push(entry);
             }
-            _ => return Err(unreadable(&name, "this build knows nothing of the kind")),
+            _ => return Err(unreadable(&name, "unknown record type")),
         }
         Ok(())
     }
@@ -342,7 +342,7 @@ impl Found {
         let (own, orphans): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.found_pieces).into_iter().partition(|(key, _)| keys.binary_search(key).is_ok());
         if own.len() != keys.len() {
-            return Err(unreadable("snapshot", "pieces of it are missing"));
+            return Err(unreadable("snapshot", "chunks are missing"));
         }
         if count > 0 {
             self.stored.snapshot.data = own.iter().flat_map(|(_, data)| data.iter().copied()).collect();

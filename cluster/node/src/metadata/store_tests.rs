@@ -1,4 +1,4 @@
-//! Metadata of any size comes back as it was, wherever the power went while it was written.
+//! Metadata of any size survives a power failure at any point of a write.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 use engine::world::real::RealWorld;
@@ -7,7 +7,7 @@ use super::*;
 use crate::metadata::records::{Command, Founding, Member, Proposal};
 use crate::raft::{Body, Entry as LogEntry, Membership};
 
-/// Metadata with settings of 60 kB each, as after so many entries.
+/// Metadata with settings of 60 kB each.
 fn metadata(settings: u64) -> Metadata {
     let member = Member { address: "h:1".to_string(), disk: 7, speaks: 1, ..Member::default() };
     let members = [(NodeId(1), member)].into();
@@ -40,7 +40,7 @@ fn everything(metadata: &mut Metadata, index: u64, log: Vec<LogEntry>) -> Write 
     Write { identity, persist: Some(persist), documents: Some((metadata.take_changed(), index)) }
 }
 
-/// A disk with a little metadata, after `most` steps of a write that needs many, opened again.
+/// Reopens a small store after `most` steps of a multi-step write.
 async fn interrupted(most: usize) -> (usize, Found) {
     let folder = tempfile::tempdir().unwrap();
     let (mut store, _) = Store::open(RealWorld::new(), folder.path()).await.unwrap();
@@ -60,7 +60,7 @@ async fn interrupted(most: usize) -> (usize, Found) {
 #[tokio::test]
 async fn metadata_longer_than_any_value_of_the_engine_comes_back() {
     let large = metadata(200);
-    assert!(large.bytes() > 8 << 20, "the engine takes no such value");
+    assert!(large.bytes() > 8 << 20, "the metadata must exceed the engine's value limit");
     let (count, found) = interrupted(usize::MAX).await;
     assert!(count > 3, "{count} steps");
     assert_eq!((found.metadata.hash(), found.applied), (large.hash(), 201));

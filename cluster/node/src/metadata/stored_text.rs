@@ -28,6 +28,15 @@ pub(super) fn expected_setting(expected: &ExpectedSetting) -> String {
     }
 }
 
+/// The inverse of [`expected_setting`].
+pub(super) fn decode_expected_setting(stored: &str) -> ExpectedSetting {
+    if let Some(value) = stored.strip_prefix('`').and_then(|rest| rest.strip_suffix('`')) {
+        return ExpectedSetting::Value(value.to_string());
+    }
+    let index = stored.strip_prefix(EXPECTED_INDEX_PREFIX).and_then(|index| index.parse().ok());
+    index.map_or(ExpectedSetting::Absent, ExpectedSetting::At)
+}
+
 /// The stored text of a rejection.
 pub(super) fn refused(refused: &Refused) -> String {
     match refused {

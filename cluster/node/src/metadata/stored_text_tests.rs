@@ -246,3 +246,11 @@ fn an_oversized_rejection_is_stored_as_truncated_text() {
 fn text_in_coded_results_is_unchanged() {
     assert_eq!((VERSION_3_GATE, DEFAULT_KEYSPACE), ("cluster version 3", "(default)"));
 }
+
+#[test]
+fn a_stored_precondition_round_trips() {
+    let values = ["", "absent", "of entry 3", "`"].map(|value| ExpectedSetting::Value(value.into()));
+    for expected in values.into_iter().chain([ExpectedSetting::Absent, ExpectedSetting::At(3)]) {
+        assert_eq!(decode_expected_setting(&expected_setting(&expected)), expected);
+    }
+}

@@ -28,7 +28,7 @@ pub(super) struct Table {
 
 /// A table that cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{name}: {reason}: was it written by a newer build?")]
+#[error("cannot read {name}: {reason}; it may have been written by a newer build")]
 pub struct Unreadable {
     /// The name of the document or snapshot.
     pub name: String,
@@ -43,7 +43,8 @@ impl Table {
     pub(super) fn get<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
         let document = self.documents.get(name)?;
         Some(
-            serde_json::from_slice(document).unwrap_or_else(|error| panic!("{name} was checked, and is none: {error}")),
+            serde_json::from_slice(document)
+                .unwrap_or_else(|error| panic!("{name} passed validation but cannot be decoded: {error}")),
         )
     }
 
@@ -52,7 +53,7 @@ impl Table {
     }
 
     pub(super) fn put<T: Serialize>(&mut self, name: String, document: &T) {
-        let document = serde_json::to_vec(document).expect("documents are plain values with names for keys");
+        let document = serde_json::to_vec(document).expect("documents serialize to JSON");
         self.put_bytes(name, document.into());
     }
 
@@ -106,7 +107,7 @@ impl Table {
         let mut bytes = Vec::new();
         for (name, document) in &self.documents {
             for part in [name.as_bytes(), document] {
-                bytes.extend(u32::try_from(part.len()).expect("documents are small").to_le_bytes());
+                bytes.extend(u32::try_from(part.len()).expect("a document's length fits its prefix").to_le_bytes());
                 bytes.extend(part);
             }
         }
@@ -115,7 +116,7 @@ impl Table {
 
     /// Deserializes a table, with every document marked as changed.
     pub(super) fn decode(bytes: &Bytes) -> Result<Self, Unreadable> {
-        let cut = || Unreadable { name: "a snapshot".to_string(), reason: "it ends too early".to_string() };
+        let cut = || Unreadable { name: "the snapshot".to_string(), reason: "unexpected end of data".to_string() };
         let mut table = Self::default();
         let mut rest = bytes.clone();
         let part = |rest: &mut Bytes| -> Result<Bytes, Unreadable> {

@@ -50,7 +50,7 @@ pub(crate) enum Extension {
 
 impl From<Extension> for Command {
     fn from(extension: Extension) -> Self {
-        let value = serde_json::to_string(&extension).expect("a command is plain values");
+        let value = serde_json::to_string(&extension).expect("a command serializes to JSON");
         Self::Set { name: EXTENSION.to_string(), value: Some(value), expected: None }
     }
 }

@@ -123,7 +123,7 @@ mod tests {
         let held = [(2, 1_000), (3, 1_000), (4, 1_000), (5, 1_000), (6, 1_000), (7, 1_000)];
         let grown = status(&[1, 2, 3], &[4, 5, 6, 7], &held);
         assert_eq!(next(&seven, &[], &grown), Some((vec![1, 2, 3, 4, 5], vec![6, 7])));
-        assert_eq!(next(&seven, &[], &status(&[3, 4, 5, 6, 7], &[1, 2], &held)), None, "who votes goes on");
+        assert_eq!(next(&seven, &[], &status(&[3, 4, 5, 6, 7], &[1, 2], &held)), None, "existing voters are kept");
     }
 
     #[test]
@@ -144,12 +144,20 @@ mod tests {
         assert_eq!(next(&leaving, &[], &status(&[1, 2, 3], &[4], &held)), Some((vec![1, 2, 4], vec![3])));
         let mut small = members(&[1, 2, 3]);
         small.get_mut(&NodeId(3)).unwrap().is_draining = true;
-        assert_eq!(next(&small, &[], &status(&[1, 2, 3], &[], &held)), None, "who leaves votes until it is gone");
+        assert_eq!(
+            next(&small, &[], &status(&[1, 2, 3], &[], &held)),
+            None,
+            "a draining node votes until it is removed"
+        );
         small.insert(NodeId(4), all[&NodeId(4)].clone());
         assert_eq!(next(&small, &[], &status(&[1, 2, 3], &[4], &held)), Some((vec![1, 2, 4], vec![3])));
         let mut unknown = all.clone();
         unknown.get_mut(&NodeId(4)).unwrap().disk = 0;
-        assert_eq!(next(&unknown, &[], &status(&[1, 2, 3], &[], &held)), None, "whoever was never met gets nothing");
+        assert_eq!(
+            next(&unknown, &[], &status(&[1, 2, 3], &[], &held)),
+            None,
+            "a node that was never contacted is not added"
+        );
         let three = members(&[1, 2, 3]);
         assert_eq!(next(&three, &[2], &status(&[1, 2, 3], &[], &held)), Some((vec![1, 3], vec![])));
     }

@@ -108,7 +108,7 @@ mod tests {
             self.apply(Command::SetZone { node: NodeId(node), zone: zone.to_string() })
         }
 
-        /// Moves what is to move.
+        /// Runs the rebalance to completion.
         fn settle(&mut self) {
             while let Some(command) = self.0.next_step() {
                 self.apply(command).unwrap();
@@ -126,18 +126,18 @@ mod tests {
         let placement = tried.0.placement().unwrap();
         assert!(
             placement.all().all(|partition| placement.replicas(partition).contains(&NodeId(3))),
-            "it is alone in us"
+            "n3 is the only node in us"
         );
         assert!(tried.set(3, "eu").unwrap_err().contains("n3 holds 32 partitions"));
-        assert!(tried.set(1, "a/b/c").unwrap_err().contains("no zone"));
-        assert!(tried.set(3, "us").is_ok(), "it is there already");
+        assert!(tried.set(1, "a/b/c").unwrap_err().contains("invalid zone"));
+        assert!(tried.set(3, "us").is_ok(), "the zone is unchanged");
         let (node, address, zone) = (NodeId(4), "h:4".to_string(), "us".to_string());
         tried.apply(Command::AddNodeInZone { node, address, zone }).unwrap();
         tried.apply(Command::KnowDisk { node, disk: 1, instead_of: 0, speaks: 2 }).unwrap();
         let epoch = tried.0.plan().unwrap().epoch;
         tried.set(4, "asia").unwrap();
         tried.set(4, "us").unwrap();
-        assert_eq!(tried.0.plan().unwrap().epoch, epoch + 2, "every node hears of it");
+        assert_eq!(tried.0.plan().unwrap().epoch, epoch + 2, "a new epoch announces the zone");
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
         tried.settle();
         let placement = tried.0.placement().unwrap();
@@ -153,7 +153,7 @@ mod tests {
             let read = tried.0.documents("placement", "").filter(|(name, _)| *name != "placement");
             let documents: BTreeMap<String, serde_json::Value> =
                 read.map(|(name, document)| (name.to_string(), serde_json::from_slice(document).unwrap())).collect();
-            assert_eq!(documents.len(), usize::from(!zones[0].is_empty()), "nothing is written down without zones");
+            assert_eq!(documents.len(), usize::from(!zones[0].is_empty()), "nothing is stored without zones");
             assert_eq!(told(documents), Some(arrangement(&tried.0.table)));
         }
     }
@@ -167,7 +167,7 @@ mod tests {
         tried.apply(Command::ResumeNode { node: NodeId(3) }).unwrap();
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
         tried.settle();
-        assert_eq!(tried.0.placement().unwrap().held_by(NodeId(3)).count(), 32, "it is alone there");
+        assert_eq!(tried.0.placement().unwrap().held_by(NodeId(3)).count(), 32, "n3 is the only node in its zone");
         assert!(tried.apply(Command::RemoveNode { node: NodeId(3) }).is_err());
     }
 }

@@ -107,15 +107,15 @@ impl Log {
 
     /// Up to `most` entries starting at `from`.
     pub fn from(&self, from: u64, most: usize) -> &[Entry] {
-        assert!(from > self.start_index, "entry {from} is only in the snapshot up to {}", self.start_index);
+        assert!(from > self.start_index, "entry {from} was compacted into the snapshot at {}", self.start_index);
         let begin = ((from - self.start_index - 1) as usize).min(self.entries.len());
         &self.entries[begin..self.entries.len().min(begin.saturating_add(most))]
     }
 
     /// Adds an entry at the end.
     pub fn push(&mut self, entry: Entry) {
-        assert_eq!(entry.index, self.last_index() + 1, "a log has no gaps");
-        assert!(entry.term >= self.last_term(), "terms never go back");
+        assert_eq!(entry.index, self.last_index() + 1, "log indexes must be contiguous");
+        assert!(entry.term >= self.last_term(), "terms must not decrease");
         if let Body::Membership(membership) = &entry.body {
             self.memberships.push((entry.index, membership.clone()));
         }
@@ -125,7 +125,7 @@ impl Log {
 
     /// Removes all entries after `last`.
     pub fn truncate_after(&mut self, last: u64) {
-        assert!(last >= self.start_index, "a snapshot holds committed entries alone");
+        assert!(last >= self.start_index, "a snapshot contains only committed entries");
         let gone = self.entries.drain(((last - self.start_index) as usize).min(self.entries.len())..);
         self.bytes -= gone.map(|entry| entry.bytes()).sum::<usize>();
         self.memberships.retain(|(index, _)| *index <= last);
@@ -133,10 +133,10 @@ impl Log {
 
     /// Discards the entries up to `index`, which a snapshot covers.
     pub fn compact(&mut self, index: u64) {
-        let term = self.term_at(index).expect("a snapshot ends with an entry that is held");
+        let term = self.term_at(index).expect("the snapshot's last entry is in the log");
         let gone = self.entries.drain(..(index - self.start_index) as usize);
         self.bytes -= gone.map(|entry| entry.bytes()).sum::<usize>();
-        let before = self.memberships.iter().rposition(|(at, _)| *at <= index).expect("a log always has members");
+        let before = self.memberships.iter().rposition(|(at, _)| *at <= index).expect("a log always has a membership");
         self.memberships.drain(..before);
         (self.start_index, self.start_term) = (index, term);
         self.memberships[0].0 = index;
@@ -144,14 +144,14 @@ impl Log {
 
     /// The latest membership and the index of its entry.
     pub fn membership(&self) -> (&Membership, u64) {
-        let (index, membership) = self.memberships.last().expect("a log always has members");
+        let (index, membership) = self.memberships.last().expect("a log always has a membership");
         (membership, *index)
     }
 
     /// The membership in effect at an index.
     pub fn membership_at(&self, index: u64) -> &Membership {
         let found = self.memberships.iter().rev().find(|(at, _)| *at <= index);
-        &found.expect("nobody asks for what is before the snapshot").1
+        &found.expect("the index is not before the snapshot").1
     }
 
     /// Whether a log with this last index and term is at least as up to date as this one. This election restriction denies votes

@@ -70,28 +70,28 @@ impl Stored {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// This node is not the leader.
-    #[error("this node does not lead the group{}", .leader.map_or(String::new(), |leader| format!(": ask {leader}")))]
+    #[error("this node is not the metadata leader{}", .leader.map_or(String::new(), |leader| format!("; the leader is {leader}")))]
     NotLeader {
         /// The leader, if known.
         leader: Option<NodeId>,
     },
     /// A leadership transfer is in progress.
-    #[error("leadership is passing to {to}: ask it in a moment")]
+    #[error("leadership is being transferred to {to}; retry there shortly")]
     Transferring {
         /// The transfer's target.
         to: NodeId,
     },
     /// Another membership change is in progress.
-    #[error("a change of members is under way: wait until it has ended")]
+    #[error("a membership change is in progress; retry when it has finished")]
     ChangeUnderWay,
     /// The leader has not committed an entry of its own term yet, so its commit index may be stale.
-    #[error("this node has only just become the leader: try again in a moment")]
+    #[error("the leader has not yet committed an entry in its term; retry shortly")]
     NotSettled,
     /// The target membership has no voters, so it could never commit again.
-    #[error("a group needs at least one voter")]
+    #[error("a Raft group needs at least one voter")]
     NoVoters,
     /// The transfer target is not a voter, or is already the leader.
-    #[error("{node} cannot lead: it has no vote, or leads already")]
+    #[error("cannot transfer leadership to {node}: it is not a voter, or is already the leader")]
     NoSuccessor {
         /// The requested target.
         node: NodeId,
@@ -402,7 +402,7 @@ impl Machine {
     }
 
     pub(super) fn set_hard_state(&mut self, hard_state: HardState) {
-        assert!(hard_state.term >= self.hard_state.term, "a term never ends twice");
+        assert!(hard_state.term >= self.hard_state.term, "the term must increase");
         self.hard_state = hard_state;
         self.changed.hard_state = true;
     }
@@ -416,7 +416,7 @@ impl Machine {
 
     /// Records that the log changed after this index.
     pub(super) fn log_changed(&mut self, after: u64) {
-        assert!(after >= self.committed, "what is committed stays");
+        assert!(after >= self.committed, "committed entries must not be truncated");
         self.persisted = self.persisted.min(after);
         self.changed.log_after = Some(self.changed.log_after.map_or(after, |before| before.min(after)));
     }
@@ -430,7 +430,7 @@ impl Machine {
     /// Advances the commit index.
     pub(super) fn commit(&mut self, index: u64) {
         if index > self.committed {
-            assert!(index <= self.log.last_index(), "only what is there can be committed");
+            assert!(index <= self.log.last_index(), "the commit index must not exceed the last index");
             self.committed = index;
             self.outputs.committed = Some(index);
         }

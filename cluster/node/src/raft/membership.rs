@@ -72,7 +72,7 @@ impl Membership {
 
     /// The joint membership for the change to `target`, which must not be joint itself.
     pub(super) fn joined_with(&self, target: &Self) -> Self {
-        assert!(!self.is_joint() && !target.is_joint(), "a change begins when the one before has ended");
+        assert!(!self.is_joint() && !target.is_joint(), "membership changes must not overlap");
         Self { outgoing: self.voters.clone(), ..target.clone() }
     }
 
@@ -104,7 +104,7 @@ mod tests {
         (0..7).filter(|node| bits & 1 << node != 0).map(NodeId).collect()
     }
 
-    /// By definition: more of them agree than do not.
+    /// The reference definition of a majority.
     fn is_majority(voters: u32, agreeing: u32) -> bool {
         let (yes, no) = ((voters & agreeing).count_ones(), (voters & !agreeing).count_ones());
         yes > no
@@ -115,7 +115,7 @@ mod tests {
         for voters in 1..128_u32 {
             for outgoing in 0..128_u32 {
                 let membership = Membership { voters: nodes(voters), outgoing: nodes(outgoing), ..Default::default() };
-                // Who is in neither set changes nothing.
+                // Nodes outside both sets have no effect.
                 let members = voters | outgoing;
                 let mut agreeing = members;
                 loop {
@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn what_a_quorum_holds_is_the_highest_index_that_a_quorum_holds() {
-        // Every pair of sets, with several logs each: what is found must have a quorum, and the next index none.
+        // For every pair of sets and several logs, the result has a quorum and the next index does not.
         let mut number = 1_u64;
         for voters in 1..128_u32 {
             for outgoing in 0..128_u32 {

@@ -53,7 +53,7 @@ pub struct ReadReady {
 
 /// The actions that the caller must perform, in field order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-#[must_use = "whoever drops outputs breaks the promises of the machine"]
+#[must_use = "dropping outputs breaks Raft's guarantees"]
 pub struct Outputs {
     /// To be sent at once.
     pub messages: Vec<Message>,

@@ -72,7 +72,7 @@ impl Machine {
                 }
             }
             let (is_stream, entries) = (matches!(progress.mode, Mode::Stream(_)), self.log.from(next, count).to_vec());
-            let previous_term = self.log.term_at(next - 1).expect("what is behind the snapshot is held");
+            let previous_term = self.log.term_at(next - 1).expect("entries after the snapshot are in the log");
             let committed = self.committed;
             self.send(to, MessageBody::Append { previous_index: next - 1, previous_term, entries, committed });
             is_asking = false;

@@ -43,9 +43,9 @@ impl Machine {
     /// Call only when no other snapshot is waiting to be persisted. The snapshot must be durable before the log prefix is deleted
     /// from disk, and before later outputs are persisted.
     pub fn compact(&mut self, index: u64, data: Bytes) -> &Snapshot {
-        assert!(index <= self.committed, "only what is committed can be applied");
+        assert!(index <= self.committed, "only committed entries can be applied");
         if index > self.log.start_index() {
-            let term = self.log.term_at(index).expect("what is behind the snapshot is held");
+            let term = self.log.term_at(index).expect("entries after the snapshot are in the log");
             let membership = self.log.membership_at(index).clone();
             self.log.compact(index);
             self.snapshot = Snapshot { index, term, membership, data };

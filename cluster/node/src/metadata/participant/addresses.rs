@@ -145,7 +145,7 @@ mod tests {
         assert_eq!(addresses.of(NodeId(3), "group:3"), Some("group:3"));
         addresses.told.insert(NodeId(2), ("told:2".to_string(), "group:2".to_string()));
         assert_eq!(addresses.of(NodeId(2), "group:2"), Some("told:2"));
-        assert_eq!(addresses.of(NodeId(2), "newer:2"), Some("file:2"), "the group has heard of a move since");
+        assert_eq!(addresses.of(NodeId(2), "newer:2"), Some("file:2"), "the metadata has a newer address");
     }
     #[test]
     fn only_who_was_known_where_it_listened_has_moved() {

@@ -69,7 +69,7 @@ impl<W: ClusterWorld> Participant<W> {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
         let done = writing.done.as_mut().await;
         // Clear a failed write too, so that `close` does not await it again.
-        let Writing { mark, replies, .. } = self.writing.take().expect("it was there");
+        let Writing { mark, replies, .. } = self.writing.take().expect("a write is in flight");
         done?;
         self.send(replies);
         if let Some(mark) = mark {

@@ -60,23 +60,23 @@ impl ByFile {
         if let Some(other) = in_cluster {
             let address = &self.file.addresses[&own];
             return Step::Wait(format!(
-                "{other} belongs to a cluster, and {own} does not: if {own} was a member, it is taken back within seconds, or, where most \
-                 voters are gone for good, after `stormglass cluster recover` at {other}; else add it with `stormglass cluster add {own} \
-                 {address}`"
+                "{other} belongs to a cluster, but {own} does not. A former member is readmitted within \
+                     seconds; after permanent quorum loss, first run `stormglass cluster recover` on {other}. To \
+                     add a new node, run `stormglass cluster add {own} {address}`"
             ));
         }
         let silent: Vec<String> =
             others().filter(|node| !self.others.contains_key(node)).map(ToString::to_string).collect();
         if !silent.is_empty() {
             return Step::Wait(format!(
-                "{} did not answer yet: a new cluster begins when all nodes of the file are there, or with those that \
-                 `stormglass cluster init` names",
+                "no response yet from {}: the cluster bootstraps once all nodes in the configuration file are \
+                     up; to start with fewer, run `stormglass cluster init`",
                 silent.join(" and ")
             ));
         }
         let first = self.file.addresses.keys().next().copied().unwrap_or(own);
         if first != own {
-            return Step::Wait(format!("{first} is about to found the cluster"));
+            return Step::Wait(format!("{first} is about to bootstrap the cluster"));
         }
         let member = |(node, address): (&NodeId, &String)| {
             let (disk, speaks) =
@@ -100,13 +100,13 @@ impl<W: ClusterWorld> Participant<W> {
             0 if own == Some(self.identity.disk) => None,
             0 => Some(Reply::refused(
                 ErrorCode::Conflict,
-                &format!("{} is not who it was said to be: look at it again", self.node),
+                &format!("the disk id of {} does not match the bootstrap request; run the command again", self.node),
             )),
             // Another bootstrap member is already leader and reached this node first. It will send the initial state.
             cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
             cluster => Some(Reply::refused(
                 ErrorCode::AlreadyExists,
-                &format!("{} belongs to cluster {cluster:016x} already", self.node),
+                &format!("{} already belongs to cluster {cluster:016x}", self.node),
             )),
         };
         if let Some(refused) = refused {
@@ -192,7 +192,7 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn begin_founding(&mut self, founding: Founding) {
-        self.founded = serde_json::to_vec(&founding).expect("a founding is plain values").into();
+        self.founded = serde_json::to_vec(&founding).expect("a bootstrap record serializes to JSON").into();
         // No caller waits for an automatic bootstrap.
         self.founding = Some((founding, oneshot::channel().0));
     }
@@ -220,15 +220,17 @@ mod tests {
 
     #[test]
     fn the_first_node_founds_when_all_others_are_there_and_belong_to_nobody() {
-        let Step::Found(members) = by_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else { panic!("it was to found") };
+        let Step::Found(members) = by_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else {
+            panic!("expected a bootstrap")
+        };
         assert_eq!(members.values().map(|member| member.disk).collect::<Vec<_>>(), [10, 20, 30]);
-        waits(&by_file(&[(1, 0), (3, 0)]), 2, "n1 is about to found");
-        waits(&by_file(&[(3, 0)]), 1, "n2 did not answer yet");
+        waits(&by_file(&[(1, 0), (3, 0)]), 2, "n1 is about to bootstrap");
+        waits(&by_file(&[(3, 0)]), 1, "no response yet from n2");
     }
 
     #[test]
     fn an_empty_disk_among_members_of_a_cluster_founds_nothing() {
-        waits(&by_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, and n1 does not");
+        waits(&by_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, but n1 does not");
         waits(&by_file(&[(2, 5)]), 1, "cluster add n1 h1:1");
     }
 }

@@ -73,7 +73,7 @@ impl<W: ClusterWorld> Participant<W> {
                     };
                     let at_micros = self.world.clock().wall().micros;
                     let proposal = Proposal { client, sequence, since, at_micros, command };
-                    let entry = serde_json::to_vec(&proposal).expect("a proposal is plain values");
+                    let entry = serde_json::to_vec(&proposal).expect("a proposal serializes to JSON");
                     if entry.len() <= COMMAND_BYTES_MAX {
                         self.proposals.push((entry.into(), reply));
                         return;
@@ -81,7 +81,8 @@ impl<W: ClusterWorld> Participant<W> {
                     Reply::refused(
                         ErrorCode::ValueTooLarge,
                         &format!(
-                            "the change measures {} bytes, and may have {COMMAND_BYTES_MAX}: keep large values as rows of a keyspace",
+                            "the metadata change is {} bytes, above the limit of {COMMAND_BYTES_MAX}; store \
+                                 large values in a keyspace",
                             entry.len()
                         ),
                     )
@@ -97,12 +98,11 @@ impl<W: ClusterWorld> Participant<W> {
         let membership = &self.machine.status().membership;
         match command {
             Command::RemoveNode { node } if !self.is_silent(*node) && self.is_handing_over(*node) => {
-                Err((ErrorCode::Conflict, format!("{node} is still handing its rows over: try again in a moment")))
+                Err((ErrorCode::Conflict, format!("{node} is still handing over its rows; retry shortly")))
             }
-            Command::AcceptLoss { node } if !self.is_silent(*node) && self.metadata.filling(*node).is_err() => Err((
-                ErrorCode::InvalidState,
-                format!("{node} answers, and its disk is not being filled: there is no loss to accept"),
-            )),
+            Command::AcceptLoss { node } if !self.is_silent(*node) && self.metadata.filling(*node).is_err() => {
+                Err((ErrorCode::InvalidState, format!("no loss to accept: {node} is up and is not being rebuilt")))
+            }
             Command::RemoveNode { node } if membership.is_voter(*node) => {
                 let left: BTreeSet<NodeId> = membership.voters.iter().copied().filter(|voter| voter != node).collect();
                 let alive = left.iter().filter(|voter| !self.is_silent(**voter)).count();
@@ -111,7 +111,8 @@ impl<W: ClusterWorld> Participant<W> {
                     return Err((
                         ErrorCode::InvalidState,
                         format!(
-                            "without {node} the metadata group would lose its quorum: of {left} voters left, {alive} answer"
+                            "removing {node} would lose the metadata quorum: {alive} of the {left} remaining \
+                                 voters are up"
                         ),
                     ));
                 }
@@ -122,7 +123,7 @@ impl<W: ClusterWorld> Participant<W> {
             {
                 Err((
                     ErrorCode::Conflict,
-                    format!("{node} is still a member of the metadata group with its old disk: wait a moment"),
+                    format!("the old disk of {node} is still a member of the metadata group; retry shortly"),
                 ))
             }
             _ => Ok(()),

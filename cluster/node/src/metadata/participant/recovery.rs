@@ -99,16 +99,17 @@ impl<W: ClusterWorld> Participant<W> {
         let now = self.world.clock().now();
         let led = self.led_by.map_or(self.began, |(_, at)| at);
         match () {
-            () if self.identity.cluster == 0 => {
-                Some((ErrorCode::NoCluster, "this node belongs to no cluster: ask one that does".to_string()))
-            }
+            () if self.identity.cluster == 0 => Some((
+                ErrorCode::NoCluster,
+                "this node does not belong to a cluster; run the command on a member".to_string(),
+            )),
             () if self.machine.is_leader() || alive > voters.len() / 2 => Some((
                 ErrorCode::InvalidState,
-                format!("{alive} of {} voters answer: the group needs no recovery", voters.len()),
+                format!("the metadata group does not need recovery: {alive} of {} voters are up", voters.len()),
             )),
             () if now.saturating_since(led) < ELECTION => Some((
                 ErrorCode::Conflict,
-                "there was a leader a moment ago, and another one may follow: ask again in a few seconds".to_string(),
+                "a leader election may still be in progress; retry in a few seconds".to_string(),
             )),
             () => None,
         }

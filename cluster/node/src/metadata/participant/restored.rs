@@ -105,15 +105,16 @@ impl Restored {
     fn successor(&self, own: NodeId, present: &BTreeMap<NodeId, Other>) -> Option<String> {
         if let Some(living) = self.living {
             return Some(format!(
-                "{own} was restored from a backup, and {living} was not: its cluster takes {own} back with a new disk within seconds, or, \
-                 where most voters are gone for good, after `stormglass cluster recover` at {living}"
+                "{own} was restored from a backup, but {living} was not. Its cluster readmits {own} with a new \
+                     disk within seconds; after permanent quorum loss, first run `stormglass cluster recover` on \
+                     {living}"
             ));
         }
         let is_other = |other: &Other| ![0, self.cluster].contains(&other.stranger.cluster);
         if let Some((other, _)) = present.iter().find(|(_, other)| is_other(other)) {
             return Some(format!(
-                "{own} and {other} were restored from backups of different clusters: restore both from the same one, or remove the data of \
-                 the one that is wrong, so that the others fill it"
+                "{own} and {other} were restored from backups of different clusters; restore both from the \
+                     same backup, or delete the data of the wrong node so that it is rebuilt from the others"
             ));
         }
         // Ties go to the lowest node id.
@@ -122,8 +123,8 @@ impl Restored {
         let (_, std::cmp::Reverse(first)) = restored.chain([rank(own, self.known)]).max()?;
         (first != own).then(|| {
             format!(
-                "{first} was restored with the latest metadata, and goes on as the cluster: by itself when all members are there, else after \
-                 `stormglass cluster recover` at {first}"
+                "{first} was restored with the latest metadata and restarts the cluster once all members are \
+                     up; to start with fewer, run `stormglass cluster recover` on {first}"
             )
         })
     }
@@ -138,8 +139,8 @@ impl Restored {
         match self.successor(own, &present) {
             Some(reason) if self.living.is_some() || silent.is_empty() => Step::Wait(reason),
             _ if !silent.is_empty() => Step::Wait(format!(
-                "{own} was restored from a backup, and {} did not answer yet: the cluster goes on when all members are there, or with those \
-                 that are after `stormglass cluster recover`",
+                "{own} was restored from a backup and is waiting for {}: the cluster restarts once all members \
+                     are up; to start with fewer, run `stormglass cluster recover`",
                 silent.join(" and ")
             )),
             _ => Step::GoOn,
@@ -157,7 +158,7 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn restored_waits_for(&self) -> Option<String> {
         match self.restored.as_ref()?.decide(self.node, &self.members, self.world.clock().now()) {
             Step::Wait(reason) => Some(reason),
-            Step::GoOn => Some(format!("{} was restored from a backup, and is about to go on", self.node)),
+            Step::GoOn => Some(format!("{} was restored from a backup and is about to restart the cluster", self.node)),
         }
     }
 
@@ -237,7 +238,7 @@ mod tests {
         nodes.iter().map(member).collect()
     }
 
-    /// A node with metadata up to entry 90, which has heard of these: their clusters, and up to where they know them if they were
+    /// A node with metadata up to index 90. Each peer is given with its cluster and its applied index if it was
     /// restored.
     fn restored(others: &[(u16, u64, Option<u64>)]) -> Restored {
         let known = |applied| Known { applied, is_filled: true };
@@ -268,7 +269,7 @@ mod tests {
     #[test]
     fn a_restored_node_does_not_go_on_beside_one_that_was_not_or_that_is_silent() {
         waits(&restored(&[(2, 51, None), (3, 51, Some(80))]), 1, "n2 was not");
-        waits(&restored(&[(2, 51, Some(80))]), 1, "n3 did not answer yet");
+        waits(&restored(&[(2, 51, Some(80))]), 1, "is waiting for n3");
         waits(
             &restored(&[(2, 52, Some(80)), (3, 51, Some(80))]),
             1,
@@ -276,12 +277,12 @@ mod tests {
         );
         let mut later = restored(&[(2, 51, Some(80)), (3, 51, Some(80))]);
         later.others.insert(NodeId(3), (Instant::from_micros(0), later.others[&NodeId(3)].1));
-        waits(&later, 1, "n3 did not answer yet");
+        waits(&later, 1, "is waiting for n3");
         let mut restored_since = restored(&[(2, 51, None), (3, 51, Some(80))]);
         let stranger = Stranger { cluster: 51, disk: 9, speaks: 1 };
         restored_since.meet(NodeId(2), NOW, stranger, Some(wire::Restored { applied: 80, is_filled: true }));
         assert_eq!(restored_since.decide(NodeId(1), &members(&[1, 2, 3]), NOW), Step::GoOn);
-        // Of a member that its backup does not know.
+        // Contact from a member that is not in the backup.
         let mut alone = restored(&[]);
         alone.hear_living(NodeId(4));
         assert!(matches!(alone.decide(NodeId(1), &members(&[1]), NOW), Step::Wait(why) if why.contains("n4 was not")));
