@@ -19,13 +19,13 @@ pub const MAX_TIMEOUT_MICROS: u64 = 60_000_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum LimitError {
     /// Keys have at least one byte.
-    #[error("the key is empty: give a key of 1 to {MAX_KEY_BYTES} bytes")]
+    #[error("the key is empty: expected 1 to {MAX_KEY_BYTES} bytes")]
     EmptyKey,
     /// The key is too long.
-    #[error("the key has {0} bytes; at most {MAX_KEY_BYTES} are allowed: store the long part in the value")]
+    #[error("the key is {0} bytes, above the limit of {MAX_KEY_BYTES}; store the long part in the value")]
     KeyTooLong(usize),
     /// The value is too long.
-    #[error("the value has {0} bytes; at most {MAX_VALUE_BYTES} are allowed: split it over several keys")]
+    #[error("the value is {0} bytes, above the limit of {MAX_VALUE_BYTES}; split it across several keys")]
     ValueTooLong(usize),
 }
 

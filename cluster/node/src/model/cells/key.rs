@@ -51,16 +51,16 @@ pub enum Deleted {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotACell {
     /// The key is not in the cell encoding.
-    #[error("the keyspace is a wide one, whose keys are those of cells: use `stormglass cell`")]
+    #[error("this is a wide-column keyspace; use `stormglass cell`")]
     Key,
     /// The row key is empty.
-    #[error("the row key is empty: give at least one byte")]
+    #[error("the row key is empty: expected at least one byte")]
     EmptyRow,
     /// There is no such family.
-    #[error("there is no family `{0}`: the keyspace has {1}")]
+    #[error("unknown column family `{0}`: the keyspace has {1}")]
     NoFamily(String, String),
     /// A value was written at the key of a delete marker.
-    #[error("the timestamp is too high: use microseconds since 1970")]
+    #[error("the timestamp is too large: expected microseconds since 1970")]
     Timestamp,
 }
 

@@ -53,19 +53,25 @@ pub struct Layout {
 #[serde(rename_all = "snake_case")]
 pub enum LayoutError {
     /// There are no families, or too many.
-    #[error("a wide keyspace has 1 to {FAMILIES_MAX} families, not {0}: name them with --family")]
+    #[error("a wide keyspace needs 1 to {FAMILIES_MAX} column families, got {0}; specify them with `--family`")]
     Families(usize),
     /// A family name is invalid.
-    #[error("`{0}` is no name of a family: take up to {NAME_BYTES_MAX} letters, digits, - and _")]
+    #[error("invalid column family name `{0}`: expected 1 to {NAME_BYTES_MAX} letters, digits, `-` or `_`")]
     Name(String),
     /// A retention limit is out of range.
-    #[error("{0} keeps 1 to {VERSIONS_MAX} versions, and an age of at least a second")]
+    #[error(
+        "invalid retention for column family `{0}`: expected 1 to {VERSIONS_MAX} versions and an age of at least \
+         one second"
+    )]
     Retention(String),
     /// A split point is invalid or out of order.
-    #[error("`{0}` is no split point: give row keys in order, each once, with up to {SPLIT_BYTES_MAX} bytes")]
+    #[error(
+        "invalid split point `{0}`: expected distinct row keys in ascending order, each 1 to {SPLIT_BYTES_MAX} \
+         bytes"
+    )]
     Split(String),
     /// There are more ranges than partitions. Each range needs its own.
-    #[error("{ranges} ranges of rows need as many partitions, and there are {partitions}: take fewer split points")]
+    #[error("{ranges} row ranges exceed the cluster's {partitions} partitions; use fewer split points")]
     TooManyRanges {
         /// The number of split points plus one.
         ranges: usize,

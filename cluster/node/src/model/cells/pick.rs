@@ -195,13 +195,13 @@ mod tests {
         Layout { families: families.into(), splits: Vec::new() }
     }
 
-    /// Of these cells the timestamps that a reader gets; each was written at the time of its timestamp.
+    /// The timestamps that a read returns. Each cell was written at its timestamp.
     fn taken(layout: &Layout, selection: &Selection, now: u64, cells: &[(bytes::Bytes, u64, bool)]) -> Vec<u64> {
         let mut picker = Picker::new(selection, layout, now, false);
         let mut skip = Vec::new();
         let mut taken = Vec::new();
         for (key, time, is_deletion) in cells {
-            // As a replica does, which never looks at what is skipped.
+            // Like a replica, never visit skipped cells.
             if key[..] < skip[..] {
                 continue;
             }

@@ -156,7 +156,7 @@ mod tests {
 
     const SECOND: u64 = 1_000_000;
 
-    /// Numbers of the cells that go; each has a timestamp in seconds, a time at which it was written, and may be deleted.
+    /// The reclaimed cells. Each input has a timestamp in seconds, a write time and a tombstone flag.
     fn gone(family: Family, floors: (u64, u64), mark: Option<u64>, cells: &[(u64, u64, bool)]) -> Vec<usize> {
         let layout = Layout { families: [("f".to_string(), family)].into(), splits: Vec::new() };
         let mut reclaimer = Reclaimer::new(Arc::new(layout), 100 * SECOND, floors);
@@ -177,12 +177,16 @@ mod tests {
     fn cells_go_that_are_too_old_for_a_while_or_pushed_out_by_later_ones() {
         let cells = [(99, 9, false), (90, 8, false), (89, 7, false), (70, 6, false)];
         let kept_for = |seconds| Family { versions: None, age_micros: Some(seconds * SECOND) };
-        assert_eq!(gone(kept_for(10), (0, 0), None, &cells), [4], "the third is too old, and clocks differ");
+        assert_eq!(
+            gone(kept_for(10), (0, 0), None, &cells),
+            [4],
+            "the third is expired, but within the clock skew margin"
+        );
         let two = Family { versions: Some(2), age_micros: None };
         assert_eq!(gone(two, (0, 0), None, &cells), [3, 4]);
         let written_late = [(99, 5, false), (90, 4, false), (88, 7, false), (70, 3, false)];
         assert_eq!(gone(two, (0, 0), None, &written_late), [4]);
-        assert_eq!(gone(two, (8, 0), None, &written_late), [3, 4], "by now every mark that was made before it is here");
+        assert_eq!(gone(two, (8, 0), None, &written_late), [3, 4], "every earlier tombstone has arrived by now");
     }
 
     #[test]
@@ -196,7 +200,7 @@ mod tests {
     fn a_deletion_stays_as_long_as_it_keeps_something_away() {
         let two = Family { versions: Some(2), age_micros: None };
         let cells = [(99, 5, true), (90, 4, false), (88, 7, false)];
-        assert_eq!(gone(two, (6, 6), None, &cells), [0; 0], "the third would come back");
+        assert_eq!(gone(two, (6, 6), None, &cells), [0; 0], "the third would be resurrected");
         assert_eq!(gone(two, (8, 6), None, &cells), [3, 1]);
         assert_eq!(gone(Family::default(), (6, 6), None, &cells), [1]);
     }

@@ -164,10 +164,16 @@ impl Selection {
     /// Validates the request's limits.
     pub(crate) fn check(&self) -> Result<(), String> {
         if self.limit == 0 || self.limit as usize > crate::limits::MAX_SCAN_ROWS {
-            return Err(format!("a page of {} cells: ask for 1 to {}", self.limit, crate::limits::MAX_SCAN_ROWS));
+            return Err(format!(
+                "invalid page size {}: expected 1 to {} cells",
+                self.limit,
+                crate::limits::MAX_SCAN_ROWS
+            ));
         }
         if self.columns.len() > 2 * COLUMNS_MAX + 1 {
-            return Err(format!("more than {COLUMNS_MAX} columns: name their families, or ask several times"));
+            return Err(format!(
+                "more than {COLUMNS_MAX} columns requested; select whole families, or split the request"
+            ));
         }
         Ok(())
     }

@@ -179,26 +179,32 @@ impl Query {
         let value = |json: &str| {
             check(json.as_bytes())?;
             let value = ordered(json.trim()).ok().flatten();
-            value.ok_or_else(|| DocumentError::Malformed(format!("`{json}` is no text, number, true, false or null")))
+            value.ok_or_else(|| {
+                DocumentError::Malformed(format!(
+                    "invalid index value `{json}`: expected a string, a number, true, false or null"
+                ))
+            })
         };
         let malformed = |why: &str| Err(DocumentError::Malformed(why.to_string()));
         if let Some(equals) = equals {
             if from.or(until).is_some() {
-                return malformed("either one value is wanted, or a range");
+                return malformed("specify either a single value or a range");
             }
             let from = value(equals)?;
             // Appending a zero byte gives the value's immediate successor.
             return Ok(Self { on, until: [&from[..], &[0]].concat(), from });
         }
         if !on.range {
-            return malformed("this index finds single values: make one with `--range` to find ranges");
+            return malformed(
+                "this index supports only equality queries; for range queries, create an index with `--range`",
+            );
         }
         let (from, until) = (from.map(value).transpose()?, until.map(value).transpose()?);
         let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
         if let [Some(one), Some(other)] = &kinds
             && one != other
         {
-            return malformed("the ends of a range are of different kinds: give two numbers, or two texts");
+            return malformed("the range bounds have different types: expected two numbers or two strings");
         }
         let [one, other] = kinds;
         let kind = one.or(other).unwrap_or_else(|| kind(&[]));
@@ -247,7 +253,7 @@ mod tests {
         IndexOn { path: path.to_string(), range, each }
     }
 
-    /// The keys that a query finds among documents by way of their entries.
+    /// The keys that a query finds through the documents' index entries.
     fn found(query: &Query, documents: &[(&str, &str)]) -> Vec<String> {
         let mut entries: Vec<(Bytes, &str)> = documents
             .iter()
@@ -278,7 +284,7 @@ mod tests {
             assert_eq!(equals("/address/city", false, "null"), ["cyd"]);
             assert_eq!(equals("age", false, "36.0"), ["ada", "bob"]);
             assert_eq!(equals("tags", true, "\"first\""), ["ada", "cyd"]);
-            assert_eq!(equals("tags", false, "\"first\""), [""; 0], "an array is no value");
+            assert_eq!(equals("tags", false, "\"first\""), [""; 0], "an array is not an index value");
             assert_eq!(equals("tags.0", false, "\"first\""), ["cyd"]);
         }
         let range =

@@ -28,7 +28,7 @@ impl Work {
         if self.0 <= STEPS_MAX {
             return Ok(());
         }
-        let why = "the patch looks at too many members and elements of so large a document: write the document whole";
+        let why = "the patch visits too many members and elements of this document; write the whole document instead";
         Err(DocumentError::TooLarge(why.to_string()))
     }
 }
@@ -39,13 +39,13 @@ pub(super) struct Name<'a>(Cow<'a, str>);
 
 impl<'a> Name<'a> {
     pub(super) fn new(name: &str) -> Self {
-        Self(Cow::Owned(serde_json::to_string(name).expect("a string is JSON")))
+        Self(Cow::Owned(serde_json::to_string(name).expect("a string serializes to JSON")))
     }
 
     pub(super) fn read(&self) -> Cow<'_, str> {
         match self.0.contains('\\') {
             false => Cow::Borrowed(&self.0[1..self.0.len() - 1]),
-            true => Cow::Owned(serde_json::from_str(&self.0).expect("it was read as a string before")),
+            true => Cow::Owned(serde_json::from_str(&self.0).expect("already parsed as a string")),
         }
     }
 }
@@ -117,7 +117,7 @@ impl<'a> Json<'a> {
             }
         }
         if out.len() > MAX_VALUE_BYTES {
-            let why = format!("the document would have more than {MAX_VALUE_BYTES} bytes: split it");
+            let why = format!("the document would exceed {MAX_VALUE_BYTES} bytes; split it");
             return Err(DocumentError::TooLarge(why));
         }
         Ok(())
@@ -210,7 +210,7 @@ impl<'de> Visitor<'de> for Members {
 /// Decodes a document or patch as UTF-8 and strips a byte order mark. Does not validate the JSON.
 pub(super) fn text(bytes: &[u8]) -> Result<&str, DocumentError> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
-        DocumentError::Malformed(format!("a document is JSON in UTF-8, and byte {} is none", error.valid_up_to()))
+        DocumentError::Malformed(format!("the document is not valid UTF-8 at byte {}", error.valid_up_to()))
     })?;
     Ok(text.strip_prefix('\u{feff}').unwrap_or(text))
 }
@@ -220,7 +220,7 @@ pub fn check(bytes: &[u8]) -> Result<(), DocumentError> {
     let text = text(bytes)?;
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let read = Whole.deserialize(&mut deserializer).and_then(|()| deserializer.end());
-    read.map_err(|error| DocumentError::Malformed(format!("this is no JSON document: {error}")))
+    read.map_err(|error| DocumentError::Malformed(format!("invalid JSON document: {error}")))
 }
 
 /// Validates a value recursively without storing it.
@@ -275,7 +275,7 @@ impl<'de> Visitor<'de> for Whole {
         let mut names = BTreeSet::new();
         while let Some(name) = map.next_key::<Cow<'de, str>>()? {
             if !names.insert(name.clone()) {
-                return Err(A::Error::custom(format!("the name \"{name}\" is there twice in one object")));
+                return Err(A::Error::custom(format!("duplicate member name \"{name}\" in an object")));
             }
             map.next_value_seed(self)?;
         }

@@ -34,7 +34,7 @@ pub(super) fn apply<'a>(there: &mut Json<'a>, mut patch: Json<'a>, work: &mut Wo
                 places.insert(name.read().into_owned(), members.len());
                 members.push((name, Json::Text("null")));
                 removed.push(false);
-                let last = members.last_mut().expect("it was just put there");
+                let last = members.last_mut().expect("the member was just inserted");
                 apply(&mut last.1, change, work)?;
             }
         }

@@ -82,7 +82,7 @@ impl Patch {
                 root.to_text(&mut work)?
             }
             (Self::Operations(_), None) => {
-                return Err(DocumentError::Conflict("there is no document to change".to_string()));
+                return Err(DocumentError::Conflict("the document to patch does not exist".to_string()));
             }
             (Self::Merge(patch), document) => {
                 let mut root = Json::of(json::text(document.unwrap_or(b"null"))?);

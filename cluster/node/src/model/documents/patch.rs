@@ -45,7 +45,7 @@ pub(super) enum Operation<'a> {
 pub(super) fn operations(text: &str) -> Result<Vec<Operation<'_>>, DocumentError> {
     check(text.as_bytes())?;
     let written: Vec<Written<'_>> = serde_json::from_str(text).map_err(|error| {
-        let why = format!("a patch is a list of operations with `op` and `path`: {error}");
+        let why = format!("invalid JSON Patch: expected a list of operations with `op` and `path`: {error}");
         DocumentError::Malformed(why)
     })?;
     written.into_iter().map(operation).collect()
@@ -53,7 +53,7 @@ pub(super) fn operations(text: &str) -> Result<Vec<Operation<'_>>, DocumentError
 
 fn operation(written: Written<'_>) -> Result<Operation<'_>, DocumentError> {
     let Written { op, path, from, value } = written;
-    let lacks = |what: &str| DocumentError::Malformed(format!("`{op}` at `{path}` has no `{what}`"));
+    let lacks = |what: &str| DocumentError::Malformed(format!("`{op}` at `{path}` is missing `{what}`"));
     let value = || value.map(|value| Json::of(value.get())).ok_or_else(|| lacks("value"));
     let from = || Pointer::parse(from.as_deref().ok_or_else(|| lacks("from"))?);
     let path_read = Pointer::parse(&path)?;
@@ -65,7 +65,7 @@ fn operation(written: Written<'_>) -> Result<Operation<'_>, DocumentError> {
         "move" => Ok(Operation::Move { from: from()?, to: path_read }),
         "copy" => Ok(Operation::Copy { from: from()?, to: path_read }),
         other => {
-            let why = format!("there is no operation `{other}`: there are add, remove, replace, move, copy and test");
+            let why = format!("unknown patch operation `{other}`: expected add, remove, replace, move, copy or test");
             Err(DocumentError::Malformed(why))
         }
     }
@@ -80,7 +80,7 @@ fn make<'a>(root: &mut Json<'a>, operation: Operation<'a>, work: &mut Work) -> R
     match operation {
         Operation::Test(path, mut value) => match path.find(root, work)?.copied(work)?.is_same(&mut value, work)? {
             true => Ok(()),
-            false => Err(DocumentError::Conflict("a `test` of the patch does not hold".to_string())),
+            false => Err(DocumentError::Conflict("a `test` operation of the patch failed".to_string())),
         },
         Operation::Add(path, value) => add(root, &path, value, work),
         Operation::Replace(path, value) => {
@@ -90,7 +90,7 @@ fn make<'a>(root: &mut Json<'a>, operation: Operation<'a>, work: &mut Work) -> R
         Operation::Remove(path) => remove(root, &path, work).map(drop),
         Operation::Move { from, to } => {
             if from.holds(&to) {
-                return Err(DocumentError::Conflict("a value cannot move into itself".to_string()));
+                return Err(DocumentError::Conflict("cannot move a value into itself".to_string()));
             }
             let moved = remove(root, &from, work)?;
             add(root, &to, moved, work)

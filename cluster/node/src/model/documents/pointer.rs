@@ -16,21 +16,24 @@ impl Pointer {
         if text.is_empty() {
             return Ok(Self(Vec::new()));
         }
-        let wrong = |why: &str| DocumentError::Malformed(format!("`{text}` is no JSON pointer: {why}"));
-        let rest =
-            text.strip_prefix('/').ok_or_else(|| wrong("it begins with `/`, or is empty for the whole document"))?;
+        let wrong = |why: &str| DocumentError::Malformed(format!("invalid JSON pointer `{text}`: {why}"));
+        let rest = text
+            .strip_prefix('/')
+            .ok_or_else(|| wrong("it must start with `/`, or be empty for the whole document"))?;
         let step = |step: &str| {
             let is_escaped = step.split('~').skip(1).all(|rest| rest.starts_with(['0', '1']));
             is_escaped.then(|| step.replace("~1", "/").replace("~0", "~"))
         };
         let steps: Option<Vec<String>> = rest.split('/').map(step).collect();
-        steps.map(Self).ok_or_else(|| wrong("`~` is written `~0`, and `/` in a name `~1`"))
+        steps.map(Self).ok_or_else(|| wrong("escape `~` as `~0`, and `/` in a name as `~1`"))
     }
 
     /// Parses a dotted path such as `address.city`, or a pointer if a name contains dots.
     pub(super) fn of_path(path: &str) -> Result<Self, DocumentError> {
         match path {
-            "" => Err(DocumentError::Malformed("a path names a value, as address.city does".to_string())),
+            "" => Err(DocumentError::Malformed(
+                "invalid path: expected a path to a value, such as address.city".to_string(),
+            )),
             path if path.starts_with('/') => Self::parse(path),
             path => Ok(Self(path.split('.').map(ToString::to_string).collect())),
         }
@@ -88,5 +91,5 @@ pub(super) fn place(step: &str) -> Option<usize> {
 }
 
 pub(super) fn missing(step: &str) -> DocumentError {
-    DocumentError::Conflict(format!("there is no `{step}` where the patch looks for it"))
+    DocumentError::Conflict(format!("`{step}` in the patch path does not exist"))
 }

@@ -36,10 +36,10 @@ impl Schema {
     /// Compiles a schema. Rejects invalid schemas and external references.
     pub fn new(text: &str) -> Result<Self, DocumentError> {
         if text.len() > MAX_SCHEMA_BYTES {
-            let why = format!("a schema has at most {MAX_SCHEMA_BYTES} bytes, and this one {}", text.len());
+            let why = format!("the schema is {} bytes, above the limit of {MAX_SCHEMA_BYTES}", text.len());
             return Err(DocumentError::TooLarge(why));
         }
-        let wrong = |error: String| DocumentError::Malformed(format!("this is no JSON Schema: {error}"));
+        let wrong = |error: String| DocumentError::Malformed(format!("invalid JSON Schema: {error}"));
         let schema: Value = serde_json::from_str(text).map_err(|error| wrong(error.to_string()))?;
         let built = jsonschema::options().offline().build(&schema);
         built.map(Self).map_err(|error| wrong(format!("{}: {error}", error.instance_path())))

@@ -69,7 +69,8 @@ impl Reshape {
         let malformed = |why: String| DocumentError::Malformed(why);
         let changes: Vec<Self> = serde_json::from_str(text).map_err(|error| {
             malformed(format!(
-                "a step is a list of changes, such as [{{\"move\": {{\"from\": \"a\", \"to\": \"b\"}}}}]: {error}"
+                "invalid migration: expected a list of changes, such as [{{\"move\": {{\"from\": \"a\", \
+                     \"to\": \"b\"}}}}]: {error}"
             ))
         })?;
         Self::check_new(&changes).map(|()| changes)
@@ -96,8 +97,8 @@ impl Reshape {
                     .find(|(first, _, other)| other.overlaps(&pointer) && !change.wraps_target_of(&changes[first - 1]));
                 if let Some((first, other, _)) = conflict {
                     return Err(DocumentError::Malformed(format!(
-                        "changes {first} and {number} have overlapping paths (`{other}` and `{path}`), which can destroy values; \
-                         run them as separate steps, and close each before the next"
+                        "changes {first} and {number} have overlapping paths (`{other}` and `{path}`), which \
+                             can destroy values; run them as separate migrations, and close each before the next"
                     )));
                 }
                 earlier.push((number, path, pointer));
@@ -115,21 +116,21 @@ impl Reshape {
     pub fn check(changes: &[Self]) -> Result<(), DocumentError> {
         let refuse = |why: &str| Err(DocumentError::Malformed(why.to_string()));
         if changes.is_empty() || changes.len() > CHANGES_MAX {
-            return refuse("a step has 1 to 16 changes");
+            return refuse("a migration needs 1 to 16 changes");
         }
         for change in changes {
             let paths = change.paths().into_iter().map(Pointer::of_path).collect::<Result<Vec<_>, _>>()?;
             if let [from, to] = &paths[..]
                 && from.overlaps(to)
             {
-                return refuse("a value cannot move into itself");
+                return refuse("cannot move a value into itself");
             }
             if let Self::Split { by, into: parts, .. } | Self::Join { by, of: parts, .. } = change
                 && (by.is_empty()
                     || parts.len() < 2
                     || parts.iter().enumerate().any(|(place, part)| parts[..place].contains(part)))
             {
-                return refuse("parts need names of their own, and something between them");
+                return refuse("a split or join needs at least two distinct parts and a non-empty separator");
             }
         }
         Ok(())

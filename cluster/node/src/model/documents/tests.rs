@@ -1,6 +1,6 @@
-//! Documents and patches, against what the standards say and against serde_json's own tree.
+//! Tests of documents and patches against the RFCs and against `serde_json::Value`.
 //!
-//! The published test files of both standards are run by hand; here is what they taught.
+//! The published test suites of both RFCs are run separately. These cases are derived from them.
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -107,7 +107,7 @@ fn documents_are_json_without_a_name_twice() {
     assert!(check(b"\"\xff\"").is_err());
 }
 
-/// Small documents in which few names meet often.
+/// Small documents with few distinct member names, so that names often collide.
 fn documents() -> impl Strategy<Value = Value> {
     let leaf = prop_oneof![Just(Value::Null), any::<bool>().prop_map(Value::from), (0..3).prop_map(Value::from)];
     leaf.prop_recursive(4, 24, 4, |inner| {

@@ -86,7 +86,7 @@ impl Agreed {
 
     pub(super) fn read(stored: &StoredAgreed) -> Result<Self, MalformedRow> {
         let stamp = |time: u64, node: u32| {
-            let node = u16::try_from(node).map_err(|_| MalformedRow(format!("node number {node}")))?;
+            let node = u16::try_from(node).map_err(|_| MalformedRow(format!("invalid node id {node}")))?;
             Ok(Stamp { time, node: NodeId(node) })
         };
         let earlier = stored.earlier_times.iter().zip(&stored.earlier_nodes);
@@ -119,11 +119,11 @@ mod tests {
         assert_eq!(includes(&row, 21 * second, 1), Some(true));
         assert_eq!(includes(&row, 21 * second, 2), Some(false));
         assert_eq!(includes(&row, 25 * second, 1), Some(true));
-        assert_eq!(includes(&row, 14 * second, 1), None, "that is too long ago");
+        assert_eq!(includes(&row, 14 * second, 1), None, "the write is too old");
         for time in 0..8 {
             row = write(Some(&row), 26 * second + time);
         }
         assert_eq!((includes(&row, 26 * second, 1), includes(&row, 25 * second, 1)), (Some(true), Some(true)));
-        assert_eq!(includes(&row, 24 * second, 1), None, "too many came since");
+        assert_eq!(includes(&row, 24 * second, 1), None, "too many later writes");
     }
 }

@@ -143,7 +143,7 @@ mod tests {
             assert_eq!(watch.standing(at(1), wall(1_400)), expected, "after {peer} peers");
         }
         watch.hear(NodeId(3), wall(1_000), wall(1_100), TRIP, at(2));
-        assert_eq!(watch.standing(at(3), wall(1_402)), Standing::Unknown, "the clock of n3 was set");
+        assert_eq!(watch.standing(at(3), wall(1_402)), Standing::Unknown, "the clock of n3 jumped");
         watch.hear(NodeId(4), wall(1_000), wall(1_100), TRIP, at(2));
         assert_eq!(watch.standing(at(3), wall(1_402)), Standing::InStep, "n3 and n4 agree");
     }
@@ -152,11 +152,11 @@ mod tests {
     fn a_clock_that_is_out_of_step_is_corrected_by_most_others() {
         let mut watch = ClockWatch::new(4, Duration::from_millis(500));
         for (peer, theirs) in [(1, 1_000), (2, 1_010), (3, 9_000)] {
-            assert_eq!(watch.as_most_say(at(0), wall(3_000)), wall(3_000), "too few were heard");
+            assert_eq!(watch.as_most_say(at(0), wall(3_000)), wall(3_000), "too few peers responded");
             watch.compare(NodeId(peer), wall(theirs), wall(3_000));
             watch.hear(NodeId(peer), wall(theirs), wall(3_000), TRIP, at(0));
         }
-        assert_eq!(watch.as_most_say(at(5), wall(3_005)), wall(3_005), "nobody can tell: they differ among each other");
+        assert_eq!(watch.as_most_say(at(5), wall(3_005)), wall(3_005), "the peers disagree with each other");
         watch.compare(NodeId(3), wall(1_020), wall(3_000));
         assert_eq!(watch.as_most_say(at(5), wall(3_005)), wall(1_025));
     }
@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(watch.standing(at(1), wall(1_001)), Standing::InStep);
         assert_eq!(watch.as_most_say(at(1), wall(1_001)), wall(1_001));
         assert_eq!(watch.standing(at(2), wall(9_002)), Standing::Unknown);
-        assert_eq!(watch.as_most_say(at(2), wall(9_002)), wall(1_002), "time has gone on as before");
+        assert_eq!(watch.as_most_say(at(2), wall(9_002)), wall(1_002), "the correction persists");
         assert_eq!(ClockWatch::new(0, Duration::from_millis(500)).standing(at(1), wall(1)), Standing::InStep);
     }
 
@@ -184,7 +184,7 @@ mod tests {
     fn a_slow_answer_proves_nothing_and_an_old_one_neither() {
         let mut watch = ClockWatch::new(1, Duration::from_millis(500));
         watch.hear(NodeId(2), wall(1_000), wall(1_400), Duration::from_millis(200), at(0));
-        assert_eq!(watch.standing(at(0), wall(1_400)), Standing::InStep, "the difference may be the way's");
+        assert_eq!(watch.standing(at(0), wall(1_400)), Standing::InStep, "network delay may explain the offset");
         watch.hear(NodeId(2), wall(1_000), wall(1_400), TRIP, at(0));
         assert_eq!(watch.standing(at(10_000), wall(11_400)), Standing::OutOfStep);
         assert_eq!(watch.standing(at(10_001), wall(11_401)), Standing::Unknown);

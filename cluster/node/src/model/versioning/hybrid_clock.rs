@@ -19,8 +19,8 @@ use crate::world::NodeId;
 /// The next stamp would be too far ahead of this node's clock. Nothing was changed; wait, or synchronize the clocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "a stamp above {floor} would be more than max_clock_offset ({max_offset:?}) ahead of this node's clock: wait, or set \
-     the clocks"
+    "a timestamp above {floor} would be more than max_clock_offset ({max_offset:?}) ahead of this node's \
+         clock; retry later, or synchronize the clocks"
 )]
 pub struct TooFarAhead {
     /// What the stamp had to exceed.

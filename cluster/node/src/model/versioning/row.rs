@@ -22,7 +22,7 @@ pub struct Row {
 
 /// Stored or received bytes that do not decode as a row.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("not a row: {0}")]
+#[error("malformed row: {0}")]
 pub struct MalformedRow(pub String);
 
 #[derive(Clone, PartialEq, Message)]
@@ -73,12 +73,12 @@ impl Row {
             let row = Self { stamp: siblings.stamp(), value: siblings.values().into_iter().next() };
             return Ok((row, Some(Box::new(siblings))));
         }
-        let node = u16::try_from(stored.node).map_err(|_| MalformedRow(format!("node number {}", stored.node)))?;
+        let node = u16::try_from(stored.node).map_err(|_| MalformedRow(format!("invalid node id {}", stored.node)))?;
         let value = match <[StoredCell; 1]>::try_from(stored.cells) {
             Ok([cell]) if cell.name.is_empty() => Some(cell.value),
             Ok([cell]) => return Err(MalformedRow(format!("unknown cell {:?}", cell.name))),
             Err(cells) if cells.is_empty() => None,
-            Err(cells) => return Err(MalformedRow(format!("{} cells where one is expected", cells.len()))),
+            Err(cells) => return Err(MalformedRow(format!("expected one cell, found {}", cells.len()))),
         };
         Ok((Self { stamp: Stamp { time: stored.time, node: NodeId(node) }, value }, None))
     }

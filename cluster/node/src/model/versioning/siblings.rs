@@ -50,9 +50,7 @@ pub(crate) struct Siblings {
 
 /// The key has too many siblings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "the key has {0} values already that were written without knowing of each other: read it, and write with its context"
-)]
+#[error("the key already has {0} siblings (concurrent versions); read it, then write with the returned context")]
 pub(crate) struct TooMany(usize);
 
 #[derive(Clone, PartialEq, Message)]
@@ -83,7 +81,7 @@ impl StoredDot {
     }
 
     fn dot(&self) -> Result<(Actor, u64), MalformedRow> {
-        let node = u16::try_from(self.node).map_err(|_| MalformedRow(format!("node number {}", self.node)))?;
+        let node = u16::try_from(self.node).map_err(|_| MalformedRow(format!("invalid node id {}", self.node)))?;
         Ok((Actor { node: NodeId(node), disk: self.disk, life: self.life }, self.time))
     }
 }
@@ -266,7 +264,7 @@ mod tests {
         assert_eq!(texts(&row), ["all"]);
     }
 
-    /// Clients that read and write at three replicas, which tell each other their rows now and then.
+    /// Clients read and write at three replicas, which occasionally exchange rows.
     #[derive(Debug, Clone)]
     enum Step {
         Write { at: usize, knowing: Option<usize>, deletes: bool },
@@ -284,7 +282,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..Default::default() })]
 
-        /// The model keeps for each value which others its writer knew, directly or not.
+        /// The model tracks the transitive causal history of each value.
         #[test]
         fn exactly_those_values_are_left_that_no_other_writer_knew(steps in proptest::collection::vec(step(), 0..40)) {
             let mut replicas = [const { Siblings { seen: Seen(BTreeMap::new()), values: BTreeMap::new() } }; 3];

@@ -36,7 +36,7 @@ impl Stamp {
 
 /// The text is not a valid stamp.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a version: it looks like 1790000000.123456+2@n3")]
+#[error("invalid version `{0}`: expected a value such as 1790000000.123456+2@n3")]
 pub struct NotAStamp(String);
 
 impl FromStr for Stamp {
@@ -81,7 +81,7 @@ mod tests {
         assert_eq!(stamp.to_string(), "1790000000.000007+2@n3");
         assert_eq!(stamp.to_string().parse(), Ok(stamp));
         for text in ["", "7", "1.000007+2@3", "1.7+2@n3", "1.000007+4096@n3", "1.000007+2@n70000", "-1.000007+2@n3"] {
-            assert!(text.parse::<Stamp>().is_err(), "{text:?} was taken for a version");
+            assert!(text.parse::<Stamp>().is_err(), "{text:?} was accepted as a version");
         }
         assert!(format!("{}.000000+0@n1", u64::MAX).parse::<Stamp>().is_err());
     }

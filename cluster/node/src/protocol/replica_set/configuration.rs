@@ -32,10 +32,13 @@ pub const fn must_read_locally(now: usize, next: usize) -> bool {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigurationError {
     /// The set is empty or contains a duplicate.
-    #[error("a replica set has at least one disk, and each of them once")]
+    #[error("a replica set needs at least one disk and no duplicates")]
     NoSet,
     /// The sets differ in size.
-    #[error("a replica set of {old} disks is to become one of {new}: its size is that of its keyspace's replication")]
+    #[error(
+        "cannot change a replica set from {old} to {new} disks: its size must equal the keyspace's replication \
+         factor"
+    )]
     OtherSize {
         /// The current size.
         old: usize,
@@ -291,7 +294,7 @@ mod tests {
             Configuration::between(4, [&[old], &others[..]].concat(), [&[new], &others[..]].concat()).unwrap();
         assert_eq!(replaced.disk_of(NodeId(1)), Some(new));
         let written = |nodes: &'static [u16]| replaced.is_written(replaced.by_nodes(|node| nodes.contains(&node.0)), 2);
-        assert!(!written(&[1, 2]) && written(&[2, 3]), "what the new disk has acknowledged counts for nothing alone");
+        assert!(!written(&[1, 2]) && written(&[2, 3]), "an acknowledgement from the new disk alone does not count");
     }
 
     #[test]
@@ -301,9 +304,9 @@ mod tests {
         assert_eq!((near.size(), near.is_changing()), (3, true));
         assert!(near.is_written(among(&[1, 2, 4]), 2) && !near.is_written(among(&[2, 3, 4]), 2));
         let leaves = moving.among(|node| node.0 == 7).unwrap();
-        assert!(!leaves.is_written(among(&[7]), 1), "it alone would take the write along");
+        assert!(!leaves.is_written(among(&[7]), 1), "the write would leave with the outgoing replica");
         assert!(leaves.is_written(among(&[7, 1, 4, 5]), 1));
-        assert_eq!(moving.among(|node| node.0 == 6), None, "it is only being filled");
+        assert_eq!(moving.among(|node| node.0 == 6), None, "it is still being rebuilt");
     }
 
     #[test]
