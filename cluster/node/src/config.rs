@@ -141,14 +141,14 @@ impl<'d> Deserialize<'d> for Members {
             type Value = Members;
 
             fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                formatter.write_str("a node and its address a line, as in n1: 127.0.0.1:7101")
+                formatter.write_str("a map of node names to addresses, such as n1: 127.0.0.1:7101")
             }
 
             fn visit_map<A: MapAccess<'d>>(self, mut entries: A) -> Result<Members, A::Error> {
                 let mut members = BTreeMap::new();
                 while let Some((name, address)) = entries.next_entry::<String, String>()? {
                     if members.contains_key(&name) {
-                        return Err(A::Error::custom(format!("{name} stands twice: a node has one address")));
+                        return Err(A::Error::custom(format!("duplicate node {name}: each node has one address")));
                     }
                     members.insert(name, address);
                 }
@@ -174,7 +174,8 @@ impl NodeConfig {
         let members = match (raw.listen, raw.nodes) {
             (None, Some(nodes)) => nodes.0,
             (Some(_), Some(_)) => {
-                let reason = "it stands among nodes already; or leave nodes out, and found a cluster with `stormglass cluster init`";
+                let reason = "cannot be used with `nodes`, which already has this node's address; remove `listen`, or \
+                     remove `nodes` and run `stormglass cluster init`";
                 return Err(field("listen", reason.to_string()));
             }
             (Some(listen), None) => {
@@ -185,14 +186,14 @@ impl NodeConfig {
                     if is_said {
                         return Err(field(
                             name,
-                            "say it to `stormglass cluster init`: it is the whole cluster's".to_string(),
+                            "this is a cluster-wide setting; pass it to `stormglass cluster init`".to_string(),
                         ));
                     }
                 }
                 BTreeMap::from([(raw.node.clone(), listen)])
             }
             (None, None) => {
-                let reason = "where does this node listen? Write listen: 127.0.0.1:7101";
+                let reason = "missing listen address; add one, such as `listen: 127.0.0.1:7101`";
                 return Err(at(None, reason.to_string()));
             }
         };
@@ -204,7 +205,7 @@ impl NodeConfig {
         }
         if !nodes.contains_key(&node) {
             let known = nodes.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-            return Err(field("node", format!("{node} is not among nodes ({known}): add its address there")));
+            return Err(field("node", format!("{node} is not listed in `nodes` ({known}); add its address there")));
         }
         let duration = |name: &str, text: Option<String>, default: Duration| match text {
             None => Ok(default),
@@ -216,7 +217,7 @@ impl NodeConfig {
         };
         let wal_segment_bytes = raw.wal_segment_bytes.map_or(Options::default().segment_bytes, |size| size.0);
         if wal_segment_bytes < WAL_SEGMENT_BYTES_MIN {
-            let reason = format!("{wal_segment_bytes} bytes are too few: at least {WAL_SEGMENT_BYTES_MIN}");
+            let reason = format!("invalid size {wal_segment_bytes}: the minimum is {WAL_SEGMENT_BYTES_MIN} bytes");
             return Err(field("wal_segment_bytes", reason));
         }
         let defaults = Options::default();
@@ -224,7 +225,8 @@ impl NodeConfig {
         let memtable_bytes = raw.memtable_bytes.map_or(defaults.memtable_bytes.min(memory_bytes), Size::in_memory);
         if memtable_bytes < MEMTABLE_BYTES_MIN || memtable_bytes > memory_bytes {
             let reason = format!(
-                "{memtable_bytes} bytes: it must be at least {MEMTABLE_BYTES_MIN} and fit memory_bytes, {memory_bytes}"
+                "invalid size {memtable_bytes}: expected {MEMTABLE_BYTES_MIN} bytes to `memory_bytes` \
+                     ({memory_bytes})"
             );
             return Err(field("memtable_bytes", reason));
         }
@@ -289,7 +291,7 @@ pub fn parse_durability(text: &str) -> Result<Durability, String> {
         ["always"] => Ok(Durability::Always),
         ["none"] => Ok(Durability::None),
         ["interval", interval] => Ok(Durability::Interval(parse_duration(interval)?)),
-        _ => Err(format!("`{text}` is not a durability: use always, interval 10ms, or none")),
+        _ => Err(format!("invalid durability `{text}`: expected always, interval 10ms, or none")),
     }
 }
 
@@ -299,7 +301,7 @@ pub fn parse_compaction(text: &str) -> Result<Strategy, String> {
         "leveled" => Ok(Strategy::Leveled(Leveled::default())),
         "tiered" => Ok(Strategy::Tiered(Tiered::default())),
         "lazy_leveled" => Ok(Strategy::LazyLeveled(LazyLeveled::default())),
-        _ => Err(format!("`{text}` is no strategy: use leveled, tiered or lazy-leveled")),
+        _ => Err(format!("invalid compaction strategy `{text}`: expected leveled, tiered or lazy-leveled")),
     }
 }
 
@@ -309,21 +311,22 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     let letters = text.trim_start_matches(|letter: char| letter.is_ascii_digit() || letter == '.');
     let number = &text[..text.len() - letters.len()];
     let read = |text: &str| {
-        humantime::parse_duration(text).map_err(|error| format!("`{text}` is not a duration such as 10ms: {error}"))
+        humantime::parse_duration(text)
+            .map_err(|error| format!("invalid duration `{text}`: {error}; expected a value such as 10ms"))
     };
     let duration = match number.parse::<f64>() {
         // `humantime` does not parse decimals.
         Ok(number) if text.contains('.') && number < 1e9 => read(&format!("1{letters}"))?.mul_f64(number),
         _ => read(text)?,
     };
-    if duration.is_zero() { Err(format!("`{text}` is no time at all")) } else { Ok(duration) }
+    if duration.is_zero() { Err(format!("invalid duration `{text}`: must be greater than zero")) } else { Ok(duration) }
 }
 
 fn check_address(address: &str) -> Result<(), String> {
     let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port.parse::<u16>());
     match port {
         Some(Ok(_)) => Ok(()),
-        _ => Err(format!("`{address}` is not an address: write host:port, as in 127.0.0.1:7101")),
+        _ => Err(format!("invalid address `{address}`: expected host:port, such as 127.0.0.1:7101")),
     }
 }
 
@@ -361,11 +364,11 @@ mod tests {
         let config = NodeConfig::parse(Path::new("n4.yaml"), text).unwrap();
         assert!(config.is_in_group && config.nodes[&NodeId(4)] == "10.0.0.4:7101");
         let both = refused(&format!("{GOOD}listen: 127.0.0.1:1\n"));
-        assert!(both.starts_with("etc/node.yaml:6: listen: it stands among nodes already"), "{both}");
+        assert!(both.starts_with("etc/node.yaml:6: listen: cannot be used with `nodes`"), "{both}");
         let more = refused(&format!("{text}replication: 3\n"));
-        assert!(more.starts_with("etc/node.yaml:4: replication: say it to `stormglass cluster init`"), "{more}");
+        assert!(more.starts_with("etc/node.yaml:4: replication: this is a cluster-wide setting"), "{more}");
         let nowhere = refused("node: n4\ndata: n4\n");
-        assert!(nowhere.contains("Write listen: 127.0.0.1:7101"), "{nowhere}");
+        assert!(nowhere.contains("such as `listen: 127.0.0.1:7101`"), "{nowhere}");
     }
 
     #[test]
@@ -391,15 +394,15 @@ mod tests {
             "{too_many}"
         );
         let stranger = refused(&GOOD.replace("node: n1", "node: n7"));
-        assert!(stranger.starts_with("etc/node.yaml:1: node: n7 is not among nodes (n1, n2)"), "{stranger}");
+        assert!(stranger.starts_with("etc/node.yaml:1: node: n7 is not listed in `nodes` (n1, n2)"), "{stranger}");
         let address = refused(&GOOD.replace("127.0.0.1:7102", "127.0.0.1"));
-        assert!(address.starts_with("etc/node.yaml:5: n2: `127.0.0.1` is not an address"), "{address}");
+        assert!(address.starts_with("etc/node.yaml:5: n2: invalid address `127.0.0.1`"), "{address}");
         let partitions = refused(&format!("{GOOD}partitions: 100\n"));
         assert!(partitions.contains(":6: partitions: 100 partitions"), "{partitions}");
         let durability = refused(&format!("{GOOD}durability: sometimes\n"));
-        assert!(durability.contains("use always, interval 10ms, or none"), "{durability}");
+        assert!(durability.contains("expected always, interval 10ms, or none"), "{durability}");
         let segment = refused(&format!("{GOOD}wal_segment_bytes: 100\n"));
-        assert!(segment.contains(":6: wal_segment_bytes: 100 bytes are too few: at least 1024"), "{segment}");
+        assert!(segment.contains(":6: wal_segment_bytes: invalid size 100: the minimum is 1024"), "{segment}");
         let segment = refused(&format!("{GOOD}wal_segment_bytes: -1\n"));
         assert!(segment.starts_with("etc/node.yaml:6: wal_segment_bytes: -1 is less than nothing"), "{segment}");
     }
@@ -420,7 +423,7 @@ mod tests {
     #[test]
     fn a_node_that_stands_twice_and_a_tab_are_called_so() {
         let twice = refused(&GOOD.replace("n2: 127.0.0.1:7102", "n1: 127.0.0.1:7102"));
-        assert!(twice.contains("n1 stands twice"), "{twice}");
+        assert!(twice.contains("duplicate node n1"), "{twice}");
         let tab = refused(&GOOD.replace("  n2", "\tn2"));
         assert!(tab.starts_with("etc/node.yaml:5: a tab"), "{tab}");
     }
@@ -434,7 +437,7 @@ mod tests {
     #[test]
     fn text_that_is_no_configuration_is_an_error_not_a_panic() {
         for text in ["", "[]", "node: {", "\u{0}", "node: n1\nnode: n2", "- a\n b: :"] {
-            assert!(NodeConfig::parse(Path::new("x"), text).is_err(), "{text:?} was taken for a configuration");
+            assert!(NodeConfig::parse(Path::new("x"), text).is_err(), "{text:?} was accepted as a configuration");
         }
     }
 }

@@ -14,12 +14,12 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
         _ => false,
     };
     if is_utf_16 {
-        return Err("the file is in UTF-16: save it as UTF-8".to_string());
+        return Err("the file is encoded in UTF-16; save it as UTF-8".to_string());
     }
     let text = String::from_utf8(bytes).map_err(|error| {
         let good = error.utf8_error().valid_up_to();
         let line = error.as_bytes()[..good].iter().filter(|&&byte| byte == b'\n').count() + 1;
-        format!("line {line} is not UTF-8: it was saved in another encoding, such as Latin-1; save the file as UTF-8")
+        format!("line {line} is not UTF-8 and may be in another encoding, such as Latin-1; save the file as UTF-8")
     })?;
     Ok(without_mark(&text).to_string())
 }
@@ -36,7 +36,8 @@ pub fn yaml_fault(text: &str, error: &serde_yaml::Error) -> (Option<usize>, Stri
     let near = text.lines().enumerate().take(line.unwrap_or(usize::MAX).saturating_add(1));
     let message = error.to_string();
     if let Some(index) = text.lines().position(|line| line.contains('\u{a0}')) {
-        let what = "this line has a no-break space, as text from a web page has: write an ordinary one";
+        let what =
+            "this line contains a no-break space, often pasted from a web page; replace it with an ordinary space";
         return (Some(index + 1), what.to_string());
     }
     // The parser reports where it gave up, which may be the line after the tab.
@@ -44,7 +45,7 @@ pub fn yaml_fault(text: &str, error: &serde_yaml::Error) -> (Option<usize>, Stri
         Some((index, _))
             if ["tab", "cannot start any token", "expected"].iter().any(|words| message.contains(words)) =>
         {
-            (Some(index + 1), "a tab stands at the beginning of this line: YAML indents with spaces".to_string())
+            (Some(index + 1), "a tab indents this line; YAML requires spaces".to_string())
         }
         _ => (line, message),
     }
@@ -76,7 +77,7 @@ mod tests {
         let (line, message) = yaml_fault(text, &error);
         assert!(line == Some(3) && message.contains("a tab"), "{line:?} {message}");
         let text = "node:\u{a0}n1\ndata: x\n";
-        let error = serde_yaml::from_str::<BTreeMap<String, String>>(text).expect_err("no map");
+        let error = serde_yaml::from_str::<BTreeMap<String, String>>(text).expect_err("not a map");
         assert!(yaml_fault(text, &error).1.contains("no-break space"));
     }
 }

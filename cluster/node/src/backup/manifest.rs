@@ -81,7 +81,7 @@ impl Manifest {
         let temporary = backups.join("cluster.json.tmp");
         remove_if_present(disk, &temporary).await?;
         let file = disk.create(&temporary).await?;
-        file.append(vec![serde_json::to_vec(self).expect("a manifest is plain values").into()]).await?;
+        file.append(vec![serde_json::to_vec(self).expect("a manifest serializes to JSON").into()]).await?;
         file.sync().await?;
         disk.rename(&temporary, &path(backups, self.number)).await?;
         disk.sync_dir(backups).await

@@ -142,7 +142,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         if current.is_some_and(|current| current.settings.id == plan.record.keyspace_id) {
             return Ok(());
         }
-        let reason = format!("{} was truncated or dropped meanwhile", describe_keyspace(&plan.name));
+        let reason = format!("{} was truncated or dropped during the restore", describe_keyspace(&plan.name));
         Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::Conflict))
     }
 
@@ -155,7 +155,8 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
     }
 
     pub(super) async fn record(&mut self, plan: &Plan) -> Result<(), Failure> {
-        self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record is plain values"))).await
+        self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record serializes to JSON")))
+            .await
     }
 
     async fn set_record(&mut self, keyspace: &str, value: Option<String>) -> Result<(), Failure> {

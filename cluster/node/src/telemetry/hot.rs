@@ -56,13 +56,13 @@ impl<K: Ord + Clone> Counters<K> {
             if self.0.len() >= COUNTERS {
                 let lowest =
                     self.0.iter().min_by_key(|(_, count)| count.all()).map(|(of, count)| (of.clone(), count.all()));
-                let (lowest, all) = lowest.expect("there are counters");
+                let (lowest, all) = lowest.expect("there is at least one counter");
                 self.0.remove(&lowest);
                 count.uncertain = all;
             }
             self.0.insert(of.clone(), count);
         }
-        let count = self.0.get_mut(&of).expect("it was just put there");
+        let count = self.0.get_mut(&of).expect("the entry was just inserted");
         if is_write { count.writes += 1 } else { count.reads += 1 }
     }
 }
@@ -139,7 +139,7 @@ fn present(minutes: &mut [Option<Minute>; 2], now: Instant) -> &mut Minute {
         let (keys, partitions) = (Counters(BTreeMap::new()), Counters(BTreeMap::new()));
         *minutes = [Some(Minute { since: now, keys, partitions, all: 0 }), before];
     }
-    minutes[0].as_mut().expect("it is there now")
+    minutes[0].as_mut().expect("the slot was just filled")
 }
 
 #[cfg(test)]

@@ -36,6 +36,6 @@ impl fmt::Display for Progress {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { partitions, filled, rows, bytes, obstacle, .. } = self;
         write!(formatter, "{filled} of {partitions} partitions, {rows} rows were missing, {bytes} bytes read")?;
-        obstacle.iter().try_for_each(|obstacle| write!(formatter, "; waits: {obstacle}"))
+        obstacle.iter().try_for_each(|obstacle| write!(formatter, "; blocked: {obstacle}"))
     }
 }

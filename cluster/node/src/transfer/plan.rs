@@ -214,8 +214,8 @@ impl Plan {
         progress.is_hopeless = lost.is_some();
         progress.obstacle = match lost {
             Some(((factor, partition), node)) => Some(format!(
-                "too many disks of partition {partition} (replication {}) are lost: bring them back, or give up what only they \
-                 had with `stormglass cluster accept-loss {node}`",
+                "too many replicas of partition {partition} (replication factor {}) are lost; bring them back, \
+                     or discard the writes that only they held with `stormglass cluster accept-loss {node}`",
                 factor.now
             )),
             None => local.map(|(source, _)| *source).or(waiting).map(|source| self.obstacle(source)),
@@ -229,15 +229,17 @@ impl Plan {
             Some(Setback::Refused(reason)) => format!("{source}: {reason}"),
             Some(Setback::Silent) if self.placement.handover().is_some_and(Handover::is_resizing) => {
                 format!(
-                    "{source} does not answer: start it, or cancel the change by setting the old replication factor"
+                    "{source} is not responding; start it, or cancel the change by setting the old replication \
+                         factor"
                 )
             }
             Some(Setback::Silent) if self.placement.handover().is_some() => {
                 format!(
-                    "{source} does not answer; if its disk is lost for good: `stormglass cluster accept-loss {source}`"
+                    "{source} is not responding; if its disk is permanently lost, run `stormglass cluster \
+                         accept-loss {source}`"
                 )
             }
-            _ => format!("{source} sends no rows"),
+            _ => format!("{source} is not sending rows"),
         }
     }
 }

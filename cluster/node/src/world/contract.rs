@@ -33,7 +33,7 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(500);
 ///
 /// If a guarantee is violated.
 pub async fn network_conforms<C: Clock, N: Network>(clock: &C, first: &N, second: &N, client: &N) {
-    assert!(matches!(client.identity(), Peer::Client(_)), "a client has a client's identity");
+    assert!(matches!(client.identity(), Peer::Client(_)), "a client must have a client identity");
     for (from, to) in [(first, second), (second, first), (client, first)] {
         frames_arrive_intact_from_their_sender(clock, from, to).await;
     }
@@ -67,13 +67,16 @@ async fn must_arrive<C: Clock, N: Network>(clock: &C, from: &N, to: &N, frame: &
         while let Some((sender, arrived)) = recv_before(clock, to, deadline).await {
             if arrived == *frame {
                 let expected = from.identity();
-                assert_eq!(sender, expected, "violated: a frame comes from the identity that sent it");
+                assert_eq!(sender, expected, "contract violated: a frame must carry its sender's identity");
                 return;
             }
         }
     }
     let (from, to) = (from.identity(), to.identity());
-    panic!("violated: a frame of {} bytes, sent {ATTEMPTS_MAX} times from {from} to {to}, arrives", frame.len());
+    panic!(
+        "contract violated: a frame of {} bytes never arrived in {ATTEMPTS_MAX} attempts from {from} to {to}",
+        frame.len()
+    );
 }
 
 /// Frames of various lengths arrive unchanged, with the sender's identity.
@@ -125,5 +128,8 @@ pub async fn dropping_recv_loses_nothing<C: Clock, N: Network>(clock: &C, first:
     }
     let sent: BTreeSet<Bytes> = (0..FRAMES).map(|number| frame(1_000 + number, 64)).collect();
     let count = arrived.intersection(&sent).count() as u64;
-    assert!(count * 10 >= FRAMES * 9, "violated: dropping recv loses no frame; {count} of {FRAMES} arrived");
+    assert!(
+        count * 10 >= FRAMES * 9,
+        "contract violated: cancelling recv must not lose frames; {count} of {FRAMES} arrived"
+    );
 }

@@ -58,7 +58,7 @@ impl fmt::Display for Peer {
 
 /// A name that is not `n` and a number from 0 to 65535.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a node's name: write n and a number from 0 to 65535, as in n1")]
+#[error("invalid node name `{0}`: expected n and a number from 0 to 65535, such as n1")]
 pub struct InvalidNodeName(pub String);
 
 impl From<NodeId> for String {

@@ -152,28 +152,24 @@ pub(crate) fn because(report: &ConsistencyReport) -> String {
             report.answers.iter().partition(|(_, answer)| answer.has_answered());
         let missing: Vec<String> = missing.into_iter().map(|(node, _)| node.to_string()).collect();
         let (count, required) = (answered.len(), report.required);
-        return format!("{count} of the {required} answers needed had come: none from {}", missing.join(", "));
+        return format!("received {count} of {required} required responses; none from {}", missing.join(", "));
     };
     let rest = report.took_micros.saturating_sub(decisive);
     if rest > decisive {
         let repaired: Vec<String> = report.repaired().iter().map(ToString::to_string).collect();
         return match repaired.is_empty() {
             true => format!(
-                "the answers had come after {}; {} more went by in {}",
+                "responses arrived after {}; another {} was spent on {}",
                 millis(decisive),
                 millis(rest),
                 report.coordinator
             ),
-            false => format!(
-                "the newest version was written back to {} first, which took {}",
-                repaired.join(", "),
-                millis(rest)
-            ),
+            false => format!("read repair of {} took {}", repaired.join(", "), millis(rest)),
         };
     }
     match report.required {
-        1 => format!("{node} answered after {}", millis(decisive)),
-        required => format!("{node} answered after {}, and {required} answers were needed", millis(decisive)),
+        1 => format!("{node} responded after {}", millis(decisive)),
+        required => format!("{node} responded after {}; {required} responses were required", millis(decisive)),
     }
 }
 
@@ -196,12 +192,12 @@ mod tests {
     #[test]
     fn a_slow_request_names_the_answer_that_it_waited_for() {
         for (took, answers, expected) in [
-            (180_000, [Some(2_000), Some(179_000), None], "n2 answered after 179.0 ms, and 2 answers were needed"),
-            (500_000, [Some(2_000), None, None], "1 of the 2 answers needed had come: none from n2, n3"),
+            (180_000, [Some(2_000), Some(179_000), None], "n2 responded after 179.0 ms; 2 responses were required"),
+            (500_000, [Some(2_000), None, None], "received 1 of 2 required responses; none from n2, n3"),
             (
                 300_000,
                 [Some(2_000), Some(3_000), None],
-                "the answers had come after 3.0 ms; 297.0 ms more went by in n1",
+                "responses arrived after 3.0 ms; another 297.0 ms was spent on n1",
             ),
         ] {
             let [first, second, third] = answers;

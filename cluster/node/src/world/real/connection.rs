@@ -82,7 +82,7 @@ async fn read_frames(
             None => read.await,
             Some(_) => match tokio::time::timeout(standstill_max, read).await {
                 Ok(read) => read,
-                Err(_) => return Ending::InputOutput(format!("a large frame stood still for {standstill_max:?}")),
+                Err(_) => return Ending::InputOutput(format!("a large frame stalled for {standstill_max:?}")),
             },
         };
         match read {
@@ -150,7 +150,7 @@ mod tests {
         client.write_all(&header(&frame)).await.unwrap();
         client.write_all(&frame[..50_000]).await.unwrap();
         let ending = read_frames(node, Peer::Client(ClientId(1)), &sender, Duration::from_millis(5)).await;
-        assert!(matches!(&ending, Ending::InputOutput(why) if why.contains("stood still")), "{ending:?}");
+        assert!(matches!(&ending, Ending::InputOutput(why) if why.contains("stalled")), "{ending:?}");
     }
 
     #[tokio::test]

@@ -19,31 +19,31 @@ use crate::world::Peer;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Ending {
     /// The peer closed the connection between frames.
-    #[error("closed by the other side")]
+    #[error("closed by the peer")]
     Closed,
     /// A newer connection from the same client replaced it.
-    #[error("replaced by a newer connection of the same client")]
+    #[error("replaced by a newer connection from the same client")]
     Replaced,
     /// The peer does not use this protocol.
-    #[error("the other side does not speak this protocol (wrong port?)")]
+    #[error("the peer does not use the Stormglass protocol (wrong port?)")]
     BadMagic,
     /// The peer uses another protocol version: one of the two builds is too old.
-    #[error("the other side speaks version {theirs} of the protocol, this build version {}", super::PROTOCOL_VERSION)]
+    #[error("protocol version mismatch: the peer uses {theirs}, this build uses {}", super::PROTOCOL_VERSION)]
     OtherVersion {
         /// The peer's version.
         theirs: u16,
     },
     /// The handshake is corrupt or invalid.
-    #[error("the other side's greeting is damaged")]
+    #[error("the peer's handshake is corrupt")]
     BadGreeting,
     /// The peer belongs to another cluster.
-    #[error("the other side belongs to another cluster")]
+    #[error("the peer belongs to another cluster")]
     OtherCluster,
     /// A node that is not a member connected.
     #[error("{0} is not a peer of this node")]
     UnknownNode(Peer),
     /// A different peer answered at the node's address.
-    #[error("{found} answers where {expected} was expected")]
+    #[error("expected {expected} at this address, found {found}")]
     UnexpectedIdentity {
         /// The expected peer.
         expected: Peer,
@@ -51,7 +51,7 @@ pub enum Ending {
         found: Peer,
     },
     /// The handshake timed out.
-    #[error("the other side did not greet in time")]
+    #[error("the handshake timed out")]
     HandshakeTimeout,
     /// This node has reached its connection limit.
     #[error("too many connections")]

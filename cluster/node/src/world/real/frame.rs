@@ -30,13 +30,13 @@ const READ_BYTES: usize = 64 * 1024;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum FrameError {
     /// The length in the header exceeds the limit.
-    #[error("a frame of {announced_bytes} bytes was announced, the limit is {MAX_FRAME_BYTES}")]
+    #[error("frame length {announced_bytes} exceeds the limit of {MAX_FRAME_BYTES} bytes")]
     TooLong {
         /// The length in the header.
         announced_bytes: usize,
     },
     /// The payload does not match its checksum.
-    #[error("a frame's checksum is {found:08x} where {announced:08x} was announced")]
+    #[error("frame checksum mismatch: expected {announced:08x}, computed {found:08x}")]
     Checksum {
         /// The payload's checksum.
         found: u32,
@@ -44,7 +44,7 @@ pub(super) enum FrameError {
         announced: u32,
     },
     /// The stream ended within a frame.
-    #[error("the connection ended within a frame, after {arrived_bytes} bytes of it")]
+    #[error("the connection closed after {arrived_bytes} bytes of an incomplete frame")]
     Truncated {
         /// Bytes of the frame received, including its header.
         arrived_bytes: usize,
@@ -53,7 +53,7 @@ pub(super) enum FrameError {
 
 /// The header of a payload of at most [`MAX_FRAME_BYTES`].
 pub(super) fn header(payload: &[u8]) -> [u8; HEADER_BYTES] {
-    assert!(payload.len() <= MAX_FRAME_BYTES, "a frame of {} bytes was about to be sent", payload.len());
+    assert!(payload.len() <= MAX_FRAME_BYTES, "an outgoing frame of {} bytes exceeds the limit", payload.len());
     let mut header = [0; HEADER_BYTES];
     header[..4].copy_from_slice(&(payload.len() as u32).to_le_bytes());
     header[4..].copy_from_slice(&crc32fast::hash(payload).to_le_bytes());
@@ -238,7 +238,7 @@ mod tests {
             let place = place.index(stream.len());
             stream[place] ^= 1 << bit;
             let (frames, end) = decode(&stream, &[8_191]);
-            prop_assert!(end.is_err(), "the damage went unnoticed");
+            prop_assert!(end.is_err(), "the corruption was not detected");
             prop_assert!(payloads.starts_with(&frames));
         }
 

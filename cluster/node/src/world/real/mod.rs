@@ -12,7 +12,7 @@
 //! Only this module uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
 //! anyway: `rpc` retries.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is where the real world comes in")]
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module implements the real network")]
 
 mod connection;
 mod ending;

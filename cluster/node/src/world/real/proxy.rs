@@ -177,7 +177,7 @@ async fn pump(
     };
     tokio::select! {
         biased;
-        () = read => unreachable!("reading has no end of its own"),
+        () = read => unreachable!("the read loop ends only with an error"),
         written = write => written,
     }
 }
@@ -204,7 +204,7 @@ mod tests {
         dialled.write_all(b"hello").await.unwrap();
         taken.write_all(b"world").await.unwrap();
         dialled.read_exact(&mut read[..5]).await.unwrap();
-        assert_eq!(read[..5], *b"world", "the other direction is whole");
+        assert_eq!(read[..5], *b"world", "the other direction is unaffected");
         assert!(taken.try_read(&mut read).is_err(), "nothing passes");
         proxy.heal();
         taken.read_exact(&mut read[..5]).await.unwrap();

@@ -279,7 +279,7 @@ mod tests {
         for frame in ["aa", "bb", "cc"] {
             queue.push(Bytes::from_static(frame.as_bytes()));
         }
-        assert_eq!(queue.statistics().frames_dropped, 1, "the second large one finds no room, the small ones do");
+        assert_eq!(queue.statistics().frames_dropped, 1, "the second large frame is dropped, the small ones fit");
         assert_eq!(queue.take(3).await, Some(vec!["aa".into(), "bb".into(), large(1)]));
         assert_eq!(queue.take(3).await, Some(vec!["cc".into()]));
         assert_eq!(queue.statistics().bytes_queued, 0);

@@ -1,4 +1,4 @@
-//! TCP on the loopback: the contract of a network, and everything strangers can do to a port.
+//! Tests over loopback TCP: the network contract, and handling of invalid connections.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails to unwrap has failed")]
 
@@ -40,7 +40,7 @@ fn at(node: NodeId, network: &TcpNetwork) -> BTreeMap<NodeId, String> {
     BTreeMap::from([(node, network.listening().unwrap().to_string())])
 }
 
-/// A node whose one peer, beside itself, has an address at which nobody needs to be.
+/// A node with one other peer, which need not be listening.
 async fn lone_node(settings: TcpSettings) -> TcpNetwork {
     let peers = BTreeMap::from([FIRST, SECOND].map(|node| (node, "127.0.0.1:9".to_string())));
     TcpNetwork::listen(FIRST, any_port(), peers, settings).await.unwrap()
@@ -88,7 +88,7 @@ async fn send_until_received(from: &TcpNetwork, to: &TcpNetwork, frame: &'static
     panic!("nothing arrived in 20 s: {:?}", from.statistics());
 }
 
-/// Waits until the network's statistics are like this.
+/// Waits until the network's statistics satisfy a condition.
 async fn must_become(network: &TcpNetwork, what: &str, reached: impl Fn(&NetworkStatistics) -> bool) {
     let becoming = async {
         while !reached(&network.statistics()) {
@@ -99,12 +99,12 @@ async fn must_become(network: &TcpNetwork, what: &str, reached: impl Fn(&Network
     assert!(became.is_ok(), "{what}: {:?}", network.statistics());
 }
 
-/// Waits until this kind of ending was counted.
+/// Waits until a connection has closed for this reason.
 async fn must_count(network: &TcpNetwork, kind: &str) {
     must_become(network, kind, |statistics| statistics.endings.contains_key(kind)).await;
 }
 
-/// Greets as this peer, by hand, and takes the answer (bytes left unread would make the end a reset).
+/// Performs the handshake as this peer and reads the reply. Unread bytes would turn the close into a reset.
 async fn greet_as(network: &TcpNetwork, identity: Peer, cluster: u64, version: u16) -> TcpStream {
     let mut stream = TcpStream::connect(network.listening().unwrap()).await.unwrap();
     stream.write_all(&Greeting { identity, cluster }.encode(version)).await.unwrap();
@@ -143,7 +143,7 @@ async fn a_client_that_knows_only_an_address_learns_who_answers() {
     assert_eq!(recv(&node).await, (Peer::Client(CLIENT), Bytes::from_static(b"hello")));
     node.send(Peer::Client(CLIENT), Bytes::from_static(b"and welcome"));
     assert_eq!(recv(&client).await, (Peer::Node(FIRST), Bytes::from_static(b"and welcome")));
-    assert_eq!(client.statistics().links[&FIRST].connections, 1, "the connection that asked is the one that is used");
+    assert_eq!(client.statistics().links[&FIRST].connections, 1, "the reply reuses the incoming connection");
 }
 
 #[tokio::test]
@@ -175,7 +175,7 @@ async fn a_restarted_peer_is_reached_again() {
     let address = second.listening().unwrap();
     second.close().await;
     drop(second);
-    must_become(&first, "it notices", |statistics| !statistics.links[&SECOND].connected).await;
+    must_become(&first, "the disconnect is detected", |statistics| !statistics.links[&SECOND].connected).await;
     let second = second_node(address, &first).await;
     assert_eq!(send_until_received(&first, &second, b"after").await, (Peer::Node(FIRST), Bytes::from_static(b"after")));
     assert!(first.statistics().links[&SECOND].connections >= 2);
@@ -189,7 +189,7 @@ async fn frames_too_old_at_a_reconnect_are_dropped() {
     let peers = BTreeMap::from([(SECOND, address.to_string())]);
     let first = TcpNetwork::listen(FIRST, any_port(), peers, impatient).await.unwrap();
     first.send(Peer::Node(SECOND), Bytes::from_static(b"stale"));
-    must_become(&first, "it tries", |statistics| statistics.links[&SECOND].attempts_failed > 0).await;
+    must_become(&first, "a reconnect is attempted", |statistics| statistics.links[&SECOND].attempts_failed > 0).await;
     let second = second_node(address, &first).await;
     assert_eq!(send_until_received(&first, &second, b"fresh").await.1, b"fresh"[..]);
     assert!(first.statistics().links[&SECOND].queue.frames_stale >= 1);
@@ -270,8 +270,8 @@ async fn garbage_is_turned_away_and_told() {
     let mut stranger = TcpStream::connect(node.listening().unwrap()).await.unwrap();
     stranger.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
     must_count(&node, "bad_magic").await;
-    assert!(told.lock().unwrap()[0].contains("does not speak this protocol"), "{:?}", told.lock().unwrap());
-    // The end of the connection, after the node's own greeting; a reset is an end too.
+    assert!(told.lock().unwrap()[0].contains("does not use the Stormglass protocol"), "{:?}", told.lock().unwrap());
+    // The connection closes after the node's handshake. A reset also counts.
     let mut answer = Vec::new();
     let _ = timeout(Duration::from_secs(20), stranger.read_to_end(&mut answer)).await.expect("the connection ends");
     must_serve(&node).await;
@@ -299,7 +299,7 @@ async fn another_version_another_cluster_and_unknown_nodes_are_refused() {
     let _stranger = greet_as(&node, Peer::Node(NodeId(9)), CLUSTER, PROTOCOL_VERSION).await;
     must_count(&node, "unknown_node").await;
     let _ourselves = greet_as(&node, Peer::Node(FIRST), CLUSTER, PROTOCOL_VERSION).await;
-    must_become(&node, "its own name is refused too", |statistics| statistics.endings["unknown_node"] == 2).await;
+    must_become(&node, "the node's own id is rejected too", |statistics| statistics.endings["unknown_node"] == 2).await;
     must_serve(&node).await;
 }
 
