@@ -1,7 +1,7 @@
 //! The node's interface to the metadata Raft group: a task that runs the local member, and a shared handle.
 //!
 //! ```text
-//!   frames, requests ─▶ inbox ─▶ participant ─▶ view: placement, members, leader            used for request routing
+//!   frames, requests ─▶ inbox ─▶ member ─▶ view: placement, members, leader            used for request routing
 //!
 //!   client request ─▶ local leader? handle it here : forward to the leader ─▶ no reply or no leader? retry with the
 //!                                                                             same sequence number
@@ -29,7 +29,7 @@ use super::error_codes::failure_of_reply;
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
-use super::participant::{Ask, Event, NodesOfFile, Participant, Restored, TICK};
+use super::member::{Ask, Event, NodesOfFile, Participant, Restored, TICK};
 use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
@@ -41,7 +41,7 @@ use crate::rpc::Exchanges;
 use crate::wire::{self, Body, GroupMessage, MetadataAsk, MetadataReply};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// Capacity of the participant's inbox. When it is full, messages are dropped and requests rejected.
+/// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
 const INBOX_EVENTS_MAX: usize = 4_096;
 
 /// Minimum timeout of a forwarded request. Each attempt waits for this or a third of the total timeout, whichever is longer.
@@ -260,7 +260,7 @@ impl<W: ClusterWorld> Group<W> {
         if let Answer::Documents { mut documents, .. } = answer
             && let Some(plan) = documents.remove("placement")
             && let Ok(plan) = serde_json::from_value(plan)
-            && let Some(arrangement) = super::moving::told(documents)
+            && let Some(arrangement) = super::rebalance::told(documents)
             && let Ok(placement) = super::state::placement(&plan, arrangement)
         {
             self.hear_placement(placement.of_cluster(self.placement().cluster()));

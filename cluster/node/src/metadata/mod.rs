@@ -2,12 +2,12 @@
 //!
 //! ```text
 //!   group        the node's handle, the task that runs its member, and forwarding to the leader
-//!   participant  drives Raft, storage and the state machine in the required order
+//!   member       drives Raft, storage and the state machine in the required order
 //!   store        durable state, in a separate engine        steps        writes larger than one batch
 //!   state        commands and their preconditions           table        named documents, with a hash of them all
 //!   outcome      command results, as codes                  check        validation of a loaded table
 //!   records      shared data types                          voters       choice of voters and learners
-//!   disks        disk replacement                           moving       rebalancing
+//!   disks        disk replacement                           rebalance    partition moves
 //!   keyspaces    keyspace commands and catalog              kinds        data models, indexes and schemas
 //!   migrations   document migrations                        version      the cluster version and its commands
 //!   handover     pending sources and accepted losses        replication  replication factor changes
@@ -24,10 +24,10 @@ mod group;
 mod handover;
 mod keyspaces;
 mod kinds;
+mod member;
 mod migrations;
-mod moving;
 mod outcome;
-mod participant;
+mod rebalance;
 mod records;
 mod replication;
 mod state;
@@ -44,10 +44,10 @@ pub use group::{Group, View};
 pub(crate) use handover::{PLACEMENT_PREFIX, SetSources};
 pub use keyspaces::Keyspaces;
 pub use kinds::{Index, KeyspaceSchema, Kind};
+pub(crate) use member::NodesOfFile;
 pub use migrations::{Migration, MigrationStep, Turn};
-pub use moving::{Planned, PlannedNode};
 pub use outcome::{Done, Refused};
-pub(crate) use participant::NodesOfFile;
+pub use rebalance::{Planned, PlannedNode};
 pub use records::{
     Answer, Balance, Change, Command, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, Plan,
     Proposal, Reply, Request, Setting, Stranger,

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::gates::gate_names;
 use super::migrations::Turn;
-use super::moving::WEIGHT_MAX;
+use super::rebalance::WEIGHT_MAX;
 use super::records::{Balance, ExpectedSetting, Setting};
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
 use super::stored_text;

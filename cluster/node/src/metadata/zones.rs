@@ -83,7 +83,7 @@ impl Metadata {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metadata::moving::{arrangement, told};
+    use crate::metadata::rebalance::{arrangement, told};
     use crate::metadata::records::{Balance, Command, Founding, Proposal};
 
     struct Tried(Metadata, u64);

@@ -5,7 +5,7 @@
 //!   merge(7@n2 "b", 7@n2 "c") = 7@n2 "c"        equal stamps (possible after a clock steps back): the greater bytes win
 //! ```
 //!
-//! Rows with siblings merge into a new row (`siblings.rs`). Rows of linearizable registers are ordered by epoch first (`agreed.rs`).
+//! Rows with siblings merge into a new row (`siblings.rs`). Rows of linearizable registers are ordered by epoch first (`register.rs`).
 //!
 //! Rows are forwarded and stored as their original bytes, which preserves fields added by newer versions.
 

@@ -15,18 +15,18 @@
 //! Last-write-wins does not detect concurrent writes (one is silently lost) and does not tolerate clock skew (a later write from a slow
 //! clock loses to an earlier write from a fast one). Scenarios demonstrate both.
 
-mod agreed;
 mod clock_watch;
 mod hybrid_clock;
 mod merge;
+mod register;
 mod row;
 mod siblings;
 mod stamp;
 
-pub(crate) use agreed::Agreed;
 pub(crate) use clock_watch::{ClockWatch, Standing};
 pub use hybrid_clock::{HybridClock, TooFarAhead};
 pub(crate) use merge::{Merged, covers, merge, without_purged};
+pub(crate) use register::Agreed;
 pub(crate) use row::ReadRow;
 pub use row::{MalformedRow, Row};
 pub(crate) use siblings::{Actor, Seen, Siblings, VALUE_BYTES_MAX as SIBLING_BYTES_MAX};

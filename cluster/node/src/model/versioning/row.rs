@@ -7,7 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::Stamp;
-use super::agreed::{Agreed, StoredAgreed};
+use super::register::{Agreed, StoredAgreed};
 use super::siblings::{Siblings, StoredSiblings};
 use crate::world::NodeId;
 

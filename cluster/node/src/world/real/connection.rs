@@ -16,7 +16,7 @@ use rustix::net::sockopt;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::ending::Ending;
+use super::close_reason::Ending;
 use super::frame::{Decoder, HEADER_BYTES, header};
 use super::inbox::InboxSender;
 use super::queue::Queue;

@@ -19,7 +19,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::ending::Ending;
+use super::close_reason::Ending;
 use crate::world::{ClientId, NodeId, Peer};
 
 /// This build's version of the handshake and framing.

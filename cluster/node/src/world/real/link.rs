@@ -18,8 +18,8 @@ use engine::world::Rng;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::close_reason::Ending;
 use super::connection;
-use super::ending::Ending;
 use super::handshake::greet;
 use super::network::Shared;
 use super::queue::{Queue, QueueStatistics, locked};

@@ -19,8 +19,8 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use super::close_reason::Ending;
 use super::connection;
-use super::ending::Ending;
 use super::handshake::greet;
 use super::network::Shared;
 use super::queue::{Queue, locked};

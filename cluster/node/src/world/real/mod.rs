@@ -6,7 +6,7 @@
 //!   connection.rs  one established connection, both directions          inbox.rs      the shared receive queue
 //!   queue.rs       bounded send queue              handshake.rs, frame.rs   the wire format
 //!   proxy.rs       fault-injecting proxies for local clusters
-//!   ending.rs      the reasons why a connection ends
+//!   close_reason.rs  why a connection closes
 //! ```
 //!
 //! Only this module uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
@@ -14,8 +14,8 @@
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this module implements the real network")]
 
+mod close_reason;
 mod connection;
-mod ending;
 mod frame;
 mod handshake;
 mod inbox;
@@ -25,7 +25,7 @@ mod network;
 mod proxy;
 mod queue;
 
-pub use ending::{Ending, EventHook, NetworkEvent};
+pub use close_reason::{Ending, EventHook, NetworkEvent};
 pub use handshake::PROTOCOL_VERSION;
 pub use link::LinkStatistics;
 pub use network::{NetworkStatistics, TcpNetwork, TcpSettings, cluster_hash};

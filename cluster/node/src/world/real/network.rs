@@ -26,7 +26,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
-use super::ending::{Ending, EventHook, NetworkEvent};
+use super::close_reason::{Ending, EventHook, NetworkEvent};
 use super::handshake::Greeting;
 use super::inbox::{Inbox, InboxSender, inbox};
 use super::link::{Link, LinkStatistics, dial};

@@ -11,10 +11,10 @@
 //! the applied index.
 
 mod addresses;
+mod bootstrap;
 mod disk;
-mod founding;
-mod questions;
 mod recovery;
+mod requests;
 mod restored;
 
 use std::collections::BTreeMap;
@@ -25,10 +25,10 @@ use engine::world::{Clock, Instant, Rng};
 use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
+use self::bootstrap::ByFile;
+pub(crate) use self::bootstrap::NodesOfFile;
 use self::disk::Writing;
-use self::founding::ByFile;
-pub(crate) use self::founding::NodesOfFile;
-use self::questions::refused;
+use self::requests::refused;
 pub(super) use self::restored::Restored;
 use super::outcome::RULES;
 use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
