@@ -359,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_of_a_cluster_that_changes_says_only_who_and_where_it_is() {
+    fn a_node_of_a_dynamic_cluster_needs_only_its_name_and_address() {
         let text = "node: n4\ndata: n4\nlisten: 10.0.0.4:7101\n";
         let config = NodeConfig::parse(Path::new("n4.yaml"), text).unwrap();
         assert!(config.is_in_group && config.nodes[&NodeId(4)] == "10.0.0.4:7101");
@@ -421,7 +421,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_stands_twice_and_a_tab_are_called_so() {
+    fn duplicate_nodes_and_tabs_get_specific_errors() {
         let twice = refused(&GOOD.replace("n2: 127.0.0.1:7102", "n1: 127.0.0.1:7102"));
         assert!(twice.contains("duplicate node n1"), "{twice}");
         let tab = refused(&GOOD.replace("  n2", "\tn2"));

@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn marks_are_no_text_and_other_encodings_are_named() {
+    fn a_byte_order_mark_is_stripped_and_other_encodings_are_reported() {
         assert_eq!(decode(b"\xef\xbb\xbfnode: n1\r\n".to_vec()).as_deref(), Ok("node: n1\r\n"));
         let utf_16: Vec<u8> = "\u{feff}node: n1".encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [utf_16.clone(), utf_16[2..].to_vec(), "node".encode_utf16().flat_map(u16::to_be_bytes).collect()]

@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_holds_as_much_more_or_less_as_it_weighs() {
+    fn a_node_holds_partitions_in_proportion_to_its_weight() {
         let mut tried = Tried::new(4, 2);
         for (node, percent) in [(1, 200), (2, 50)] {
             tried.apply(Command::Weigh { node: NodeId(node), percent }).unwrap();
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_was_not_met_yet_is_waited_for() {
+    fn a_rebalance_waits_for_a_member_that_was_never_contacted() {
         let mut tried = Tried::new(3, 3);
         tried.apply(Command::AddNode { node: NodeId(4), address: "h:4".to_string() }).unwrap();
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_has_lost_its_disk_gets_nothing_more_before_that_is_filled() {
+    fn a_node_receives_no_partitions_until_its_rebuild_ends() {
         let mut tried = Tried::new(4, 3);
         tried.add(5);
         tried.apply(Command::Balance(Balance { evenly: true, is_paused: false })).unwrap();

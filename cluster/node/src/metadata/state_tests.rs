@@ -74,7 +74,7 @@ fn set(name: &str, value: Option<&str>, expected: Option<ExpectedSetting>) -> Co
 }
 
 #[test]
-fn a_change_that_cannot_be_is_refused_with_the_reason_and_changes_nothing() {
+fn an_invalid_command_is_rejected_with_its_reason_and_changes_nothing() {
     let mut tried = Tried::new();
     tried.apply(create("users", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
     tried.apply(add(4, "10.0.0.4:7101")).unwrap();
@@ -188,7 +188,7 @@ fn a_node_is_known_at_one_address_and_moves_from_the_one_that_it_had() {
 }
 
 #[test]
-fn what_is_asked_for_twice_is_done_once_and_answered_alike() {
+fn a_retried_command_is_applied_once_and_gets_the_same_result() {
     let mut tried = Tried::new();
     let proposal = |sequence, value: &str| {
         let command = set("x", Some(value), None);
@@ -210,7 +210,7 @@ fn what_is_asked_for_twice_is_done_once_and_answered_alike() {
 }
 
 #[test]
-fn what_is_forgotten_is_refused_and_not_done_again() {
+fn a_retry_whose_result_expired_is_not_applied_again() {
     let mut tried = Tried::new();
     let proposal =
         |client, since| Proposal { client, sequence: 1, since, at_micros: 0, command: set("x", Some("1"), None) };
@@ -223,7 +223,7 @@ fn what_is_forgotten_is_refused_and_not_done_again() {
 }
 
 #[test]
-fn metadata_is_itself_again_from_a_snapshot_and_from_its_changes() {
+fn metadata_round_trips_through_a_snapshot_and_tracks_its_changes() {
     let mut tried = Tried::new();
     tried.metadata.take_changed();
     tried.apply(create("users", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
@@ -258,7 +258,7 @@ fn metadata_with_something_unknown_is_refused() {
 }
 
 #[test]
-fn a_new_disk_goes_the_way_of_the_rules_of_replica_sets() {
+fn disk_replacement_follows_the_replica_set_rules() {
     let mut tried = Tried::new();
     let replace = |disk, instead_of| Command::ReplaceDisk { node: NodeId(1), disk, instead_of, speaks: 1 };
     let filled = |disk, epoch| Command::DiskFilled { node: NodeId(1), disk, epoch };
@@ -297,7 +297,7 @@ fn a_new_disk_goes_the_way_of_the_rules_of_replica_sets() {
 }
 
 #[test]
-fn words_are_kept_as_they_were_until_all_members_change_over_to_codes() {
+fn results_are_stored_as_text_until_cluster_version_2() {
     let mut tried = Tried::new();
     tried.metadata.table.remove("rules");
     let refused = |tried: &mut Tried| tried.apply(Command::RemoveNode { node: NodeId(9) }).unwrap_err().to_string();
@@ -322,7 +322,7 @@ fn words_are_kept_as_they_were_until_all_members_change_over_to_codes() {
 }
 
 #[test]
-fn a_cluster_that_goes_on_with_what_one_node_knows_gives_no_number_of_a_keyspace_or_an_epoch_twice() {
+fn recovery_from_one_node_reuses_no_keyspace_id_or_epoch() {
     let mut tried = Tried::new();
     tried.apply(create("known", keyspace(3, Conflict::Lww, "quorum"))).unwrap();
     let mut before = Tried { metadata: tried.metadata.clone(), index: tried.index };

@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hash_is_that_of_what_is_there_and_not_of_the_way_there() {
+    fn the_hash_depends_on_the_contents_and_not_on_their_history() {
         let mut one = Table::default();
         one.put("a".to_string(), &1);
         one.put("b".to_string(), &2);
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_is_told_once_as_it_is_now() {
+    fn a_changed_document_is_reported_once_with_its_latest_value() {
         let mut table = Table::default();
         table.put("a".to_string(), &1);
         table.put("a".to_string(), &2);
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_is_itself_again_and_half_of_it_is_none() {
+    fn a_table_round_trips_and_truncation_is_detected() {
         let mut table = Table::default();
         table.put("a".to_string(), &"one");
         table.put("b/1".to_string(), &2);

@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_has_lost_its_disk_or_leaves_makes_room() {
+    fn a_voter_that_lost_its_disk_or_leaves_is_replaced() {
         let held = [(2, 1_000), (3, 1_000), (4, 1_000)];
         let all = members(&[1, 2, 3, 4]);
         assert_eq!(next(&all, &[2], &status(&[1, 2, 3], &[4], &held)), Some((vec![1, 3, 4], vec![])));

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_is_said_of_nodes_that_hold_nothing_and_replicas_go_by_it() {
+    fn only_empty_nodes_change_zone_and_placement_follows_zones() {
         let mut tried = Tried::found(&["eu", "eu", "us"]);
         let placement = tried.0.placement().unwrap();
         assert!(

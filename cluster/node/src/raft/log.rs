@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_are_weighed_and_one_goes_however_heavy_it_is() {
+    fn a_batch_is_limited_by_size_but_has_at_least_one_entry() {
         let mut log = log(&[]);
         for (index, bytes) in (1..).zip([10, 20, 30, 90, 5]) {
             log.push(Entry { index, term: 1, body: Body::Command(vec![0; bytes].into()) });
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn members_of_an_entry_go_with_it() {
+    fn truncating_an_entry_reverts_its_membership() {
         let mut log = log(&[1]);
         log.push(Entry { index: 2, term: 1, body: Body::Membership(Membership::settled([NodeId(7)], [])) });
         log.truncate_after(1);

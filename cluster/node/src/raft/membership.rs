@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_no_quorum() {
+    fn an_empty_set_is_not_a_quorum() {
         assert!(!Membership::default().is_quorum(|_| true));
         assert_eq!(Membership::default().held_by_quorum(|_| 9), 0);
     }

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_many_ask_for_is_found_among_many_that_are_asked_for_once() {
+    fn a_hot_key_is_found_among_many_cold_keys() {
         let hot = Hot::default();
         for number in 0..100_000_u32 {
             let key = if number % 50 == 0 { "hot".to_string() } else { format!("{number}") };

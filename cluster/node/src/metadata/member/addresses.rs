@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_is_reached_where_it_says_then_where_the_group_says_and_else_by_the_file() {
+    fn a_reported_address_overrides_the_metadata_which_overrides_the_file() {
         let mut addresses = Addresses { of_file: [(NodeId(2), "file:2".to_string())].into(), ..Addresses::default() };
         assert_eq!(addresses.of(NodeId(2), "group:2"), Some("group:2"));
         assert_eq!(addresses.of(NodeId(2), ""), Some("file:2"));
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!(addresses.of(NodeId(2), "newer:2"), Some("file:2"), "the metadata has a newer address");
     }
     #[test]
-    fn only_who_was_known_where_it_listened_has_moved() {
+    fn a_node_has_moved_only_if_the_metadata_had_its_previous_address() {
         assert!(has_moved("h:1", "h:1", "h:2"));
         assert!(!has_moved("h:1", "h:1", "h:1"));
         assert!(!has_moved("mapped:9", "h:1", "h:2"));

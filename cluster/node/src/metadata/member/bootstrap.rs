@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_node_founds_when_all_others_are_there_and_belong_to_nobody() {
+    fn the_first_node_bootstraps_once_all_others_are_up_and_in_no_cluster() {
         let Step::Found(members) = by_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else {
             panic!("expected a bootstrap")
         };
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_disk_among_members_of_a_cluster_founds_nothing() {
+    fn an_empty_node_does_not_bootstrap_beside_cluster_members() {
         waits(&by_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, but n1 does not");
         waits(&by_file(&[(2, 5)]), 1, "cluster add n1 h1:1");
     }

@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn the_one_that_knows_most_goes_on_when_all_were_restored_or_are_empty() {
+    fn the_latest_metadata_restarts_the_cluster_when_all_are_restored_or_empty() {
         let goes_on = |restored: &Restored, own| restored.decide(NodeId(own), &members(&[1, 2, 3]), NOW) == Step::GoOn;
         assert!(goes_on(&restored(&[(2, 51, Some(80)), (3, 51, Some(90))]), 1));
         assert!(goes_on(&restored(&[(2, 51, Some(80)), (3, 0, None)]), 1));
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restored_node_does_not_go_on_beside_one_that_was_not_or_that_is_silent() {
+    fn a_restored_node_waits_for_live_or_unreachable_members() {
         waits(&restored(&[(2, 51, None), (3, 51, Some(80))]), 1, "n2 was not");
         waits(&restored(&[(2, 51, Some(80))]), 1, "is waiting for n3");
         waits(

@@ -289,7 +289,7 @@ mod tests {
         }
 
         #[test]
-        fn marks_stand_in_front_of_what_they_delete_and_behind_all_else(one in address(), other in address()) {
+        fn tombstones_sort_directly_before_the_cells_they_cover(one in address(), other in address()) {
             let Address { row, family, qualifier, .. } = one.clone();
             let marks = [
                 Deleted::Row(row.clone()),

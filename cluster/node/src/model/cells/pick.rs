@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_deletes_what_was_written_before_it_in_its_row_family_or_column() {
+    fn a_tombstone_deletes_earlier_cells_of_its_row_family_or_column() {
         let deleted = [
             (Deleted::Row("r".into()), vec![12, 11]),
             (Deleted::Family("r".into(), "f".into()), vec![12, 11, 3]),
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_that_ends_in_a_column_is_gone_on_with_by_the_next() {
+    fn the_next_page_resumes_within_a_column() {
         let (layout, cells) = (layout(Some(4), None), column(&[9, 8, 7, 6, 5]));
         let first = Selection { latest: 3, ..all() };
         let resume = Resume { key: cells[2].0.clone(), newer: 2, taken: 2 };

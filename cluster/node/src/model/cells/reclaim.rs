@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_goes_behind_all_that_it_deletes() {
+    fn a_tombstone_is_reclaimed_after_the_cells_it_covers() {
         let cells = [(99, 9, false), (90, 3, false), (88, 2, true)];
         assert_eq!(gone(Family::default(), (0, 0), Some(5), &cells), [2, 3]);
         assert_eq!(gone(Family::default(), (6, 6), Some(5), &cells), [2, 3, 0]);

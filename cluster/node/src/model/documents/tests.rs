@@ -55,7 +55,7 @@ fn operations_do_what_they_say() {
 }
 
 #[test]
-fn a_patch_is_made_whole_or_not_at_all_and_says_why_not() {
+fn a_patch_is_atomic_and_reports_why_it_failed() {
     let conflicts = [
         r#"[{"op":"add","path":"/b","value":1},{"op":"test","path":"/a/0","value":"1"}]"#,
         r#"[{"op":"remove","path":"/b"}]"#,

@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_without_knowing_of_each_other_is_kept_until_somebody_knows_both() {
+    fn concurrent_writes_stay_siblings_until_a_context_covers_both() {
         let mut first = Siblings::default();
         put(&mut first, &Seen::default(), "milk", 1, 5);
         let (mut one, mut other, knowing) = (first.clone(), first.clone(), first.seen().clone());
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_that_is_asked_for_again_is_no_second_value() {
+    fn a_retried_write_adds_no_sibling() {
         let mut row = Siblings::default();
         put(&mut row, &Seen::default(), "milk", 1, 5);
         put(&mut row, &Seen::default(), "milk", 1, 5);
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_nobody_brings_together_are_refused_when_there_are_too_many() {
+    fn a_write_is_rejected_at_the_sibling_limit() {
         let mut row = Siblings::default();
         for time in 0..100 {
             put(&mut row, &Seen::default(), "x", 1, time + 1);

@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_speaks_for_its_new_disk_and_no_more_for_its_old_one() {
+    fn a_node_counts_for_its_new_disk_and_not_for_its_old_one() {
         let [old, new] = [1, 9].map(|number| Disk { node: NodeId(1), number });
         let others = disks(&[2, 3]);
         let replaced =
