@@ -392,7 +392,9 @@ impl<W: ClusterWorld> Group<W> {
                 _ => tokio::select! {
                     biased;
                     reply = self.ask_here(request.clone(), number, since) => reply,
-                    () = clock.sleep_until(deadline) => Reply::Again("this node is the metadata leader but cannot reach a quorum".to_string()),
+                    () = clock.sleep_until(deadline) => {
+                        Reply::Again("this node is the metadata leader but cannot reach a quorum".to_string())
+                    }
                 },
             };
             let is_over = clock.now() + PAUSE >= deadline;

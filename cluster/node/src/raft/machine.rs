@@ -70,7 +70,10 @@ impl Stored {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// This node is not the leader.
-    #[error("this node is not the metadata leader{}", .leader.map_or(String::new(), |leader| format!("; the leader is {leader}")))]
+    #[error(
+        "this node is not the metadata leader{}",
+        .leader.map_or(String::new(), |leader| format!("; the leader is {leader}"))
+    )]
     NotLeader {
         /// The leader, if known.
         leader: Option<NodeId>,
