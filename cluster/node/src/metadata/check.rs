@@ -7,8 +7,8 @@ use super::disks::{Started, node_of};
 use super::handover::HANDOVER;
 use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::Migration;
-use super::moving::{BALANCE, OWNERS, STEP, Step, arrangement};
 use super::outcome::StoredChange;
+use super::rebalance::{BALANCE, OWNERS, STEP, Step, arrangement};
 use super::records::{Balance, Keyspace, Member, Plan, Setting};
 use super::replication::TARGETS;
 use super::state::{Cluster, Remembered, placement};
@@ -49,7 +49,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "gate" => is::<u64>(document),
             "client" => is::<Remembered>(document),
             "change" => is::<StoredChange>(document),
-            _ => Err("this build knows nothing of the kind".to_string()),
+            _ => Err("unknown record type".to_string()),
         };
         checked.map_err(|reason| Unreadable { name: name.to_string(), reason })?;
     }

@@ -1,7 +1,7 @@
 //! The node's interface to the metadata Raft group: a task that runs the local member, and a shared handle.
 //!
 //! ```text
-//!   frames, requests ─▶ inbox ─▶ participant ─▶ view: placement, members, leader            used for request routing
+//!   frames, requests ─▶ inbox ─▶ member ─▶ view: placement, members, leader            used for request routing
 //!
 //!   client request ─▶ local leader? handle it here : forward to the leader ─▶ no reply or no leader? retry with the
 //!                                                                             same sequence number
@@ -25,22 +25,23 @@ use engine::world::{Clock, Tasks};
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use super::error_codes::failure_of_reply;
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
-use super::participant::{Ask, Event, NodesOfFile, Participant, Restored, TICK};
+use super::member::{Ask, Event, NodesOfFile, Participant, Restored, TICK};
 use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
 use super::voters;
-use crate::outcome::{Failure, FailureKind};
+use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
 use crate::rpc::Exchanges;
 use crate::wire::{self, Body, GroupMessage, MetadataAsk, MetadataReply};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// Capacity of the participant's inbox. When it is full, messages are dropped and requests rejected.
+/// Capacity of the member's inbox. When it is full, messages are dropped and requests rejected.
 const INBOX_EVENTS_MAX: usize = 4_096;
 
 /// Minimum timeout of a forwarded request. Each attempt waits for this or a third of the total timeout, whichever is longer.
@@ -213,11 +214,12 @@ impl<W: ClusterWorld> Group<W> {
             self.hear_placement_documents(self.request(read, number, timeout).await?);
             return Ok((keyspace, kind.unwrap_or_default()));
         }
-        if known.was_removed(name) {
-            return Err(Failure::not_applied(FailureKind::Refused, format!("the keyspace `{name}` was removed")));
-        }
-        let reason = format!("there is no keyspace `{name}`: make it with `stormglass keyspace create {name}`");
-        Err(Failure::not_applied(FailureKind::Refused, reason))
+        let reason = if known.was_removed(name) {
+            format!("keyspace `{name}` was dropped")
+        } else {
+            format!("keyspace `{name}` does not exist; create it with `stormglass keyspace create {name}`")
+        };
+        Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::KeyspaceNotFound))
     }
 
     /// Reads one document through the leader.
@@ -231,7 +233,10 @@ impl<W: ClusterWorld> Group<W> {
         let Answer::Documents { mut documents, .. } = self.request(request, number, timeout).await? else {
             return Ok(None);
         };
-        let unreadable = |error| Failure::not_applied(FailureKind::Refused, format!("{name}: {error}"));
+        let unreadable = |error| {
+            Failure::not_applied(FailureKind::Refused, format!("cannot decode metadata record {name}: {error}"))
+                .with_code(ErrorCode::CorruptData)
+        };
         documents.remove(name).map(serde_json::from_value).transpose().map_err(unreadable)
     }
 
@@ -255,7 +260,7 @@ impl<W: ClusterWorld> Group<W> {
         if let Answer::Documents { mut documents, .. } = answer
             && let Some(plan) = documents.remove("placement")
             && let Ok(plan) = serde_json::from_value(plan)
-            && let Some(arrangement) = super::moving::told(documents)
+            && let Some(arrangement) = super::rebalance::told(documents)
             && let Ok(placement) = super::state::placement(&plan, arrangement)
         {
             self.hear_placement(placement.of_cluster(self.placement().cluster()));
@@ -360,7 +365,10 @@ impl<W: ClusterWorld> Group<W> {
     pub async fn answer(&self, ask: MetadataAsk) -> MetadataReply {
         let reply = match serde_json::from_slice(&ask.request) {
             Ok(request) => self.ask_here(request, (ask.client, ask.sequence), ask.since).await,
-            Err(error) => Reply::Refused(format!("the request makes no sense here: {error}")),
+            Err(error) => Reply::refused(
+                ErrorCode::UpgradeRequired,
+                &format!("the metadata leader cannot parse the request and may need an upgrade: {error}"),
+            ),
         };
         MetadataReply { reply: json(&reply) }
     }
@@ -384,29 +392,30 @@ impl<W: ClusterWorld> Group<W> {
                 _ => tokio::select! {
                     biased;
                     reply = self.ask_here(request.clone(), number, since) => reply,
-                    () = clock.sleep_until(deadline) => Reply::Again("this node leads, and hears no majority".to_string()),
+                    () = clock.sleep_until(deadline) => {
+                        Reply::Again("this node is the metadata leader but cannot reach a quorum".to_string())
+                    }
                 },
             };
             let is_over = clock.now() + PAUSE >= deadline;
             let why = match reply {
                 // An earlier attempt may still commit without this node.
-                Reply::Unable(why) if !is_local || is_over => {
-                    let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
-                    return Err(failure(FailureKind::Refused, why));
-                }
+                Reply::Unable(why) if !is_local || is_over => return Err(failure_of_reply(&why, may_have_applied)),
                 Reply::Unable(why) => why,
                 Reply::Done(answer) => return Ok(answer),
-                Reply::Refused(reason) => return Err(Failure::not_applied(FailureKind::Refused, reason)),
+                Reply::Refused(reason) => return Err(failure_of_reply(&reason, false)),
                 Reply::Again(why) => {
                     may_have_applied |= matches!(request, Request::Change(_));
                     why
                 }
-                Reply::AskAnother { .. } => "the metadata group has no leader that can be reached".to_string(),
+                Reply::AskAnother { .. } => "no metadata leader is reachable".to_string(),
             };
             if is_over {
-                let reason = format!("{why}: no answer in time");
+                let reason = format!("timed out: {why}");
                 let failure = if may_have_applied { Failure::unknown } else { Failure::not_applied };
-                return Err(failure(FailureKind::Timeout, reason));
+                let failure = failure(FailureKind::Timeout, reason);
+                let has_no_cluster = !may_have_applied && self.view().status.cluster == 0;
+                return Err(if has_no_cluster { failure.with_code(ErrorCode::NoCluster) } else { failure });
             }
             clock.sleep_until(clock.now() + PAUSE).await;
             leader = self.view().status.leader;
@@ -422,9 +431,9 @@ impl<W: ClusterWorld> Group<W> {
         let ask = Ask { request, client, sequence, since, reply };
         if self.shared.inbox.try_send(Event::Ask(Box::new(ask))).is_err() {
             let stopped = self.view().status.stopped.clone();
-            return Reply::Unable(stopped.unwrap_or_else(|| "the metadata group has too much to do".to_string()));
+            return Reply::Unable(stopped.unwrap_or_else(|| "the metadata request queue is full".to_string()));
         }
-        answer.await.unwrap_or_else(|_| Reply::Again("the metadata group has stopped here".to_string()))
+        answer.await.unwrap_or_else(|_| Reply::Again("the metadata service on this node has stopped".to_string()))
     }
 
     async fn ask_other(
@@ -444,9 +453,9 @@ impl<W: ClusterWorld> Group<W> {
         let reply = tokio::select! {
             biased;
             (_, reply) = exchange.reply() => reply,
-            () = &mut deadline => return Reply::Again(format!("{leader} does not answer")),
+            () = &mut deadline => return Reply::Again(format!("{leader} did not respond")),
         };
-        let unreadable = |error| Reply::Again(format!("the answer of {leader} makes no sense: {error}"));
+        let unreadable = |error| Reply::Again(format!("malformed response from {leader}: {error}"));
         serde_json::from_slice(&reply.reply).unwrap_or_else(unreadable)
     }
 }
@@ -461,7 +470,7 @@ impl<W: ClusterWorld> Shared<W> {
 }
 
 fn json<T: serde::Serialize>(value: &T) -> Bytes {
-    serde_json::to_vec(value).expect("requests and replies are plain values").into()
+    serde_json::to_vec(value).expect("requests and replies serialize to JSON").into()
 }
 
 /// The initial on-disk state of a bootstrap member.
@@ -469,10 +478,12 @@ pub(super) fn begin(
     node: NodeId,
     founding: &Founding,
 ) -> Result<(Identity, bool, Stored, (Metadata, u64)), super::table::Unreadable> {
-    let metadata = Metadata::found(founding)
-        .map_err(|error| super::table::Unreadable { name: "the founding".to_string(), reason: error.to_string() })?;
+    let metadata = Metadata::found(founding).map_err(|error| super::table::Unreadable {
+        name: "bootstrap record".to_string(),
+        reason: error.to_string(),
+    })?;
     let disk = founding.members.get(&node).map_or(0, |member| member.disk);
-    assert!(disk != 0, "{node} founds no cluster that it is not a member of");
+    assert!(disk != 0, "{node} must be a member of the cluster that it bootstraps");
     let membership: Membership = voters::founders(&founding.members);
     // Entry 1 represents the bootstrap state, so members that join later must receive it as a snapshot.
     let snapshot = Snapshot { index: 1, term: 1, membership, data: metadata.encode() };

@@ -16,9 +16,10 @@ use serde::{Deserialize, Serialize};
 use super::check::check;
 use super::handover::HANDOVER;
 use super::keyspaces::Keyspaces;
-use super::moving::{OWNERS, arrangement, weight_of};
 use super::outcome::{Done, FOUNDED_RULES, Reason, Refused, StoredChange};
+use super::rebalance::{OWNERS, arrangement, weight_of};
 use super::records::{Command, ExpectedSetting, Founding, Member, Plan, Proposal, Setting};
+use super::stored_text;
 use super::table::{Table, Unreadable};
 use super::version::{CLUSTER_VERSION, SPEAKS_MIN};
 use crate::ring::{Arrangement, Handover, Placement, PlacementError};
@@ -88,11 +89,14 @@ pub type Applied = Result<u64, NotDone>;
 /// Why a command had no effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotDone {
-    /// The command was rejected and never applied.
+    /// The command was rejected and never applied. The text ends with the [code](Refused::code) in square brackets.
     #[error("{0}")]
     Refused(String),
     /// The command is too old to deduplicate. It may have been applied earlier.
-    #[error("too late: what became of it is forgotten; look at the state and ask anew")]
+    #[error(
+        "the request is too old to deduplicate and may already have been applied; check the current state before \
+         retrying"
+    )]
     Forgotten,
 }
 
@@ -101,15 +105,15 @@ pub enum NotDone {
 pub enum Diverged {
     /// The same entries produced a different state hash.
     #[error(
-        "the metadata after entry {index} is not that of the leader: keep this disk for whoever looks into it, and \
-             take the node back with a new one"
+        "the metadata at index {index} differs from the leader's; keep this disk for investigation, and \
+             restart the node with an empty one"
     )]
     State {
         /// The log index.
         index: u64,
     },
     /// An entry cannot be parsed, typically because a newer build wrote it.
-    #[error("entry {index} of the metadata cannot be read ({reason}): upgrade this node")]
+    #[error("cannot parse metadata log entry {index} ({reason}); upgrade this node")]
     Unreadable {
         /// The log index.
         index: u64,
@@ -201,7 +205,8 @@ impl Metadata {
 
     /// Computes the placement from the plan.
     pub fn placement(&self) -> Option<Placement> {
-        let possible = |plan| placement(plan, self.arrangement.clone()).expect("a plan is only taken when it can be");
+        let possible =
+            |plan| placement(plan, self.arrangement.clone()).expect("a plan is validated before it is stored");
         let placement = self.plan().map(possible);
         placement.map(|placement| placement.of_cluster(self.cluster()))
     }
@@ -266,8 +271,8 @@ impl Metadata {
         let remembered: Option<Remembered> = self.table.get(&name);
         match &remembered {
             Some(before) if before.sequence == proposal.sequence => {
-                let refused = before.refused.as_ref().map(Reason::words);
-                return refused.map_or(Ok(before.index), |reason| Err(NotDone::Refused(reason)));
+                let Some(reason) = &before.refused else { return Ok(before.index) };
+                return Err(self.repeat_rejection(index, &proposal.command, reason));
             }
             // The client has since sent a later request.
             Some(before) if before.sequence > proposal.sequence => return Err(NotDone::Forgotten),
@@ -309,12 +314,13 @@ impl Metadata {
             }
             self.expire_abandoned();
             let (at_micros, epoch) = (proposal.at_micros, self.plan().map_or(0, |plan| plan.epoch));
-            let (what, done) = if rules < 2 { (Some(done.to_string()), None) } else { (None, Some(done.clone())) };
+            let (what, done) =
+                if rules < 2 { (Some(stored_text::done(done)), None) } else { (None, Some(done.clone())) };
             self.table.put(format!("change/{index:016}"), &StoredChange { at_micros, epoch, what, done });
         }
         let refused = applied.as_ref().err().map(|refused| Reason::of(refused, rules));
         self.table.put(name, &Remembered { sequence: proposal.sequence, index, refused });
-        applied.map(|_| index).map_err(|refused| NotDone::Refused(refused.to_string()))
+        applied.map(|_| index).map_err(|refused| refused.not_done())
     }
 
     /// The cluster version, which determines how commands are applied.
@@ -341,7 +347,7 @@ impl Metadata {
         self.table.put("cluster".to_string(), &cluster);
     }
 
-    fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
+    pub(super) fn change(&mut self, index: u64, command: &Command) -> Result<Done, Refused> {
         if let Command::Set { value: Some(encoded), .. } = command
             && command.is_extension()
             && self.rules() >= CLUSTER_VERSION
@@ -540,19 +546,12 @@ impl Metadata {
         check_name(name)?;
         let document = format!("setting/{name}");
         let found: Option<Setting> = self.table.get(&document);
-        let refused = match expected {
-            None => None,
-            Some(ExpectedSetting::Absent) => found.is_some().then(|| "absent".to_string()),
-            Some(ExpectedSetting::Value(value)) => {
-                let is_it = found.as_ref().is_some_and(|found| found.value == *value);
-                (!is_it).then(|| format!("`{value}`"))
-            }
-            Some(ExpectedSetting::At(at)) => {
-                let is_it = found.as_ref().is_some_and(|found| found.index == *at);
-                (!is_it).then(|| format!("of entry {at}"))
-            }
+        let is_met = |expected: &&ExpectedSetting| match expected {
+            ExpectedSetting::Absent => found.is_none(),
+            ExpectedSetting::Value(value) => found.as_ref().is_some_and(|found| found.value == *value),
+            ExpectedSetting::At(at) => found.as_ref().is_some_and(|found| found.index == *at),
         };
-        if let Some(expected) = refused {
+        if let Some(expected) = expected.filter(|expected| !is_met(expected)).map(stored_text::expected_setting) {
             return Err(Refused::OtherSetting { name: name.to_string(), found, expected });
         }
         let Some(value) = value else {

@@ -16,7 +16,7 @@ use super::{RestoreError, describe_keyspace};
 use crate::cells::Selection;
 use crate::client::Client;
 use crate::metadata::{Answer, Command, Kind, Metadata, Request};
-use crate::outcome::{Failure, FailureKind, Level};
+use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
 use crate::world::ClusterWorld;
 
 /// For how many request timeouts an operation is retried.
@@ -130,7 +130,7 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
                     self.set_record(&plan.name, None).await?;
                 }
                 let keyspace = describe_keyspace(&plan.name);
-                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.reason)));
+                return Err(RestoreError::Refused(format!("cannot create {keyspace}: {}", failure.message())));
             }
             self.retry.back_off(began, failure).await?;
         }
@@ -142,8 +142,8 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
         if current.is_some_and(|current| current.settings.id == plan.record.keyspace_id) {
             return Ok(());
         }
-        let reason = format!("{} was truncated or dropped meanwhile", describe_keyspace(&plan.name));
-        Err(Failure::not_applied(FailureKind::Refused, reason))
+        let reason = format!("{} was truncated or dropped during the restore", describe_keyspace(&plan.name));
+        Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::Conflict))
     }
 
     pub(super) async fn set_schema(&mut self, plan: &Plan) -> Result<(), Failure> {
@@ -155,7 +155,8 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
     }
 
     pub(super) async fn record(&mut self, plan: &Plan) -> Result<(), Failure> {
-        self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record is plain values"))).await
+        self.set_record(&plan.name, Some(serde_json::to_string(&plan.record).expect("a record serializes to JSON")))
+            .await
     }
 
     async fn set_record(&mut self, keyspace: &str, value: Option<String>) -> Result<(), Failure> {

@@ -56,13 +56,13 @@ impl<K: Ord + Clone> Counters<K> {
             if self.0.len() >= COUNTERS {
                 let lowest =
                     self.0.iter().min_by_key(|(_, count)| count.all()).map(|(of, count)| (of.clone(), count.all()));
-                let (lowest, all) = lowest.expect("there are counters");
+                let (lowest, all) = lowest.expect("there is at least one counter");
                 self.0.remove(&lowest);
                 count.uncertain = all;
             }
             self.0.insert(of.clone(), count);
         }
-        let count = self.0.get_mut(&of).expect("it was just put there");
+        let count = self.0.get_mut(&of).expect("the entry was just inserted");
         if is_write { count.writes += 1 } else { count.reads += 1 }
     }
 }
@@ -139,7 +139,7 @@ fn present(minutes: &mut [Option<Minute>; 2], now: Instant) -> &mut Minute {
         let (keys, partitions) = (Counters(BTreeMap::new()), Counters(BTreeMap::new()));
         *minutes = [Some(Minute { since: now, keys, partitions, all: 0 }), before];
     }
-    minutes[0].as_mut().expect("it is there now")
+    minutes[0].as_mut().expect("the slot was just filled")
 }
 
 #[cfg(test)]
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_many_ask_for_is_found_among_many_that_are_asked_for_once() {
+    fn a_hot_key_is_found_among_many_cold_keys() {
         let hot = Hot::default();
         for number in 0..100_000_u32 {
             let key = if number % 50 == 0 { "hot".to_string() } else { format!("{number}") };

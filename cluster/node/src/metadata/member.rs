@@ -11,10 +11,10 @@
 //! the applied index.
 
 mod addresses;
+mod bootstrap;
 mod disk;
-mod founding;
-mod questions;
 mod recovery;
+mod requests;
 mod restored;
 
 use std::collections::BTreeMap;
@@ -25,12 +25,11 @@ use engine::world::{Clock, Instant, Rng};
 use tokio::sync::oneshot;
 
 use self::addresses::Addresses;
+use self::bootstrap::ByFile;
+pub(crate) use self::bootstrap::NodesOfFile;
 use self::disk::Writing;
-use self::founding::ByFile;
-pub(crate) use self::founding::NodesOfFile;
-use self::questions::refused;
+use self::requests::refused;
 pub(super) use self::restored::Restored;
-use super::group::begin;
 use super::outcome::RULES;
 use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request, Stranger};
 use super::state::{Diverged, Metadata, NotDone};
@@ -232,39 +231,6 @@ impl<W: ClusterWorld> Participant<W> {
         if is_unknown { None } else { self.metadata.placement() }
     }
 
-    /// Handles a pending bootstrap request.
-    async fn found(&mut self) -> Result<(), Stopped> {
-        let Some((founding, reply)) = self.founding.take() else { return Ok(()) };
-        while self.writing.is_some() {
-            self.written().await?;
-        }
-        let own = founding.members.get(&self.node).map(|member| member.disk);
-        let refused = match self.identity.cluster {
-            0 if own == Some(self.identity.disk) => None,
-            0 => Some(Reply::Refused(format!("{} is not who it was said to be: look at it again", self.node))),
-            // Another bootstrap member is already leader and reached this node first. It will send the initial state.
-            cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
-            cluster => Some(Reply::Refused(format!("{} belongs to cluster {cluster:016x} already", self.node))),
-        };
-        if let Some(refused) = refused {
-            let _ = reply.send(refused);
-            return Ok(());
-        }
-        match begin(self.node, &founding) {
-            Ok((identity, is_new, stored, (metadata, applied))) => {
-                self.machine = Machine::new(self.node, self.settings, stored);
-                (self.identity, self.is_new, self.applied) = (identity, is_new, applied);
-                self.metadata = metadata;
-                self.meet_members();
-                self.keep_founding().await?;
-                self.tell_of_founding();
-                let _ = reply.send(Reply::Done(Answer::Founded));
-            }
-            Err(error) => drop(reply.send(Reply::Refused(error.to_string()))),
-        }
-        Ok(())
-    }
-
     /// Reloads the members from the metadata and passes their addresses to the network.
     fn meet_members(&mut self) {
         self.members = self.metadata.members();
@@ -292,7 +258,7 @@ impl<W: ClusterWorld> Participant<W> {
             Event::Addresses(addresses) => self.read_file(addresses),
             Event::Ask(ask) => self.ask(*ask),
             Event::Keep(done) => self.copying.push(done),
-            Event::Close(_) => unreachable!("whoever runs the member closes it"),
+            Event::Close(_) => unreachable!("the group task handles `Close`"),
         }
     }
 
@@ -470,7 +436,7 @@ impl<W: ClusterWorld> Participant<W> {
         if !self.machine.is_leader() {
             // The next leader may or may not keep these entries. Clients retry with the same sequence number.
             for (_, (_, reply)) in std::mem::take(&mut self.proposed) {
-                let _ = reply.send(Reply::Again("the leader has changed".to_string()));
+                let _ = reply.send(Reply::Again("the metadata leader changed".to_string()));
             }
         }
         Ok(())
@@ -522,13 +488,13 @@ impl<W: ClusterWorld> Participant<W> {
         } else if self.elected.is_none() {
             let (term, now) = (self.machine.status().term, self.world.clock().now());
             let why = match self.led_by {
-                _ if std::mem::take(&mut self.is_called) => "leadership was passed to it".to_string(),
+                _ if std::mem::take(&mut self.is_called) => "leadership was transferred to it".to_string(),
                 Some((leader, at)) => {
                     let silence =
                         humantime::format_duration(Duration::from_millis(now.saturating_since(at).as_millis() as u64));
                     format!("{leader} had been silent for {silence}")
                 }
-                None => "it had heard of no leader".to_string(),
+                None => "there was no known leader".to_string(),
             };
             let micros = self.world.clock().wall().micros;
             let at =
@@ -547,7 +513,7 @@ impl<W: ClusterWorld> Participant<W> {
         while self.applied < self.machine.applicable() {
             let index = self.applied + 1;
             let entry =
-                self.machine.log().entry(index).expect("what is committed is in the log or the snapshot").clone();
+                self.machine.log().entry(index).expect("a committed entry is in the log or the snapshot").clone();
             if let Body::Command(command) = entry.body {
                 let proposal: Proposal = serde_json::from_slice(&command)
                     .map_err(|error| Diverged::Unreadable { index, reason: error.to_string() })?;
@@ -559,7 +525,9 @@ impl<W: ClusterWorld> Participant<W> {
                 let applied = self.metadata.apply(index, &proposal);
                 if let Some((term, reply)) = self.proposed.remove(&index) {
                     let _ = reply.send(match applied {
-                        _ if term != entry.term => Reply::Again("another leader has taken its place".to_string()),
+                        _ if term != entry.term => {
+                            Reply::Again("a new metadata leader replaced the log entry".to_string())
+                        }
                         Ok(index) => Reply::Done(Answer::Changed { index }),
                         Err(NotDone::Refused(reason)) => Reply::Refused(reason),
                         Err(forgotten) => Reply::Unable(forgotten.to_string()),

@@ -13,9 +13,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use tokio::sync::oneshot;
 
-use super::Participant;
-use crate::metadata::records::{Founding, Member, Stranger};
+use super::{Participant, Stopped};
+use crate::metadata::group::begin;
+use crate::metadata::records::{Answer, Founding, Member, Reply, Stranger};
 use crate::metadata::store::Identity;
+use crate::outcome::ErrorCode;
+use crate::raft::Machine;
 use crate::wire::{self, GroupMessage, SPEAK_VERSION};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
@@ -57,23 +60,23 @@ impl ByFile {
         if let Some(other) = in_cluster {
             let address = &self.file.addresses[&own];
             return Step::Wait(format!(
-                "{other} belongs to a cluster, and {own} does not: if {own} was a member, it is taken back within seconds, or, where most \
-                 voters are gone for good, after `stormglass cluster recover` at {other}; else add it with `stormglass cluster add {own} \
-                 {address}`"
+                "{other} belongs to a cluster, but {own} does not. A former member is readmitted within \
+                     seconds; after permanent quorum loss, first run `stormglass cluster recover` on {other}. To \
+                     add a new node, run `stormglass cluster add {own} {address}`"
             ));
         }
         let silent: Vec<String> =
             others().filter(|node| !self.others.contains_key(node)).map(ToString::to_string).collect();
         if !silent.is_empty() {
             return Step::Wait(format!(
-                "{} did not answer yet: a new cluster begins when all nodes of the file are there, or with those that \
-                 `stormglass cluster init` names",
+                "no response yet from {}: the cluster bootstraps once all nodes in the configuration file are \
+                     up; to start with fewer, run `stormglass cluster init`",
                 silent.join(" and ")
             ));
         }
         let first = self.file.addresses.keys().next().copied().unwrap_or(own);
         if first != own {
-            return Step::Wait(format!("{first} is about to found the cluster"));
+            return Step::Wait(format!("{first} is about to bootstrap the cluster"));
         }
         let member = |(node, address): (&NodeId, &String)| {
             let (disk, speaks) =
@@ -86,6 +89,45 @@ impl ByFile {
 }
 
 impl<W: ClusterWorld> Participant<W> {
+    /// Handles a pending bootstrap request.
+    pub(super) async fn found(&mut self) -> Result<(), Stopped> {
+        let Some((founding, reply)) = self.founding.take() else { return Ok(()) };
+        while self.writing.is_some() {
+            self.written().await?;
+        }
+        let own = founding.members.get(&self.node).map(|member| member.disk);
+        let refused = match self.identity.cluster {
+            0 if own == Some(self.identity.disk) => None,
+            0 => Some(Reply::refused(
+                ErrorCode::Conflict,
+                &format!("the disk id of {} does not match the bootstrap request; run the command again", self.node),
+            )),
+            // Another bootstrap member is already leader and reached this node first. It will send the initial state.
+            cluster if cluster == founding.cluster => Some(Reply::Done(Answer::Founded)),
+            cluster => Some(Reply::refused(
+                ErrorCode::AlreadyExists,
+                &format!("{} already belongs to cluster {cluster:016x}", self.node),
+            )),
+        };
+        if let Some(refused) = refused {
+            let _ = reply.send(refused);
+            return Ok(());
+        }
+        match begin(self.node, &founding) {
+            Ok((identity, is_new, stored, (metadata, applied))) => {
+                self.machine = Machine::new(self.node, self.settings, stored);
+                (self.identity, self.is_new, self.applied) = (identity, is_new, applied);
+                self.metadata = metadata;
+                self.meet_members();
+                self.keep_founding().await?;
+                self.tell_of_founding();
+                let _ = reply.send(Reply::Done(Answer::Founded));
+            }
+            Err(error) => drop(reply.send(Reply::refused(ErrorCode::InvalidRequest, &error.to_string()))),
+        }
+        Ok(())
+    }
+
     /// What a node without a cluster waits for, if it has a file or was restored.
     pub(in crate::metadata) fn waits_for(&self) -> Option<String> {
         if self.restored.is_some() {
@@ -150,7 +192,7 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn begin_founding(&mut self, founding: Founding) {
-        self.founded = serde_json::to_vec(&founding).expect("a founding is plain values").into();
+        self.founded = serde_json::to_vec(&founding).expect("a bootstrap record serializes to JSON").into();
         // No caller waits for an automatic bootstrap.
         self.founding = Some((founding, oneshot::channel().0));
     }
@@ -177,16 +219,18 @@ mod tests {
     }
 
     #[test]
-    fn the_first_node_founds_when_all_others_are_there_and_belong_to_nobody() {
-        let Step::Found(members) = by_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else { panic!("it was to found") };
+    fn the_first_node_bootstraps_once_all_others_are_up_and_in_no_cluster() {
+        let Step::Found(members) = by_file(&[(2, 0), (3, 0)]).decide(NodeId(1), 10) else {
+            panic!("expected a bootstrap")
+        };
         assert_eq!(members.values().map(|member| member.disk).collect::<Vec<_>>(), [10, 20, 30]);
-        waits(&by_file(&[(1, 0), (3, 0)]), 2, "n1 is about to found");
-        waits(&by_file(&[(3, 0)]), 1, "n2 did not answer yet");
+        waits(&by_file(&[(1, 0), (3, 0)]), 2, "n1 is about to bootstrap");
+        waits(&by_file(&[(3, 0)]), 1, "no response yet from n2");
     }
 
     #[test]
-    fn an_empty_disk_among_members_of_a_cluster_founds_nothing() {
-        waits(&by_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, and n1 does not");
+    fn an_empty_node_does_not_bootstrap_beside_cluster_members() {
+        waits(&by_file(&[(2, 5), (3, 0)]), 1, "n2 belongs to a cluster, but n1 does not");
         waits(&by_file(&[(2, 5)]), 1, "cluster add n1 h1:1");
     }
 }
