@@ -10,6 +10,7 @@ use std::fmt;
 
 use bytes::Bytes;
 
+use crate::quantity::format_bytes;
 use crate::shape::{Place, TableFacts};
 
 /// Tables of one run.
@@ -117,48 +118,49 @@ impl fmt::Display for Reason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Level0Runs { runs, trigger } => {
-                write!(formatter, "level 0 holds {runs} runs, {trigger} start a merge")
+                write!(formatter, "level 0 has {runs} runs, trigger is {trigger}")
             }
             Self::Level0Crowded { runs } => {
-                write!(formatter, "level 0 merges {runs} runs of its own, the level below is busy")
+                write!(formatter, "intra-level-0 compaction of {runs} runs, next level is busy")
             }
             Self::LevelBytes { level, bytes, target_bytes } => {
-                write!(formatter, "level {level} holds {}, its target is {}", Size(*bytes), Size(*target_bytes))
+                write!(
+                    formatter,
+                    "level {level} has {}, target is {}",
+                    format_bytes(*bytes),
+                    format_bytes(*target_bytes)
+                )
             }
             Self::AboveBase { level, bytes, base } => {
-                write!(formatter, "level {level} holds {}, data should begin at level {base}", Size(*bytes))
+                write!(formatter, "level {level} has {}, but the base level is {base}", format_bytes(*bytes))
             }
             Self::LevelRuns { level, runs, runs_most } => {
-                write!(formatter, "level {level} holds {runs} runs, at most {runs_most} may stay")
+                write!(formatter, "level {level} has {runs} runs, limit is {runs_most}")
             }
             Self::LastLevelBytes { level, bytes, most_bytes } => {
-                write!(formatter, "level {level}, the last, holds {}, room is for {}", Size(*bytes), Size(*most_bytes))
+                write!(
+                    formatter,
+                    "last level {level} has {}, limit is {}",
+                    format_bytes(*bytes),
+                    format_bytes(*most_bytes)
+                )
             }
             Self::Tombstones { table, tombstones, entries } => {
                 write!(formatter, "{tombstones} of {entries} entries of table {table} are tombstones")
             }
-            Self::Expired { table } => write!(formatter, "everything in table {table} has expired"),
+            Self::Expired { table } => write!(formatter, "all entries in table {table} have expired"),
             Self::FifoBytes { bytes, most_bytes } => {
-                write!(formatter, "there are {}, the oldest beyond {} go", Size(*bytes), Size(*most_bytes))
+                write!(
+                    formatter,
+                    "total size is {}, dropping the oldest tables beyond {}",
+                    format_bytes(*bytes),
+                    format_bytes(*most_bytes)
+                )
             }
-            Self::Asked => formatter.write_str("a merge of everything was asked for"),
-            Self::FifoAge { most_micros } => write!(formatter, "tables older than {} s go", most_micros / 1_000_000),
-        }
-    }
-}
-
-struct Size(u64);
-
-impl fmt::Display for Size {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let units = [(1 << 40, "TiB"), (1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
-        match units.iter().find(|(bytes, _)| self.0 >= *bytes) {
-            Some((bytes, unit)) if self.0.is_multiple_of(*bytes) => write!(formatter, "{} {unit}", self.0 / bytes),
-            Some((bytes, unit)) => {
-                let tenths = u128::from(self.0) * 10 / *bytes as u128;
-                write!(formatter, "{}.{} {unit}", tenths / 10, tenths % 10)
+            Self::Asked => formatter.write_str("full compaction requested"),
+            Self::FifoAge { most_micros } => {
+                write!(formatter, "dropping tables older than {} s", most_micros / 1_000_000)
             }
-            None => write!(formatter, "{} bytes", self.0),
         }
     }
 }

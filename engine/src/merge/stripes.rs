@@ -59,7 +59,7 @@ mod tests {
         Readers { snapshots: snapshots.into_iter().map(Sequence).collect(), ..Readers::default() }
     }
 
-    /// `delete_range(start, k)` with growing `k`, as a queue is cut.
+    /// `delete_range(start, k)` with growing `k`, as when a queue is trimmed.
     fn cuts(count: u64) -> Vec<RangeTombstone> {
         let key = |index: u64| Bytes::copy_from_slice(&index.to_be_bytes());
         (1..=count).map(|index| RangeTombstone { start: key(0), end: key(index), sequence: Sequence(index) }).collect()
@@ -81,7 +81,7 @@ mod tests {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn every_reader_finds_of_what_is_kept_what_it_found_of_all(
+        fn dropping_unneeded_tombstones_changes_no_read(
             ranges in vec((0..20_u8, 0..20_u8), 0..30), snapshots in btree_set(0..32_u64, 0..5),
         ) {
             let bound = |byte: u8| Bytes::copy_from_slice(&[byte]);

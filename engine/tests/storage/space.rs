@@ -1,5 +1,5 @@
-//! A full disk, at whatever write it becomes full: refused at once as not applied, read from, deleted from, opened, and
-//! written to again as soon as there is room.
+//! Fills the disk at every write: writes are rejected at once as not applied; reads, deletes and opening still work;
+//! writes resume once space is freed.
 
 use std::path::Path;
 use std::time::Duration;
@@ -7,15 +7,15 @@ use std::time::Duration;
 use engine::world::DiskErrorKind;
 use engine::{Compression, Db, Durability, Error, Options, Outcome};
 
-use crate::support::told::Told;
+use crate::support::outcomes::Told;
 use crate::support::{DIRECTORY, MemoryWorld, Trouble, run, settle, with};
 
-/// Memtables of which a few fit into what the tests leave.
+/// Memtables small enough that a few fit in the tests' free space.
 fn small() -> Options {
     Options { memtable_bytes: 16 * 1024, compression: Compression::None, ..Options::default() }
 }
 
-/// Puts values until one is refused, which must have been for want of space.
+/// Puts values until one is rejected, which must be for lack of space.
 async fn fill(db: &Db<MemoryWorld>, told: &mut Told, name: &str) {
     for number in 0..10_000 {
         let (key, value) = (format!("{name} {number:04}"), "v".repeat(300));
@@ -27,7 +27,7 @@ async fn fill(db: &Db<MemoryWorld>, told: &mut Told, name: &str) {
             return;
         }
     }
-    panic!("the disk was never full");
+    panic!("the disk never filled up");
 }
 
 async fn delete(db: &Db<MemoryWorld>, told: &mut Told, key: &str) {
@@ -50,7 +50,7 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
             assert!(matches!(db.check_writable(), Err(Error::OutOfSpace { .. })));
             let calls = world.disk.count("append");
             assert!(matches!(db.put("more", "").await, Err(Error::OutOfSpace { .. })));
-            assert_eq!(world.disk.count("append"), calls, "it was known that there is no room");
+            assert_eq!(world.disk.count("append"), calls, "the disk was already known to be full");
             for number in 0..20 {
                 delete(&db, &mut told, &format!("first {number:04}")).await;
             }
@@ -65,9 +65,9 @@ fn a_full_disk_refuses_writes_at_once_and_takes_them_again_by_itself() {
                 settle().await;
             }
             assert_eq!(db.statistics().out_of_space, None);
-            let answer = db.put("again", "there is room").await.map(drop);
+            let answer = db.put("again", "space is available").await.map(drop);
             answer.clone().expect("a write");
-            told.note("again", Some("there is room".to_string()), answer);
+            told.note("again", Some("space is available".to_string()), answer);
             world.disk.leave_room(None);
             db.compact().await.expect("a merge");
             db.close().await.expect("closing");
@@ -129,15 +129,15 @@ fn deleting_everything_on_a_full_disk_makes_room() {
         db.write(db.batch().delete_range("old", Some(b"olf"))).await.expect("a deletion");
         db.compact().await.expect("a merge");
         settle().await;
-        db.put("again", "there is room").await.expect("a write");
-        told.note("again", Some("there is room".to_string()), Ok(()));
+        db.put("again", "space is available").await.expect("a write");
+        told.note("again", Some("space is available".to_string()), Ok(()));
         told.check(&db, |_| false, "afterwards").await;
     });
 }
 
-/// A life on a disk that has room for `room` bytes more. Nothing but `OutOfSpace` may come of it.
+/// A run on a disk with `room` bytes free. `OutOfSpace` is the only error allowed.
 async fn live(room: u64) {
-    let what = format!("{room} bytes of room");
+    let what = format!("{room} bytes free");
     let world = MemoryWorld::new();
     world.clock.leap();
     let options = Options { memtable_bytes: 2048, segment_bytes: 3000, block_bytes: 256, ..small() };
@@ -174,7 +174,7 @@ async fn live(room: u64) {
 }
 
 #[test]
-fn wherever_the_room_ends_nothing_acknowledged_is_lost_and_nothing_refused_is_found() {
+fn a_full_disk_loses_no_acknowledged_write_and_applies_no_rejected_one() {
     run(async {
         for room in (0..9_000).step_by(37) {
             live(room).await;
@@ -183,7 +183,7 @@ fn wherever_the_room_ends_nothing_acknowledged_is_lost_and_nothing_refused_is_fo
 }
 
 #[test]
-fn a_sync_without_space_poisons_for_nobody_knows_what_it_wrote() {
+fn a_sync_without_space_poisons_the_engine_because_its_outcome_is_unknown() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(with(Durability::Always)).await.expect("an engine");
@@ -197,7 +197,7 @@ fn a_sync_without_space_poisons_for_nobody_knows_what_it_wrote() {
 }
 
 #[test]
-fn an_opening_that_finds_no_room_at_all_says_so_and_harms_nothing() {
+fn opening_without_any_free_space_fails_and_harms_nothing() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(Options::default()).await.expect("an engine");
@@ -209,7 +209,7 @@ fn an_opening_that_finds_no_room_at_all_says_so_and_harms_nothing() {
         assert!(matches!(world.open(Options::default()).await, Err(Error::OutOfSpace { .. })));
         let (reader, _) = Db::open_read_only(world.clone(), Path::new(DIRECTORY), Options::default())
             .await
-            .expect("reading needs no room");
+            .expect("reads need no free space");
         assert!(reader.get(b"a").await.expect("a read").is_some());
         world.disk.leave_room(None);
         let (db, _) = world.open(Options::default()).await.expect("an engine");
@@ -218,7 +218,7 @@ fn an_opening_that_finds_no_room_at_all_says_so_and_harms_nothing() {
 }
 
 #[test]
-fn an_opening_takes_the_room_of_tables_that_were_never_finished() {
+fn opening_reclaims_the_space_of_unfinished_tables() {
     run(async {
         let world = MemoryWorld::new();
         let (db, _) = world.open(Options::default()).await.expect("an engine");
