@@ -1,129 +1,15 @@
-//! Text and JSON output, and the mapping from every library error to a stable exit code.
+//! Text output to standard output and standard error.
 //!
-//! Nothing here panics when standard output or standard error is closed or full. A closed pipe (`| head`) is not an error; output lost to a
-//! full disk is, and the exit code reports it.
+//! Nothing here panics when a stream is closed or full. A closed pipe (`| head`) is not an error; output lost to a full disk is, and the
+//! exit code reports it.
 
 use std::io::{self, IsTerminal, Write};
-use std::process::ExitCode;
 use std::sync::OnceLock;
 
-use serde_json::{Value, json};
-use stormglass_node::coordinator::{ConsistencyReport, Failure, FailureKind, Level, Said};
-use stormglass_node::node::StartError;
+use stormglass_node::coordinator::{ConsistencyReport, Level, Said};
 
 /// The first failure to write to standard output.
 static UNWRITTEN: OnceLock<io::Error> = OnceLock::new();
-
-/// A command failure, with its exit code.
-#[derive(Debug)]
-pub(crate) struct Failed {
-    code: u8,
-    message: String,
-}
-
-impl Failed {
-    /// 1: a check failed, or nothing was found.
-    pub(crate) fn check(message: impl Into<String>) -> Self {
-        Self { code: 1, message: message.into() }
-    }
-
-    /// 2: bad input or usage.
-    pub(crate) fn usage(message: impl Into<String>) -> Self {
-        Self { code: 2, message: message.into() }
-    }
-
-    /// 3: the environment failed.
-    pub(crate) fn environment(message: impl Into<String>) -> Self {
-        Self { code: 3, message: message.into() }
-    }
-
-    /// What went wrong.
-    pub(crate) fn message(&self) -> &str {
-        &self.message
-    }
-
-    /// Its exit code.
-    pub(crate) fn code(&self) -> ExitCode {
-        ExitCode::from(self.code)
-    }
-
-    /// Whether this is an environment failure, such as an unreachable node.
-    pub(crate) fn is_of_environment(&self) -> bool {
-        self.code == 3
-    }
-
-    /// Prints the message and gives the exit code.
-    pub(crate) fn report(self, json: bool) -> ExitCode {
-        if json && !is_unread() {
-            print(&json!({ "error": self.message, "exit_code": self.code }).to_string());
-        } else {
-            say(&format!("stormglass: {}", self.message));
-        }
-        ExitCode::from(self.code)
-    }
-}
-
-/// Converts the failure of a read. The message does not say whether it was applied, because a read changes nothing.
-pub(crate) fn not_read(failure: Failure) -> Failed {
-    let message = format!("not read: {}", failure.reason);
-    Failed { message, ..Failed::from(failure) }
-}
-
-impl From<Failure> for Failed {
-    fn from(failure: Failure) -> Self {
-        let code = match failure.kind {
-            _ if failure.unknown => 4,
-            FailureKind::BadRequest => 2,
-            _ => 3,
-        };
-        Self { code, message: failure.to_string() }
-    }
-}
-
-impl From<engine::Error> for Failed {
-    fn from(error: engine::Error) -> Self {
-        use engine::Error;
-        let code = match &error {
-            Error::Disk(disk) if is_a_wrong_path(disk.kind) => 2,
-            Error::NotOurs { .. }
-            | Error::NotThis { .. }
-            | Error::BadOptions { .. }
-            | Error::EmptyKey
-            | Error::KeyTooLong { .. }
-            | Error::ValueTooLong { .. }
-            | Error::BatchTooLarge { .. }
-            | Error::Missing { .. }
-            | Error::NotALog { .. }
-            | Error::NewerFormat { .. } => 2,
-            _ if error.outcome() == engine::Outcome::Unknown => 4,
-            _ => 3,
-        };
-        Self { code, message: error.to_string() }
-    }
-}
-
-/// Whether the error means that the user gave a wrong path.
-fn is_a_wrong_path(kind: engine::world::DiskErrorKind) -> bool {
-    use engine::world::DiskErrorKind::{AlreadyExists, IsADirectory, NotADirectory, NotFound};
-    matches!(kind, NotFound | NotADirectory | IsADirectory | AlreadyExists)
-}
-
-/// Converts an engine error for a command that verifies data: corruption counts as a failed check.
-pub(crate) fn checked(error: engine::Error) -> Failed {
-    match error {
-        engine::Error::Corrupt { .. } | engine::Error::MarkerDamaged { .. } => Failed::check(error.to_string()),
-        other => other.into(),
-    }
-}
-
-impl From<StartError> for Failed {
-    fn from(error: StartError) -> Self {
-        match error {
-            StartError::Engine(error) => error.into(),
-            other => Self::usage(other.to_string()),
-        }
-    }
-}
 
 /// Prints one line of results to standard output.
 pub(crate) fn print(line: &str) {
@@ -145,19 +31,14 @@ fn write_line(out: &mut (impl Write + IsTerminal), line: &str) -> io::Result<()>
     out.write_all(line.as_bytes())
 }
 
+/// The first failure to write to standard output, if any.
+pub(crate) fn write_error() -> Option<&'static io::Error> {
+    UNWRITTEN.get()
+}
+
 /// Whether standard output has failed: the pipe is closed or the disk is full.
 pub(crate) fn is_unread() -> bool {
     UNWRITTEN.get().is_some()
-}
-
-/// The final exit code of a completed command: 3 if its output was lost.
-pub(crate) fn conclude(code: ExitCode) -> Result<ExitCode, Failed> {
-    match UNWRITTEN.get() {
-        Some(error) if error.kind() != io::ErrorKind::BrokenPipe => {
-            Err(Failed::environment(format!("done, but standard output did not take all of the answer: {error}")))
-        }
-        _ => Ok(code),
-    }
 }
 
 /// The consistency report as text, one line per replica.
@@ -193,39 +74,6 @@ pub(crate) fn said_text(said: &Said, decided: bool) -> String {
         Said::Superseded(version) => format!("holds the newer {version}: this write has lost"),
         Said::Refused(reason) => format!("refused: {reason}"),
     }
-}
-
-/// The consistency report as JSON.
-pub(crate) fn report_json(report: &ConsistencyReport) -> Value {
-    let answers = report.answers.iter().map(|(node, answer)| {
-        let (said, version) = match &answer.said {
-            Said::Nothing => ("nothing", None),
-            Said::Holds(version) => ("holds", *version),
-            Said::Applied => ("applied", None),
-            Said::Superseded(version) => ("superseded", Some(*version)),
-            Said::Refused(_) => ("refused", None),
-        };
-        json!({
-            "node": node.to_string(),
-            "said": said,
-            "version": version.map(|version| version.to_string()),
-            "after_micros": answer.after_micros,
-            "repaired": answer.repaired,
-            "reason": if let Said::Refused(reason) = &answer.said { Some(reason) } else { None },
-        })
-    });
-    json!({
-        "level": report.level.to_string(),
-        "required": report.required,
-        "coordinator": report.coordinator.to_string(),
-        "took_micros": report.took_micros,
-        "answers": answers.collect::<Vec<_>>(),
-    })
-}
-
-/// Bytes for display: unchanged if they are UTF-8, otherwise escaped.
-pub(crate) fn readable(bytes: &[u8]) -> String {
-    std::str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_string)
 }
 
 /// Escapes terminal control characters and bidirectional overrides, except newlines and tabs.

@@ -10,61 +10,30 @@
 
 use std::io::{self, IsTerminal, Write};
 
-use base64::Engine as _;
-use base64::alphabet;
-use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use bytes::Bytes;
-use serde_json::{Map, Value};
+use stormglass_server::parse::base64;
+use stormglass_server::render::readable;
 
-use crate::output::{Failed, harmless, readable};
+use crate::error::Failed;
+use crate::output::harmless;
 
-/// Encodes with padding; decodes with or without it.
-const BASE64: GeneralPurpose = GeneralPurpose::new(
-    &alphabet::STANDARD,
-    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
-);
+/// Parses and validates a key argument.
+pub(crate) fn checked_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
+    let key = typed_key(text, is_base64)?;
+    stormglass_node::limits::check_key(&key).map_err(|error| Failed::usage(error.to_string()))?;
+    Ok(key)
+}
 
 /// Decodes a key argument.
 pub(crate) fn typed_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
     if !is_base64 {
         return Ok(Bytes::from(text.to_string()));
     }
-    let key = BASE64.decode(text).map_err(|error| {
+    base64(text).map_err(|error| {
         Failed::usage(format!(
             "--key-base64: `{text}` is not base64 ({error}): take it from key_base64 in --json output"
         ))
-    })?;
-    Ok(Bytes::from(key))
-}
-
-/// Decodes a causal context printed by `get`.
-pub(crate) fn context(text: &str) -> Result<Bytes, String> {
-    BASE64.decode(text).map(Bytes::from).map_err(|error| format!("it is not what `get` shows as context ({error})"))
-}
-
-/// A context as `get` shows it.
-pub(crate) fn context_text(context: &[u8]) -> String {
-    BASE64.encode(context)
-}
-
-/// The bytes in base64, unless they are text.
-pub(crate) fn base64_unless_text(bytes: &[u8]) -> Option<String> {
-    std::str::from_utf8(bytes).is_err().then(|| BASE64.encode(bytes))
-}
-
-/// Adds the field `name`. For bytes that are not UTF-8, also adds `name_base64`, which is the exact value.
-pub(crate) fn add_bytes(fields: &mut Map<String, Value>, name: &str, bytes: &[u8]) {
-    fields.insert(name.to_string(), readable(bytes).into());
-    if let Some(encoded) = base64_unless_text(bytes) {
-        fields.insert(format!("{name}_base64"), encoded.into());
-    }
-}
-
-/// A JSON object that begins with a key.
-pub(crate) fn object_of_key(key: &[u8]) -> Map<String, Value> {
-    let mut fields = Map::new();
-    add_bytes(&mut fields, "key", key);
-    fields
+    })
 }
 
 /// Writes a value to standard output: its exact bytes, unless the output is a terminal.
@@ -108,15 +77,6 @@ mod tests {
         assert_eq!(for_terminal("two\nlines\tä".as_bytes()), "two\nlines\tä\n".as_bytes());
         assert_eq!(for_terminal(b"\x1b]0;title\x07\r\xff\xc2\x9b2J"), b"\\u001b]0;title\\u0007\\u000d\\xff\\u009b2J\n");
         assert_eq!(harmless("a\u{202e}b"), "a\\u202eb");
-    }
-
-    #[test]
-    fn text_that_looks_like_an_escape_is_told_from_bytes() {
-        let (mut text, mut bytes) = (Map::new(), Map::new());
-        add_bytes(&mut text, "value", b"\\xff");
-        add_bytes(&mut bytes, "value", b"\xff");
-        assert_eq!(text["value"], bytes["value"], "programs that read the first field go on");
-        assert_eq!((text.get("value_base64"), &bytes["value_base64"]), (None, &Value::from("/w==")));
     }
 
     #[test]

@@ -19,11 +19,11 @@ use engine::{Db, Direction, Options, ScanLimits};
 use hdrhistogram::Histogram;
 use stormglass_node::embedded::{Embedded, key_in_partition};
 
+use super::arguments::Bench;
 use super::measured::{Measured, ProcessBytes};
 use super::notes::Notes;
 use super::workload::{Chooser, Operation, Workload};
-use crate::arguments::Bench;
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// Latencies are capped at 15 minutes.
 const LONGEST_NANOS: u64 = 900_000_000_000;

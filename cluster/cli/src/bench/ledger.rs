@@ -7,7 +7,7 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// A ledger that is being written.
 pub(super) struct Ledger {

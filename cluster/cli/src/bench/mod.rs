@@ -7,6 +7,7 @@
 //!   --verify FILE    every acked key has its value; no key is there that was never sent
 //! ```
 
+pub(crate) mod arguments;
 mod embedded;
 mod ledger;
 mod measured;
@@ -14,6 +15,7 @@ mod notes;
 mod recorder;
 mod verify;
 mod workload;
+pub(crate) use workload::Workload;
 
 use std::io::IsTerminal;
 use std::process::ExitCode;
@@ -23,16 +25,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use engine::world::{Clock, Instant, World};
 use hdrhistogram::Histogram;
+use recorder::{Event, Kind, Recorder};
 use serde_json::json;
 use stormglass_node::client::Client;
 use stormglass_node::world::real::RealClusterWorld;
 
-use crate::arguments::{Bench, usual_node};
-use crate::client_commands::connect;
-use crate::output::{Failed, print};
+use self::arguments::Bench;
+use crate::arguments::usual_node;
+use crate::connection::connect;
+use crate::error::Failed;
+use crate::output::print;
 use ledger::Ledger;
-use recorder::{Event, Kind, Recorder};
-pub(crate) use workload::Workload;
 
 /// The default operation count against nodes.
 const OPERATIONS: u64 = 10_000;
@@ -87,7 +90,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     }
     let (mut clients, nodes) = (Vec::new(), nodes(bench));
     for number in 0..bench.clients {
-        clients.push(crate::wiring::dial(&nodes[number as usize % nodes.len()]).await?);
+        clients.push(crate::connection::dial(&nodes[number as usize % nodes.len()]).await?);
     }
     let clock = *clients[0].0.clock();
     let operations = match (bench.operations, bench.time) {
@@ -168,7 +171,7 @@ async fn run_client(
             None => {
                 let read = client.get(key_bytes, plan.level, plan.timeout).await.result;
                 let seen = read.as_ref().ok().and_then(|read| read.value.clone());
-                (read.map(|_| ()), seen.map(|value| crate::output::readable(&value)))
+                (read.map(|_| ()), seen.map(|value| stormglass_server::render::readable(&value)))
             }
             Some(value) => {
                 let written = client.put(key_bytes, Bytes::from(value.clone()), plan.level, plan.timeout).await;

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use engine::Sequence;
 
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// Notes that are being written.
 pub(super) struct Notes {

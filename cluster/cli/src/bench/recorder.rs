@@ -15,7 +15,7 @@ use serde_json::json;
 use stormglass_node::coordinator::{Failure, Level};
 use stormglass_node::world::NodeId;
 
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// Writes the history.
 pub(super) struct Recorder {

@@ -8,10 +8,12 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use serde_json::json;
 use stormglass_node::coordinator::Failure;
+use stormglass_server::render::readable;
 
+use super::arguments::Bench;
 use super::ledger::{self, Sent};
-use crate::arguments::Bench;
-use crate::output::{Failed, print, readable};
+use crate::error::Failed;
+use crate::output::print;
 
 /// Attempts per read.
 const ATTEMPTS: usize = 5;

@@ -19,13 +19,14 @@ use serde::Serialize;
 use stormglass_node::metadata::{Balance, Command, Request};
 use stormglass_node::world::real::{Link, Proxy};
 use stormglass_node::world::{NodeId, Peer};
+use stormglass_server::members::members;
 
 use super::Looks;
 use super::scenario::{Fault, Record};
-use crate::client_commands::connect;
-use crate::cluster_arguments::Init;
-use crate::cluster_commands::{added, found_cluster, members};
-use crate::output::Failed;
+use crate::cluster::arguments::Init;
+use crate::cluster::{added, found_cluster};
+use crate::connection::connect;
+use crate::error::Failed;
 use crate::processes;
 
 /// Timeout for a node to start, or for a metadata change.

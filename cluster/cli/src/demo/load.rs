@@ -28,6 +28,7 @@ const KEYS: u64 = 16;
 
 /// The duration of one slot of a strip, and the number of slots.
 const PLACE: Duration = Duration::from_millis(500);
+
 const PLACES: usize = 60;
 
 /// Results of one kind of request, one character per slot, newest last.

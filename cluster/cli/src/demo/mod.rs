@@ -32,7 +32,8 @@ use self::cluster::{Cluster, NODES_MOST};
 use self::ledger::Ledger;
 use self::load::Strips;
 use self::show::Step;
-use crate::output::{Failed, print, say};
+use crate::error::Failed;
+use crate::output::{print, say};
 
 /// Arguments of `stormglass demo`.
 #[derive(Debug, Args)]

@@ -34,7 +34,7 @@ use tokio::net::TcpListener;
 
 use super::requests::{Asked, ask_once};
 use super::{Demo, load, show};
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// The maximum size of a request body.
 const BODY_BYTES_MAX: usize = 256 << 10;

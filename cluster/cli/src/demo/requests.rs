@@ -16,9 +16,9 @@ use stormglass_node::client::{Client, Versioned};
 use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level};
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::render::readable;
 
 use super::ledger::{Acknowledged, Ledger, Verdict, judge};
-use crate::output::readable;
 
 /// How long a request may take.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -82,7 +82,7 @@ pub(super) struct Answer {
 
 /// Connects to a node. The request timeout applies, because the node may be paused.
 pub(super) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, Failure> {
-    let connected = tokio::time::timeout(TIMEOUT, crate::client_commands::connect(address)).await;
+    let connected = tokio::time::timeout(TIMEOUT, crate::connection::connect(address)).await;
     let refused = |reason: &str| Failure::not_applied(FailureKind::Timeout, reason);
     match connected {
         Ok(Ok(client)) => Ok(client.without_session()),

@@ -16,7 +16,7 @@ use stormglass_node::world::NodeId;
 
 use super::requests::{Answer, Asked, Outcome, ask_once};
 use super::{Demo, Looks};
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// How long the nodes may take to reconnect after the links are healed.
 const HEALING: Duration = Duration::from_secs(15);

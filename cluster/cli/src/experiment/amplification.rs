@@ -17,11 +17,11 @@ use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use engine::world::Rng;
 use engine::{Compression, Durability, Options, Statistics};
 
-use super::data::Zipf;
+use super::data::{self, Zipf};
 use super::measure::{Written, between, progress, ratio};
 use super::table::{Cell, Column, Table};
-use super::{Common, Database, Workplace, data, open, parse_bytes, remove};
-use crate::output::Failed;
+use super::{Common, Database, Workplace, open, parse_bytes, remove};
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -60,6 +60,7 @@ pub(crate) struct Amplification {
 
 /// The smallest data size, in memtables, at which the kernel's dirty page count is compared with the engine's byte count.
 const PAGES_COUNT_FROM: u64 = 100;
+
 const COLUMNS: &[Column] = &[
     ("strategy", "strategy", 12),
     ("memtables", "size", 5),

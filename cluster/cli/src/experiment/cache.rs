@@ -21,7 +21,7 @@ use engine::{CachePolicy, Compression, Direction, Durability, IterateOptions, Op
 use super::measure::{Latencies, between, forget_pages, progress, ratio};
 use super::table::{Cell, Column, Table};
 use super::{Common, Database, Workplace, data, open, parse_bytes};
-use crate::output::Failed;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -54,6 +54,7 @@ pub(crate) struct Cache {
 }
 
 const VALUE_BYTES: usize = 1024;
+
 const COLUMNS: &[Column] = &[
     ("mitigation", "cache and scan", 20),
     ("phase", "phase", 7),

@@ -12,6 +12,8 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Args;
+use engine::Options;
+use engine::world::Rng;
 use stormglass_node::cells::{Address, Column, Family, Layout, Rows, Selection};
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Keyspace, Kind, Request};
@@ -19,15 +21,13 @@ use stormglass_node::wire::CellsCost;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
 
-use engine::Options;
-use engine::world::Rng;
-
 use super::measure::progress;
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
 use super::table::{Cell, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::output::{Failed, size};
+use crate::connection::connect;
+use crate::error::Failed;
+use crate::output::size;
 
 #[derive(Debug, Args)]
 #[command(
@@ -51,16 +51,22 @@ const CLIENTS: u64 = 256;
 
 /// Cells of a row: columns of readings, versions of each, and notes.
 const COLUMNS: u64 = 4;
+
 const VERSIONS: u64 = 20;
+
 const IN_ROW: u64 = COLUMNS * VERSIONS + VERSIONS;
 
 /// The value of a reading, and the size of a note.
 const READING: &[u8] = b"21.4 C, no wind";
+
 const NOTE_BYTES: usize = 400;
 
 const READS: u64 = 200;
+
 const SCANNED: u64 = 100;
+
 const RANGES: u64 = 16;
+
 const KEYSPACE: &str = "metrics";
 
 fn row(number: u64) -> Bytes {

@@ -14,14 +14,14 @@ use std::time::Instant;
 use clap::Args;
 use stormglass_node::metadata::{Command, Request};
 use stormglass_node::world::NodeId;
+use stormglass_server::members::status_of;
 
 use super::measure::{Resident, progress};
 use super::nodes::{ANSWER, Nodes, leader, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::cluster_commands::status_of;
-use crate::output::Failed;
+use crate::connection::connect;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(

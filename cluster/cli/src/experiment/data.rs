@@ -9,7 +9,7 @@
 use engine::world::Rng;
 
 use super::Database;
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// Writes that are committed together.
 const BATCH_WRITES: u64 = 64;

@@ -21,8 +21,8 @@ use super::measure::progress;
 use super::nodes::{ANSWER, Nodes, leader, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::output::Failed;
+use crate::connection::connect;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(

@@ -19,7 +19,7 @@ use engine::{Compression, Durability, Options, ReadCost, Statistics};
 use super::measure::{Latencies, between, forget_pages, progress, ratio};
 use super::table::{Cell, Column, Table};
 use super::{Common, Database, Workplace, data, open, parse_bytes};
-use crate::output::Failed;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(

@@ -19,7 +19,7 @@ use serde_json::Value;
 use super::measure::{Resident, forget_pages};
 use super::table::{Cell, Column, Table};
 use super::{Common, Database, Workplace, data, open};
-use crate::output::Failed;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(

@@ -16,11 +16,10 @@ use super::load::{fill, put};
 use super::nodes::{ANSWER, Nodes};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::cluster_arguments::Asked;
-use crate::cluster_commands::{self};
-use crate::output::Failed;
-use crate::repairing::repair_now;
+use crate::arguments::Asked;
+use crate::cluster::repair::repair_now;
+use crate::connection::{self, connect};
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -78,7 +77,7 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
         put(&all[..2], (0..count).collect(), Bytes::from(vec![b'w'; arguments.value_bytes as usize]), json).await?;
         nodes.begin(NodeId(3), &workplace.path)?;
         let started = Instant::now();
-        let after = cluster_commands::wait_for(LONG, async || counted(&all).await.ok().filter(|now| !now.is_waiting));
+        let after = connection::wait_for(LONG, async || counted(&all).await.ok().filter(|now| !now.is_waiting));
         let after = after.await.ok_or_else(|| Failed::check(format!("n3 lacks something after {LONG:?}")))?;
         let took = started.elapsed();
         let left = repair_now(&asked, true).await?;

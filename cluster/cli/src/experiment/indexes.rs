@@ -24,13 +24,14 @@ use super::load::{key, put_each};
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::output::Failed;
+use crate::connection::connect;
+use crate::error::Failed;
 
 const KEYSPACE: &str = "people";
 
 /// Documents that share an owner, and a group.
 const OF_OWNER: u64 = 20;
+
 const OF_GROUP: u64 = 50;
 
 /// How long building may take.

@@ -8,8 +8,8 @@ use stormglass_node::coordinator::Level;
 
 use super::measure::progress;
 use super::nodes::PATIENCE;
-use crate::client_commands::connect;
-use crate::output::Failed;
+use crate::connection::connect;
+use crate::error::Failed;
 
 /// Concurrent clients for loading and for the final reads.
 pub(super) const CLIENTS: u64 = 128;

@@ -15,7 +15,7 @@ use engine::ReadCost;
 use hdrhistogram::Histogram;
 use indicatif::{ProgressBar, ProgressStyle};
 
-use crate::output::Failed;
+use crate::error::Failed;
 
 /// What the kernel counts of this process's writes.
 #[derive(Debug, Clone, Copy)]

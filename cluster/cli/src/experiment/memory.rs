@@ -19,7 +19,7 @@ use engine::{Compression, Durability, Options, ReadCost};
 use super::measure::{Resident, Spread, between, forget_pages};
 use super::table::{Cell, Column, Table};
 use super::{Common, Database, Workplace, data, open, parse_bytes};
-use crate::output::Failed;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -52,10 +52,13 @@ pub(crate) struct Memory {
 }
 
 const VALUE_BYTES: usize = 1024;
+
 /// Output rows per phase.
 const LOOKS: u64 = 8;
+
 /// The cost of one read in this many is sampled.
 const SAMPLE: u64 = 64;
+
 const COLUMNS: &[Column] = &[
     ("phase", "phase", 5),
     ("seconds", "s", 5),

@@ -48,7 +48,7 @@ use engine::Options;
 use engine::blocking::BlockingDb;
 use engine::world::real::{RealWorld, wait};
 
-use crate::output::Failed;
+use crate::error::Failed;
 use data::parse_bytes;
 
 /// The engine under test.

@@ -18,15 +18,15 @@ use engine::world::Rng;
 use stormglass_node::coordinator::Level;
 use stormglass_node::metadata::{Balance, Command, Metadata, Request};
 use stormglass_node::world::NodeId;
+use stormglass_server::members::members;
 
 use super::load::{CLIENTS, fill, key};
 use super::measure::progress;
 use super::nodes::{ANSWER, Nodes, PATIENCE, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::cluster_commands::members;
-use crate::output::Failed;
+use crate::connection::connect;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(

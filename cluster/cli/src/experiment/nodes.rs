@@ -11,11 +11,12 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 use stormglass_node::world::NodeId;
+use stormglass_server::members::status_of;
 
-use crate::client_commands::connect;
-use crate::cluster_arguments::Init;
-use crate::cluster_commands::{self, found_cluster, status_of};
-use crate::output::Failed;
+use crate::cluster::arguments::Init;
+use crate::cluster::found_cluster;
+use crate::connection::{self, connect};
+use crate::error::Failed;
 use crate::processes;
 
 /// The experiment fails if any step takes longer than this.
@@ -108,7 +109,7 @@ impl Nodes {
 }
 
 pub(super) async fn wait_for<T>(what: &str, look: impl AsyncFnMut() -> Option<T>) -> Result<T, Failed> {
-    let found = cluster_commands::wait_for(PATIENCE, look).await;
+    let found = connection::wait_for(PATIENCE, look).await;
     found.ok_or_else(|| Failed::check(format!("{what} did not come within {PATIENCE:?}")))
 }
 

@@ -22,10 +22,9 @@ use super::measure::Resident;
 use super::nodes::{ANSWER, Nodes, PATIENCE};
 use super::table::{Cell, Column, Table};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::cluster_arguments::Asked;
-use crate::cluster_commands::{commit, wait_for};
-use crate::output::Failed;
+use crate::arguments::Asked;
+use crate::connection::{commit, connect, wait_for};
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -56,7 +55,9 @@ const COLUMNS: &[Column] = &[
 ];
 
 const KEYS_PER_KEYSPACE: u64 = 4;
+
 const VALUE_BYTES: u64 = 200;
+
 const REBUILT: NodeId = NodeId(3);
 
 /// How long a rebuild may take.

@@ -11,17 +11,18 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use clap::Args;
 use stormglass_node::world::NodeId;
+use stormglass_server::members::status_of;
 
 use super::load::{fill, put};
 use super::measure::processor_time;
 use super::nodes::{ANSWER, Nodes, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::cluster_arguments::Asked;
-use crate::cluster_commands::status_of;
-use crate::output::{Failed, size};
-use crate::repairing::{Totals, repair_now};
+use crate::arguments::Asked;
+use crate::cluster::repair::{Totals, repair_now};
+use crate::connection::connect;
+use crate::error::Failed;
+use crate::output::size;
 
 #[derive(Debug, Args)]
 #[command(

@@ -20,7 +20,7 @@ use xxhash_rust::xxh3::Xxh3Default;
 use super::measure::progress;
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Database, Workplace, data, open, parse_bytes};
-use crate::output::Failed;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(

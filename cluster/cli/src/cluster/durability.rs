@@ -1,0 +1,191 @@
+//! Commands that decide how many copies of the data there are: `replication`, `accept-loss`, `remove` and `upgrade`.
+//!
+//! Each waits for the transfers that it depends on, and says on standard error what it gives up.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use serde::Serialize;
+use serde_json::json;
+use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
+use stormglass_node::ring::PartitionId;
+use stormglass_node::wire::SPEAK_VERSION;
+use stormglass_node::world::NodeId;
+use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::members::{Roster, status_of};
+use tokio::time::Instant;
+
+use super::rebalance::filling;
+use crate::arguments::Asked;
+use crate::connection::{commit, connect, document};
+use crate::error::Failed;
+use crate::output::{print, say};
+
+const POLL: Duration = Duration::from_millis(100);
+
+/// What `cluster status` shows beside the members.
+#[derive(Debug, Serialize)]
+pub(crate) struct Transitions {
+    cluster_version: u32,
+    pending_sources: BTreeMap<NodeId, BTreeSet<PartitionId>>,
+    /// The factor and its target, by keyspace.
+    replication: BTreeMap<String, (usize, usize)>,
+}
+
+impl Transitions {
+    pub(crate) fn of(metadata: &Metadata) -> Self {
+        let pending_sources = metadata.placement().map(|placement| placement.pending_sources()).unwrap_or_default();
+        Self { cluster_version: metadata.version(), pending_sources, replication: metadata.replication_changes() }
+    }
+
+    pub(crate) fn print(&self) {
+        for (node, partitions) in &self.pending_sources {
+            print(&format!(
+                "\n{node} has yet to hand over {} partitions: it may hold the only copy of a write",
+                partitions.len()
+            ));
+        }
+        for (name, (now, target)) in &self.replication {
+            let name = if name.is_empty() { "the default keyspace" } else { name };
+            print(&format!("\nreplication of {} is changing from {now} to {target}", name.escape_debug()));
+        }
+        if self.cluster_version < CLUSTER_VERSION {
+            print(&format!("\ncluster version {}: see `stormglass cluster upgrade --help`", self.cluster_version));
+        }
+    }
+}
+
+/// Prints progress when it has changed, at most once a second.
+pub(crate) struct Ticker {
+    line: String,
+    changed_at: Instant,
+}
+
+impl Ticker {
+    pub(crate) fn new() -> Self {
+        Self { line: String::new(), changed_at: Instant::now() }
+    }
+
+    pub(crate) async fn tick(&mut self, line: String) {
+        if !line.is_empty() && line != self.line && self.changed_at.elapsed() >= Duration::from_secs(1) {
+            say(&line);
+            *self = Self { line, changed_at: Instant::now() };
+        }
+        tokio::time::sleep(POLL).await;
+    }
+}
+
+pub(crate) async fn is_upgraded(asked: &Asked) -> Result<bool, Failed> {
+    Ok(document::<u32>("rules", asked).await? >= Some(CLUSTER_VERSION))
+}
+
+pub(crate) async fn require_upgrade(asked: &Asked) -> Result<(), Failed> {
+    match is_upgraded(asked).await? {
+        true => Ok(()),
+        false => Err(Failed::environment(format!(
+            "this needs cluster version {CLUSTER_VERSION}: see `stormglass cluster upgrade --help`"
+        ))),
+    }
+}
+
+pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
+    if !is_upgraded(asked).await? {
+        // Each node is asked itself: the metadata may not know yet that one was downgraded.
+        let mut client = connect(&asked.address).await?;
+        let members = client.topology(asked.timeout, false).await?.members();
+        let roster = Roster::read(&mut client, asked.timeout).await?;
+        for (node, member) in members {
+            let speaks = status_of(&mut roster.connect::<RealClusterWorld>(node, asked.timeout).await?, asked.timeout)
+                .await?
+                .speaks;
+            if speaks.min(member.speaks) < SPEAK_VERSION {
+                return Err(Failed::check(format!("{node} has not joined with this build yet: nothing was changed")));
+            }
+        }
+        commit(Command::Rules { version: CLUSTER_VERSION }, asked).await?;
+    }
+    print(&if json {
+        json!({ "cluster_version": CLUSTER_VERSION }).to_string()
+    } else {
+        format!("cluster version {CLUSTER_VERSION}")
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Changes the replication factor of a keyspace (the default one for an empty name) and waits until it is in effect. Returns the Raft log
+/// index.
+pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Asked) -> Result<u64, Failed> {
+    if replication == 0 {
+        return Err(Failed::usage("each key needs at least one replica"));
+    }
+    let entry = commit(Command::set_replication(name, replication), asked).await?;
+    let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
+    loop {
+        if status_of(&mut client, asked.timeout).await?.applied >= entry {
+            let metadata = client.topology(asked.timeout, true).await?;
+            let now = match name {
+                "" => metadata.plan().map(|plan| plan.replication),
+                name => metadata.keyspaces().get(name).map(|keyspace| keyspace.replication),
+            };
+            if now == Some(replication) {
+                return Ok(entry);
+            }
+            if metadata.replication_changes().get(name).is_none_or(|(_, target)| *target != replication) {
+                return Err(Failed::check("the keyspace was dropped, or given another replication factor, meanwhile"));
+            }
+            if metadata.balance().is_paused && metadata.placement().is_some_and(|placement| !placement.is_moving()) {
+                return Err(Failed::check(
+                    "the change is queued, but data movement is paused: run `stormglass cluster rebalance`",
+                ));
+            }
+        }
+        ticker.tick(filling(&mut client, asked).await?).await;
+    }
+}
+
+/// Accepts the loss, and follows the node's rebuild for as long as it makes progress. Returns the Raft log index.
+pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
+    let is_upgraded = is_upgraded(asked).await?;
+    let entry = commit(Command::AcceptLoss { node }, asked).await?;
+    say(&format!("writes that only the old disk of {node} had are given up"));
+    if !is_upgraded {
+        say(&format!(
+            "below cluster version {CLUSTER_VERSION} it serves without a rebuild: run `stormglass repair` now"
+        ));
+    }
+    let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
+    while let Some(placement) = client.topology(asked.timeout, false).await?.placement()
+        && placement.is_filling(node, placement.disk(node).number)
+    {
+        if ticker.changed_at.elapsed() > asked.timeout {
+            say(&format!("{node} serves once it has copied what survives: see `stormglass cluster status`"));
+            break;
+        }
+        ticker.tick(filling(&mut client, asked).await?).await;
+    }
+    Ok(entry)
+}
+
+/// Removes a drained node: after its hand-over if it is running, at once if it is down. Returns the Raft log index.
+pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
+    let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
+    loop {
+        let placement = client.topology(asked.timeout, false).await?.placement();
+        let drained = placement.filter(|placement| !placement.members().contains(&node));
+        let pending = drained.and_then(|placement| placement.pending_sources().get(&node).map(BTreeSet::len));
+        // The leader refuses while it hears from a pending source.
+        match (commit(Command::RemoveNode { node }, asked).await, pending) {
+            (Ok(entry), Some(count)) => {
+                say(&format!(
+                    "{node} had not handed over {count} partitions: writes below quorum that only it had are lost"
+                ));
+                return Ok(entry);
+            }
+            (Err(_), Some(count)) if ticker.changed_at.elapsed() < asked.timeout => {
+                ticker.tick(format!("{node} has yet to hand over {count} partitions")).await;
+            }
+            (result, _) => return result,
+        }
+    }
+}

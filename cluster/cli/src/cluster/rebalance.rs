@@ -1,0 +1,254 @@
+//! `cluster rebalance` and `cluster replace`: planning data movement and following its progress.
+//!
+//! ```text
+//!   rebalance --plan   placement metadata ─▶ replicas that each node gains and loses, and their size
+//!   rebalance          the metadata group moves a few partitions at a time ─▶ progress, until every node holds its share
+//!   replace n2 n6      add n6 ─▶ drain n2 ─▶ wait until it is empty ─▶ remove n2
+//! ```
+
+use std::collections::BTreeMap;
+use std::io::IsTerminal;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressStyle};
+use serde_json::{Value, json};
+use stormglass_node::client::Client;
+use stormglass_node::metadata::{Balance, Command, Planned, Request};
+use stormglass_node::world::NodeId;
+use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::members::members;
+
+use super::arguments::{Rebalance, Replace};
+use super::durability::{Ticker, remove};
+use super::{added, check_newcomer};
+use crate::arguments::Asked;
+use crate::connection::{change, connect, wait_for};
+use crate::error::Failed;
+use crate::output::{print, say, size};
+
+/// Polling interval.
+const LOOK: Duration = Duration::from_millis(200);
+
+/// How long a newly added node may take to contact the cluster.
+const MEETING: Duration = Duration::from_secs(10);
+
+pub(crate) async fn rebalance(rebalance: &Rebalance, json: bool) -> Result<ExitCode, Failed> {
+    let Rebalance { plan, pause, stop, detach, asked } = rebalance;
+    let mut client = connect(&asked.address).await?;
+    let metadata = client.topology(asked.timeout, false).await?;
+    if *plan {
+        let planned = metadata.planned(Balance { evenly: true, is_paused: false });
+        return show(&planned, &mut client, asked, json).await;
+    }
+    let before = metadata.balance();
+    if *pause || *stop {
+        let paused = Balance { evenly: before.evenly && !stop, is_paused: true };
+        if *stop && metadata.placement().is_some_and(|placement| placement.is_moving()) {
+            client.metadata(&Request::Change(Command::GiveUpMoving), asked.timeout).await?;
+        }
+        return change(Command::Balance(paused), asked, json).await;
+    }
+    let command = Command::Balance(Balance { evenly: true, is_paused: false });
+    if *detach {
+        return change(command, asked, json).await;
+    }
+    client.metadata(&Request::Change(command), asked.timeout).await?;
+    follow(&mut client, asked, json).await
+}
+
+/// Replaces a node, up or down, with a new one that takes over its partitions.
+pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, Failed> {
+    let Replace { old, new, listens, unchecked, asked } = replace;
+    let mut client = connect(&asked.address).await?;
+    let before = members(&mut client, asked.timeout).await?;
+    if !before.contains_key(old) {
+        return Err(Failed::usage(format!("{old} is not a member: see `stormglass cluster status`")));
+    }
+    // Repeating an interrupted command resumes it.
+    if !before.contains_key(new) {
+        check_newcomer(&mut client, *new, listens, *unchecked, asked).await?;
+        // The new node joins the old node's zone.
+        let add = added(*new, listens, &before[old].zone);
+        client.metadata(&Request::Change(add), asked.timeout).await?;
+        say(&format!("{new} is a member, and is waited for"));
+        let is_met = wait_for(MEETING, async || {
+            members(&mut client, asked.timeout).await.ok()?.get(new).filter(|member| member.disk != 0).map(drop)
+        });
+        is_met
+            .await
+            .ok_or_else(|| Failed::environment(format!("{new} was not met yet: is it running? Then ask again")))?;
+    }
+    if !before[old].is_draining {
+        client.metadata(&Request::Change(Command::DrainNode { node: *old }), asked.timeout).await?;
+    }
+    let mut ticker = Ticker::new();
+    loop {
+        let metadata = client.topology(asked.timeout, false).await?;
+        let placement = metadata.placement().ok_or_else(|| Failed::environment("there is no cluster"))?;
+        let held = placement.all().filter(|partition| placement.concerned(*partition).contains(old)).count();
+        if held == 0 {
+            break;
+        }
+        if metadata.balance().is_paused && !placement.is_moving() {
+            let reason =
+                format!("{old} holds {held} partitions, and nothing moves: `stormglass cluster rebalance` goes on");
+            return Err(Failed::check(reason));
+        }
+        let filling = filling(&mut client, asked).await?;
+        let line = format!(
+            "{old} holds {held} partitions{}",
+            if filling.is_empty() { filling } else { format!("; {filling}") }
+        );
+        ticker.tick(line).await;
+    }
+    remove(*old, asked).await?;
+    print(&if json {
+        json!({ "left": old, "joined": new }).to_string()
+    } else {
+        format!("{new} holds what {old} held, and {old} is no member any more")
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Data sizes and streaming rate, as reported by the nodes.
+#[derive(Default)]
+struct Holdings {
+    /// Average size of one partition replica.
+    bytes: f64,
+    rows: f64,
+    /// The lowest streaming rate that any node has measured; 0 if none has.
+    bytes_per_second: f64,
+}
+
+async fn holdings(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<Holdings, Failed> {
+    let (mut bytes, mut rows, mut held, mut slowest) = (0.0, 0.0, 0.0, 0.0);
+    for member in members(client, asked.timeout).await?.values() {
+        let Ok(mut client) = connect(&member.address).await else { continue };
+        let facts: BTreeMap<String, String> =
+            client.status(asked.timeout).await.unwrap_or_default().into_iter().collect();
+        let number = |name: &str| facts.get(name).and_then(|value| value.parse::<f64>().ok()).unwrap_or(0.0);
+        bytes += number("data_bytes");
+        rows += number("data_entries");
+        held += number("partitions_held");
+        let speed = number("filled_bytes_per_second");
+        if speed > 0.0 && (slowest == 0.0 || speed < slowest) {
+            slowest = speed;
+        }
+    }
+    Ok(Holdings { bytes: bytes / held.max(1.0), rows: rows / held.max(1.0), bytes_per_second: slowest })
+}
+
+async fn show(
+    planned: &Planned,
+    client: &mut Client<RealClusterWorld>,
+    asked: &Asked,
+    json: bool,
+) -> Result<ExitCode, Failed> {
+    let Holdings { bytes, rows, bytes_per_second } = holdings(client, asked).await?;
+    let copied: usize = planned.nodes.values().map(|node| node.arrive).sum();
+    // Nodes stream in parallel, so the one that receives the most determines the duration.
+    let most = planned.nodes.values().map(|node| node.arrive).max().unwrap_or(0) as f64 * bytes;
+    let seconds = (bytes_per_second > 0.0).then(|| (most / bytes_per_second).ceil() as u64);
+    let (bytes, rows) = ((bytes * copied as f64) as u64, (rows * copied as f64) as u64);
+    if json {
+        let node = |(node, planned): (&NodeId, &stormglass_node::metadata::PlannedNode)| {
+            let facts = json!({ "held": planned.held, "arrive": planned.arrive, "leave": planned.leave });
+            (node.to_string(), facts)
+        };
+        let nodes: serde_json::Map<String, Value> = planned.nodes.iter().map(node).collect();
+        print(
+            &json!({ "partitions": planned.partitions, "replicas": copied, "bytes": bytes, "rows": rows, "seconds": seconds, "nodes": nodes })
+                .to_string(),
+        );
+        return Ok(ExitCode::SUCCESS);
+    }
+    if copied == 0 {
+        print("nothing would move: every node holds its share");
+        return Ok(ExitCode::SUCCESS);
+    }
+    print(&format!("{:<6}{:>10}{:>10}{:>10}{:>10}", "node", "replicas", "arrive", "leave", "then"));
+    for (node, planned) in &planned.nodes {
+        let then = planned.held + planned.arrive - planned.leave;
+        let node = node.to_string();
+        print(&format!("{node:<6}{:>10}{:>10}{:>10}{then:>10}", planned.held, planned.arrive, planned.leave));
+    }
+    let partitions = planned.partitions;
+    print(&format!(
+        "\n{copied} replicas would be copied, about {} in {rows} rows; {partitions} partitions get another owner",
+        size(bytes)
+    ));
+    print(&match seconds {
+        Some(seconds) => {
+            let time = humantime::format_duration(Duration::from_secs(seconds.max(1)));
+            format!("about {time}, as fast as data has moved before")
+        }
+        None => "how long it takes is known when something has moved".to_string(),
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Shows progress until the rebalance finishes or is paused.
+async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
+    let is_shown = !json && std::io::stderr().is_terminal();
+    let bar = if is_shown { ProgressBar::new(0) } else { ProgressBar::hidden() };
+    bar.set_style(
+        ProgressStyle::with_template("{bar:24} {pos}/{len} replicas, {eta} left  {wide_msg}")
+            .expect("it is a template"),
+    );
+    let (mut most, mut told) = (0, usize::MAX);
+    loop {
+        let metadata = client.topology(asked.timeout, false).await?;
+        let (balance, planned) = (metadata.balance(), metadata.planned(Balance { evenly: true, is_paused: false }));
+        let left: usize = planned.nodes.values().map(|node| node.arrive).sum();
+        most = most.max(left);
+        if balance.is_paused || !balance.evenly {
+            bar.finish_and_clear();
+            let held: Vec<String> =
+                planned.nodes.iter().map(|(node, planned)| format!("{node} {}", planned.held)).collect();
+            let ends = if balance.is_paused { "paused" } else { "every node holds its share" };
+            print(&if json {
+                json!({ "paused": balance.is_paused, "left": left, "moved": most - left }).to_string()
+            } else {
+                format!("{ends}; replicas: {}", held.join(", "))
+            });
+            return Ok(if balance.is_paused { ExitCode::from(1) } else { ExitCode::SUCCESS });
+        }
+        bar.set_length(most as u64);
+        bar.set_position((most - left) as u64);
+        let filling = filling(client, asked).await?;
+        bar.set_message(filling.clone());
+        if !json && !is_shown && left != told {
+            say(&format!(
+                "{left} replicas left to copy{}",
+                if filling.is_empty() { filling } else { format!("; {filling}") }
+            ));
+            told = left;
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+/// Warns if data movement is paused, because a drain then makes no progress.
+pub(crate) async fn warn_if_paused(asked: &Asked) {
+    let Ok(mut client) = connect(&asked.address).await else { return };
+    if client.topology(asked.timeout, true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
+        say("nothing moves: that was paused, and `stormglass cluster rebalance` goes on");
+    }
+}
+
+/// One line with the progress of every node that is receiving partitions.
+pub(crate) async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked) -> Result<String, Failed> {
+    let mut all = Vec::new();
+    for (node, member) in members(client, asked.timeout).await? {
+        let Ok(mut client) = connect(&member.address).await else {
+            all.push(format!("{node} does not answer"));
+            continue;
+        };
+        let facts = client.status(asked.timeout).await.unwrap_or_default();
+        all.extend(
+            facts.into_iter().find(|(name, _)| name == "filling").map(|(_, progress)| format!("{node}: {progress}")),
+        );
+    }
+    Ok(all.join("; "))
+}

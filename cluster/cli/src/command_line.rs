@@ -1,0 +1,136 @@
+//! The top-level commands and their help.
+//! Each command declares its own arguments next to its code.
+
+use clap::{Parser, Subcommand};
+
+use crate::bench::arguments::Bench;
+use crate::cluster::arguments::Cluster;
+use crate::cluster::metadata::Metadata;
+use crate::data::arguments::{Delete, Get, Put};
+use crate::data::scan::Scan;
+use crate::diagnose::health::Health;
+use crate::diagnose::ring::Ring;
+use crate::keyspace::arguments::Keyspace;
+use crate::serve::arguments::Serve;
+use crate::storage::arguments::{
+    Backup, Backups, Checkpoint, ExplainKey, Inspect, Maintain, Restore, Statistics, Verify,
+};
+
+/// A Dynamo-style database node and its administration tools.
+#[derive(Debug, Parser)]
+#[command(
+    name = "stormglass",
+    version,
+    max_term_width = 100,
+    after_help = "Exit codes: 0 success; 1 a check failed, the key has no value, or the node cannot write; 2 invalid input or usage; 3 \
+    environment failure (disk full, port in use, node unreachable); 4 outcome unknown: read to find out.\n\n\
+    STORMGLASS_NODE=HOST:PORT sets the default for --node in every command.\n\n\
+    Examples:\n  \
+    stormglass serve --config n1.yaml\n  \
+    stormglass put user1 Ada\n  \
+    stormglass get user1"
+)]
+pub(crate) struct Arguments {
+    /// Print JSON, one value per line.
+    #[arg(long, global = true)]
+    pub(crate) json: bool,
+    #[command(subcommand)]
+    pub(crate) command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Run a node until it is interrupted.
+    Serve(Serve),
+    /// Read a key's value.
+    Get(Get),
+    /// Store a value under a key.
+    Put(Put),
+    /// Delete a key.
+    Delete(Delete),
+    /// List keys in order.
+    Scan(Scan),
+    /// Read, write, patch and query JSON documents.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create users --kind document\n  \
+        stormglass document put ada '{\"name\": \"Ada\"}' --keyspace users")]
+    Document(crate::data::documents::Document),
+    /// Read and write timestamped cells in wide-column keyspaces.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass keyspace create metrics --kind wide --family readings\n  \
+        stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics")]
+    Cell(crate::data::cells::CellCommand),
+    /// Show a node's state and counters; the exit code says whether it can write.
+    #[command(
+        after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot; 3 it does not respond.\n\n\
+        Example:\n  \
+        stormglass status --node 10.0.0.7:7101"
+    )]
+    Status(Health),
+    /// Check whether a node can write; the exit code is the answer.
+    Health(Health),
+    /// Initialize a cluster, show its status and change its membership.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  \
+        stormglass cluster init n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103\n  \
+        stormglass cluster status")]
+    Cluster(Cluster),
+    /// Read and change the cluster metadata.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass metadata get member/")]
+    Metadata(Metadata),
+    /// Create, alter, drop and list keyspaces.
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  stormglass keyspace create users --kind document\n  stormglass keyspace list")]
+    Keyspace(Keyspace),
+    /// Run anti-entropy repair now, or show the results of the last repair.
+    Repair(crate::cluster::repair::Repair),
+    /// Show the most requested keys and partitions, with advice.
+    Hot(crate::diagnose::hot::Hot),
+    /// Show cluster health: whether writes are safe, which nodes are unhealthy and why.
+    Top(crate::diagnose::top::Top),
+    /// Diagnose a slow read across the coordinator, the replicas and their storage engines.
+    Why(crate::diagnose::why::Why),
+    /// Show a node's system tables: levels, compactions, slow requests, metrics for the last hour.
+    System(crate::diagnose::system::System),
+    /// Show how keys are placed on the ring.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass ring explain user1")]
+    Ring(Ring),
+    /// Dump on-disk files and locate corruption. Read-only; safe while the node is running.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass inspect tree ./data")]
+    Inspect(Inspect),
+    /// Check a whole data directory for corruption.
+    Verify(Verify),
+    /// Break down the cost of reading a key by memtable and table.
+    Explain(ExplainKey),
+    /// Show statistics for a data directory: levels, memory, amplification, cache, filters.
+    #[command(visible_alias = "stats")]
+    Statistics(Statistics),
+    /// Flush all data that is only in the write-ahead log to a table.
+    #[command(after_help = "Example:\n  stormglass flush --data ./data")]
+    Flush(Maintain),
+    /// Compact everything into the last level, dropping old versions and tombstones.
+    Compact(crate::storage::maintenance::Compact),
+    /// Check a running node's tables, and rebuild corrupt blocks from the other replicas.
+    Scrub(crate::storage::maintenance::Scrub),
+    /// Copy a data directory using hard links.
+    Checkpoint(Checkpoint),
+    /// Back up a data directory incrementally.
+    Backup(Backup),
+    /// List, verify or remove the backups in a folder.
+    Backups(Backups),
+    /// Restore a backup into a new data directory, verifying all checksums.
+    Restore(Restore),
+    /// Run a local cluster and inject failures from a page in your browser.
+    Demo(crate::demo::Arguments),
+    /// Generate load, record acknowledged writes, and verify them later.
+    Bench(Bench),
+    /// Measure the database's behavior on this machine. Each experiment's --help says what it shows.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass experiment filters --keys 100000")]
+    Experiment(crate::experiment::Experiment),
+}

@@ -1,0 +1,292 @@
+//! `stormglass cell`: timestamped cells in wide-column keyspaces.
+//!
+//! ```text
+//!   cell put station-7 readings:temperature 21.4       ok VERSION
+//!   cell get station-7 readings --latest 1             readings:temperature   2026-12-22T13:05:00.000000Z   21.4
+//!   cell scan --prefix station- --column readings      the same, preceded by the row key
+//! ```
+
+use std::collections::BTreeMap;
+use std::process::ExitCode;
+
+use bytes::Bytes;
+use clap::{Args, Subcommand};
+use serde_json::json;
+use stormglass_node::cells::{Address, Column, Deleted, Resume, Rows, Selection};
+use stormglass_node::client::Cell;
+use stormglass_node::limits::MAX_SCAN_ROWS;
+use stormglass_node::wire::CellsCost;
+use stormglass_node::world::NodeId;
+use stormglass_server::parse::{column, column_of_cell, moment, narrowed, place};
+use stormglass_server::render::{cell_json, cells_cost_json, place_text, readable, time_text};
+
+use super::keys::written;
+use crate::arguments::Target;
+use crate::connection::connect_to;
+use crate::error::{Failed, not_read};
+use crate::output::{harmless, is_unread, print, say};
+use crate::values::{row_text, typed_key};
+
+/// Read and write cells of wide-column keyspaces.
+#[derive(Debug, Subcommand)]
+pub(crate) enum CellCommand {
+    /// Write a timestamped value to a column of a row.
+    Put(PutCell),
+    /// Read the cells of a row, newest first within each column.
+    Get(GetCells),
+    /// Read the cells of a range of rows, in key order.
+    Scan(ScanCells),
+    /// Delete a row, a family, a column, or one cell.
+    Delete(DeleteCells),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass keyspace create metrics --kind wide --family readings:versions=100,age=7d\n  \
+    stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics\n  \
+    stormglass cell put station-7 readings:temperature 20.9 --at 2026-12-22T12:00:00Z --keyspace metrics\n\n\
+    A cell with the same row, column and timestamp is replaced. TIME is a timestamp (2026-12-22T12:00:00Z), an age (5m \
+    means five minutes ago), or microseconds since 1970.")]
+pub(crate) struct PutCell {
+    /// The row's key.
+    #[arg(allow_negative_numbers = true)]
+    row: String,
+    /// FAMILY:QUALIFIER; the qualifier may be empty.
+    #[arg(value_name = "COLUMN", value_parser = column_of_cell)]
+    column: Column,
+    /// The value: at most 4 MiB.
+    #[arg(allow_hyphen_values = true)]
+    value: String,
+    /// The cell's timestamp [default: now, by this machine's clock].
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    at: Option<u64>,
+    #[command(flatten)]
+    target: Target,
+}
+
+/// Cell filters shared by `get` and `scan`.
+#[derive(Debug, Args)]
+struct Wanted {
+    /// Only the newest N cells of each column.
+    #[arg(long, value_name = "N")]
+    latest: Option<u32>,
+    /// Only cells at or after this time: a timestamp, an age such as 1h, or microseconds since 1970.
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    since: Option<u64>,
+    /// Only cells before this time.
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    before: Option<u64>,
+    /// Maximum number of cells.
+    #[arg(long, value_name = "N", default_value_t = 100)]
+    limit: usize,
+    /// Return all cells.
+    #[arg(long, conflicts_with = "limit")]
+    all: bool,
+    /// Resume from the position printed by a read that reached its limit.
+    #[arg(long, value_name = "PLACE", value_parser = place)]
+    after: Option<Resume>,
+    /// Show how many cells, blocks and bytes each replica read.
+    #[arg(long)]
+    explain: bool,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass cell get station-7 --keyspace metrics\n  \
+    stormglass cell get station-7 readings:temperature --latest 3 --keyspace metrics\n  \
+    stormglass cell get station-7 readings --since 1h --explain --keyspace metrics\n\n\
+    Each line is one cell: column, time, value. Other families are not read.\n\n\
+    Exit code 1: no cell matches.")]
+pub(crate) struct GetCells {
+    /// The row's key.
+    #[arg(allow_negative_numbers = true)]
+    row: String,
+    /// FAMILY or FAMILY:QUALIFIER [default: all columns].
+    #[arg(value_name = "COLUMN", value_parser = column)]
+    columns: Vec<Column>,
+    #[command(flatten)]
+    wanted: Wanted,
+    #[command(flatten)]
+    target: Target,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass cell scan --prefix station- --column readings:temperature --latest 1 --keyspace metrics\n  \
+    stormglass cell scan --from 2026-12-21 --until 2026-12-22 --keyspace events\n  \
+    stormglass cell scan --reverse --limit 10 --keyspace events    # the last rows first\n\n\
+    Each line is one cell: row, column, time, value. In a keyspace created with --split, a scan reads only the partitions \
+    that overlap its range; otherwise every node scans its part of the range.")]
+pub(crate) struct ScanCells {
+    /// Start row, inclusive.
+    #[arg(long, value_name = "ROW", default_value = "", allow_negative_numbers = true)]
+    from: String,
+    /// End row, exclusive; empty for no limit.
+    #[arg(long, value_name = "ROW", default_value = "", allow_negative_numbers = true)]
+    until: String,
+    /// Only rows with this prefix.
+    #[arg(long, value_name = "PREFIX", default_value = "", allow_negative_numbers = true)]
+    prefix: String,
+    /// FAMILY or FAMILY:QUALIFIER; can be repeated.
+    #[arg(long = "column", value_name = "COLUMN", value_parser = column)]
+    columns: Vec<Column>,
+    /// Scan in descending row order.
+    #[arg(long)]
+    reverse: bool,
+    #[command(flatten)]
+    wanted: Wanted,
+    #[command(flatten)]
+    target: Target,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass cell delete station-7 --keyspace metrics                          # the row\n  \
+    stormglass cell delete station-7 readings --keyspace metrics                 # a family of it\n  \
+    stormglass cell delete station-7 readings:temperature --keyspace metrics     # a column\n  \
+    stormglass cell delete station-7 readings:temperature --at 2026-12-22T12:00:00Z --keyspace metrics\n\n\
+    Cells written after the delete are kept, even if they have an older timestamp.")]
+pub(crate) struct DeleteCells {
+    /// The row's key.
+    #[arg(allow_negative_numbers = true)]
+    row: String,
+    /// FAMILY or FAMILY:QUALIFIER [default: the whole row].
+    #[arg(value_name = "COLUMN", value_parser = column)]
+    column: Option<Column>,
+    /// Delete only the cell with this timestamp.
+    #[arg(long, value_name = "TIME", value_parser = moment, requires = "column")]
+    at: Option<u64>,
+    #[command(flatten)]
+    target: Target,
+}
+
+pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, Failed> {
+    let target = match &command {
+        CellCommand::Put(PutCell { target, .. }) | CellCommand::Get(GetCells { target, .. }) => target,
+        CellCommand::Scan(ScanCells { target, .. }) | CellCommand::Delete(DeleteCells { target, .. }) => target,
+    };
+    if target.data.is_some() {
+        return Err(Failed::usage("cells are kept by a cluster: leave --data out"));
+    }
+    if target.keyspace.is_empty() {
+        return Err(Failed::usage(
+            "name a wide keyspace with --keyspace; `stormglass keyspace create --kind wide` makes one",
+        ));
+    }
+    match command {
+        CellCommand::Put(put) => {
+            let (row, Column { family, qualifier }) = (typed_key(&put.row, put.target.key_base64)?, put.column);
+            let mut client = connect_to(&put.target).await?;
+            let timestamp = put.at.unwrap_or_else(|| client.timestamp());
+            let address = Address { row, family, qualifier: qualifier.unwrap_or_default(), timestamp };
+            let level = put.target.consistency;
+            let completed = client.put_cell(&address, Bytes::from(put.value), level, put.target.timeout).await;
+            written(completed, &address.row, &put.target, json)
+        }
+        CellCommand::Delete(delete) => {
+            let row = typed_key(&delete.row, delete.target.key_base64)?;
+            let deleted = match (delete.column, delete.at) {
+                (None, _) => Deleted::Row(row.clone()),
+                (Some(Column { family, qualifier: None }), None) => Deleted::Family(row.clone(), family),
+                (Some(Column { family, qualifier: Some(qualifier) }), None) => {
+                    Deleted::Column(row.clone(), family, qualifier)
+                }
+                (Some(Column { family, qualifier }), Some(timestamp)) => {
+                    let qualifier = qualifier.ok_or_else(|| Failed::usage("--at needs a column: FAMILY:QUALIFIER"))?;
+                    Deleted::Cell(Address { row: row.clone(), family, qualifier, timestamp })
+                }
+            };
+            let mut client = connect_to(&delete.target).await?;
+            let completed = client.delete_cells(&deleted, delete.target.consistency, delete.target.timeout).await;
+            written(completed, &row, &delete.target, json)
+        }
+        CellCommand::Get(get) => {
+            let row = typed_key(&get.row, get.target.key_base64)?;
+            let selection = Selection::of(&Rows::One(row), &get.columns);
+            let found = read(selection, &get.wanted, &get.target, false, json).await?;
+            if found == 0 && !json {
+                return Err(Failed::check(format!("{} has no such cells", get.row)));
+            }
+            Ok(if found == 0 { ExitCode::from(1) } else { ExitCode::SUCCESS })
+        }
+        CellCommand::Scan(scan) => {
+            let typed = |text: &str| typed_key(text, scan.target.key_base64);
+            let (from, until) = narrowed(typed(&scan.from)?, typed(&scan.until)?, &typed(&scan.prefix)?);
+            let selection = Selection::of(&Rows::Between(from, until), &scan.columns);
+            let selection = Selection { backwards: scan.reverse, ..selection };
+            read(selection, &scan.wanted, &scan.target, true, json).await?;
+            Ok(ExitCode::SUCCESS)
+        }
+    }
+}
+
+/// Prints the selected cells and returns their count.
+async fn read(
+    selection: Selection,
+    wanted: &Wanted,
+    target: &Target,
+    is_scan: bool,
+    json: bool,
+) -> Result<u64, Failed> {
+    let Wanted { latest, since, before, limit, all, after, explain } = wanted;
+    let (latest, since, before) = (latest.unwrap_or(0), since.unwrap_or(0), before.unwrap_or(0));
+    let selection = Selection { latest, since, before, ..selection };
+    let (mut left, mut count) = (if *all { usize::MAX } else { *limit }, 0);
+    let (mut client, mut next, mut costs) = (connect_to(target).await?, after.clone(), BTreeMap::new());
+    loop {
+        let limit = left.clamp(1, MAX_SCAN_ROWS) as u32;
+        let page = Selection { limit, ..selection.clone() };
+        let page = next.take().into_iter().fold(page, Selection::after);
+        let page = client.cells(&page, target.consistency, target.timeout).await.result.map_err(not_read)?;
+        page.costs.iter().for_each(|cost| add(&mut costs, cost));
+        for cell in &page.cells {
+            print_cell(cell, is_scan, json);
+            count += 1;
+        }
+        left = left.saturating_sub(page.cells.len());
+        next = page.next;
+        if next.is_none() || left == 0 || is_unread() {
+            break;
+        }
+    }
+    if let Some(place) = &next {
+        let place = place_text(place);
+        if json {
+            say(&json!({ "more": true, "after": place }).to_string());
+        } else {
+            say(&format!(
+                "stormglass: the limit was reached and there may be more: --after {place} goes on, --all lists everything"
+            ));
+        }
+    }
+    if *explain {
+        costs.values().for_each(|cost| tell(cost, json));
+    }
+    Ok(count)
+}
+
+fn add(costs: &mut BTreeMap<u32, CellsCost>, cost: &CellsCost) {
+    costs.entry(cost.node).and_modify(|sum: &mut CellsCost| *sum = sum.and(*cost)).or_insert(*cost);
+}
+
+fn tell(cost: &CellsCost, json: bool) {
+    if json {
+        return say(&cells_cost_json(cost).to_string());
+    }
+    let CellsCost { node, looked_at, sent, skips, blocks, blocks_cached, bytes_read, tables } = cost;
+    let node = NodeId(*node as u16);
+    say(&format!(
+        "{node} looked at {looked_at} cells in {blocks} blocks of {tables} tables ({blocks_cached} blocks were in its cache, {bytes_read} bytes came \
+         from files), went on elsewhere {skips} times, and sent {sent}"
+    ));
+}
+
+fn print_cell(cell: &Cell, is_scan: bool, json: bool) {
+    if json {
+        return print(&cell_json(cell).to_string());
+    }
+    let Cell { address: Address { row, family, qualifier, timestamp }, value } = cell;
+    let column = format!("{family}:{}\t{}", harmless(&readable(qualifier)), time_text(*timestamp));
+    let row = if is_scan { row_text(row, b"") } else { String::new() };
+    print(&format!("{row}{column}{}", row_text(b"", value)));
+}

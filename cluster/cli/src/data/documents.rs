@@ -1,0 +1,143 @@
+//! `stormglass document`: reads, writes and patches of JSON documents.
+//!
+//! ```text
+//!   document put ada '{"name": "Ada", "visits": 1}'      rejects invalid JSON; reads return the same bytes
+//!   document patch ada --merge '{"visits": 2}'           ok VERSION; --report adds the cost
+//! ```
+
+use std::process::ExitCode;
+
+use bytes::Bytes;
+use clap::{Args, Subcommand};
+use serde_json::Value;
+use stormglass_node::client::{Patched, Versioned};
+use stormglass_node::coordinator::Completed;
+use stormglass_node::documents::{DocumentError, Patch, check};
+use stormglass_node::versioning::Stamp;
+use stormglass_server::render::{object_of_key, patch_cost_json, readable, report_json};
+
+use super::arguments::{Delete, Get, Put};
+use super::conditions;
+use super::keys::{self, show_report, tell_warnings, value_to_put};
+use super::queries::{QueryDocuments, query};
+use crate::arguments::Target;
+use crate::connection::connect_to;
+use crate::error::Failed;
+use crate::output::{print, say};
+use crate::values::typed_key;
+
+/// Read and change documents.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Document {
+    /// Read a document exactly as it was written.
+    #[command(after_help = "Example:\n  stormglass document get ada --keyspace users")]
+    Get(Get),
+    /// Store a document under a key, replacing any existing one.
+    #[command(after_help = "Examples:\n  \
+        stormglass document put ada '{\"name\": \"Ada\"}' --keyspace users\n  \
+        stormglass document put ada --file ada.json --keyspace users --if-absent")]
+    Put(Put),
+    /// Change part of a document atomically, even with concurrent writers.
+    Patch(PatchDocument),
+    /// Delete a document.
+    #[command(after_help = "Example:\n  stormglass document delete ada --keyspace users")]
+    Delete(Delete),
+    /// Find documents by a field's value, using an index.
+    Query(QueryDocuments),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass document patch ada --merge '{\"city\": \"London\", \"fax\": null}' --keyspace users\n  \
+    stormglass document patch ada '[{\"op\": \"add\", \"path\": \"/tags/-\", \"value\": \"new\"}]' --keyspace users\n\n\
+    The operations (JSON Patch, RFC 6902) are add, remove, replace, move, copy and test; either all are applied or none. \
+    --merge (RFC 7396) sets the given fields, and removes those that are null.\n\n\
+    Exit codes: 1 the patch does not apply, and the document is unchanged; 2 the patch is malformed; 4 outcome unknown.")]
+pub(crate) struct PatchDocument {
+    /// The document's key.
+    #[arg(allow_negative_numbers = true)]
+    key: String,
+    /// JSON Patch operations.
+    #[arg(required_unless_present = "merge")]
+    operations: Option<String>,
+    /// A JSON Merge Patch to apply instead of operations.
+    #[arg(long, value_name = "JSON", conflicts_with = "operations")]
+    merge: Option<String>,
+    /// Only if the document still has this version.
+    #[arg(long, value_name = "VERSION")]
+    if_version: Option<Stamp>,
+    #[command(flatten)]
+    target: Target,
+}
+
+pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, Failed> {
+    let target = match &command {
+        Document::Get(Get { target, .. }) | Document::Put(Put { target, .. }) => target,
+        Document::Patch(PatchDocument { target, .. }) | Document::Delete(Delete { target, .. }) => target,
+        Document::Query(QueryDocuments { target, .. }) => target,
+    };
+    if target.data.is_some() {
+        return Err(Failed::usage("documents are kept by a cluster: leave --data out"));
+    }
+    match command {
+        Document::Get(get) => keys::get(&get, json).await,
+        Document::Put(put) => {
+            // Standard input can be read only once.
+            let document = value_to_put(&put)?;
+            check(&document).map_err(|error| Failed::usage(error.to_string()))?;
+            let document = String::from_utf8(document.to_vec()).expect("what was checked is text");
+            let put = Put { value: Some(document), file: None, ..put };
+            match put.condition.condition() {
+                Some(_) => conditions::put(&put, json).await,
+                None => keys::put(&put, json).await,
+            }
+        }
+        Document::Patch(wanted) => patch(&wanted, json).await,
+        Document::Query(wanted) => query(&wanted, json).await,
+        Document::Delete(delete) if delete.condition.condition().is_some() => conditions::delete(&delete, json).await,
+        Document::Delete(delete) => keys::delete(&delete, json).await,
+    }
+}
+
+async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
+    let target = &wanted.target;
+    let key = typed_key(&wanted.key, target.key_base64)?;
+    let patch = match (&wanted.merge, &wanted.operations) {
+        (Some(merge), _) => Patch::Merge(Bytes::from(merge.clone())),
+        (None, operations) => Patch::Operations(Bytes::from(operations.clone().unwrap_or_default())),
+    };
+    patch.check().map_err(|error| Failed::usage(error.to_string()))?;
+    let mut client = connect_to(target).await?;
+    let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
+    tell_warnings(&mut client, json);
+    show_report(&completed, target, json);
+    let Completed { result, report } = completed;
+    match result? {
+        Patched::Made { version, document, begun_again } => {
+            let cost = patch_cost_json(&patch, &document, begun_again);
+            if json {
+                let mut fields = object_of_key(&key);
+                fields.insert("version".to_string(), version.to_string().into());
+                fields.insert("cost".to_string(), cost);
+                fields.insert("report".to_string(), report.as_ref().map(report_json).into());
+                print(&Value::Object(fields).to_string());
+            } else {
+                print(&format!("ok {version}"));
+                if target.report {
+                    say(&format!(
+                        "{} bytes asked for a change, and {} were written to each replica",
+                        patch.bytes(),
+                        document.len()
+                    ));
+                }
+            }
+            Ok(ExitCode::SUCCESS)
+        }
+        Patched::Differs(Versioned { version, .. }) => {
+            let there = version.map_or("was never written".to_string(), |version| format!("has the version {version}"));
+            Err(Failed::check(format!("not changed: {} {there}", readable(&key))))
+        }
+        Patched::Refused(error @ DocumentError::Malformed(_)) => Err(Failed::usage(error.to_string())),
+        Patched::Refused(error) => Err(Failed::check(format!("not changed: {error}"))),
+    }
+}

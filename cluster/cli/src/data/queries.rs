@@ -1,0 +1,106 @@
+//! `stormglass document query`: finds documents by the value at a path, using an index.
+//!
+//! ```text
+//!   standard output   KEY<TAB>DOCUMENT, or one {"key", "document"} per line
+//!   standard error    the resume position if the limit was reached; with --explain, the query's cost
+//! ```
+
+use std::process::ExitCode;
+
+use bytes::Bytes;
+use clap::Args;
+use serde_json::json;
+use stormglass_node::client::{Found, Wanted};
+use stormglass_node::limits::MAX_SCAN_ROWS;
+use stormglass_node::wire::QueryCost;
+use stormglass_server::parse::{context, typed_value};
+use stormglass_server::render::{context_text, document_json, query_cost_json};
+
+use crate::arguments::Target;
+use crate::connection::connect_to;
+use crate::error::{Failed, not_read};
+use crate::output::{is_unread, print, say};
+use crate::values::row_text;
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass document query address.city --equals London --keyspace people\n  \
+    stormglass document query age --from 18 --until 65 --keyspace people\n  \
+    stormglass document query postcode --equals '\"10115\"' --keyspace people   # text, not a number\n\n\
+    A value that is valid JSON (36, true, null, \"text\") is parsed as JSON; anything else is a string. Create the index \
+    with `stormglass keyspace index create`. A range index returns results in order.")]
+pub(crate) struct QueryDocuments {
+    /// The path of a field, or the name of an index.
+    on: String,
+    /// Match this value.
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true, conflicts_with_all = ["from", "until"])]
+    equals: Option<String>,
+    /// Lower bound, inclusive. Only values of the same type match.
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    from: Option<String>,
+    /// Upper bound, exclusive.
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    until: Option<String>,
+    /// Maximum number of documents.
+    #[arg(long, value_name = "N", default_value_t = 100)]
+    limit: usize,
+    /// Return all matching documents.
+    #[arg(long, conflicts_with = "limit")]
+    all: bool,
+    /// Resume from the position printed by a query that reached its limit.
+    #[arg(long, value_name = "PLACE", value_parser = context)]
+    after: Option<Bytes>,
+    /// Show the index used and the cost of the query.
+    #[arg(long)]
+    explain: bool,
+    #[command(flatten)]
+    pub(crate) target: Target,
+}
+
+pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCode, Failed> {
+    let target = &wanted.target;
+    let [equals, from, until] =
+        [&wanted.equals, &wanted.from, &wanted.until].map(|value| value.as_deref().map(typed_value));
+    let sought = Wanted { on: wanted.on.clone(), equals, from, until };
+    let mut client = connect_to(target).await?;
+    let (mut next, mut left) = (Some(wanted.after.clone().unwrap_or_default()), wanted.limit);
+    let (mut cost, mut pages, mut shown) = (QueryCost::default(), 0, 0);
+    while let Some(after) = next.take().filter(|_| !is_unread()) {
+        let limit = if wanted.all { MAX_SCAN_ROWS } else { left.min(MAX_SCAN_ROWS) };
+        if limit == 0 {
+            next = Some(after);
+            break;
+        }
+        let page = client.query(&sought, after, limit, target.consistency, target.timeout).await;
+        let Found { documents, next: behind, cost: of_page } = page.result.map_err(not_read)?;
+        for (key, document) in &documents {
+            print(&row(key, document, json));
+        }
+        (left, shown, pages, next) = (left.saturating_sub(documents.len()), shown + documents.len(), pages + 1, behind);
+        let (sent, read_again) = (cost.sent + of_page.sent, cost.read_again + of_page.read_again);
+        cost = QueryCost { sent, read_again, ..of_page };
+    }
+    let after = next.map(|next| context_text(&next));
+    if json && (after.is_some() || wanted.explain) {
+        let cost = wanted.explain.then(|| query_cost_json(&cost, pages));
+        say(&json!({ "more": after.is_some(), "after": after, "cost": cost }).to_string());
+    } else if !json {
+        if wanted.explain {
+            let QueryCost { index, path, nodes, sent, read_again } = cost;
+            say(&format!(
+                "index {index} on {path}: {shown} documents in {pages} pages; {nodes} nodes have sent {sent}, and {read_again} were read \
+                 again because replicas differed"
+            ));
+        }
+        if let Some(after) = after {
+            say(&format!(
+                "stormglass: the limit was reached and there may be more: --after {after} goes on, --all lists everything"
+            ));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn row(key: &[u8], document: &[u8], json: bool) -> String {
+    if json { document_json(key, document) } else { row_text(key, document) }
+}

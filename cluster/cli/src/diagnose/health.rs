@@ -1,0 +1,111 @@
+//! `stormglass status` and `stormglass health`: a node's report on itself.
+//! For both, the exit code is 0 if the node can write, 1 if it cannot and 3 if it does not respond.
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Args;
+use serde_json::{Value, json};
+use stormglass_node::config::parse_duration;
+
+use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
+use crate::connection::connect;
+use crate::error::Failed;
+use crate::output::{print, say};
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot, and the reason is printed (its engine \
+    stopped after an I/O error, its disk is full, or it cannot reach a quorum); 3 it does not respond.\n\n\
+    Examples:\n  \
+    stormglass health --node 10.0.0.7:7101 || page-somebody\n  \
+    stormglass health --json    # {\"can_write\": false, \"reason\": \"...\", ...}"
+)]
+pub(crate) struct Health {
+    /// The node to connect to.
+    #[arg(long, value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
+    pub(crate) node: String,
+    /// How long the node waits for the other replicas.
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
+    pub(crate) timeout: Duration,
+}
+
+struct Answer {
+    facts: Vec<(String, String)>,
+}
+
+pub(crate) async fn status(asked: &Health, json: bool) -> Result<ExitCode, Failed> {
+    let answer = ask(asked).await?;
+    if json {
+        let facts = answer.facts.iter().map(|(name, value)| (name.clone(), Value::from(value.as_str())));
+        print(&Value::Object(facts.collect()).to_string());
+    } else {
+        let width = answer.facts.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
+        answer.facts.iter().for_each(|(name, value)| print(&format!("{name:width$}  {value}")));
+    }
+    Ok(answer.conclude(json))
+}
+
+pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Failed> {
+    let answer = ask(asked).await?;
+    let (node, obstacle) = (answer.fact("node").unwrap_or("the node"), answer.obstacle());
+    if json {
+        print(&json!({ "node": node, "can_write": obstacle.is_none(), "reason": obstacle }).to_string());
+    } else if obstacle.is_none() {
+        print(&format!("{node} can write"));
+    }
+    Ok(answer.conclude(json))
+}
+
+/// A timeout gives exit code 3, not 4, because the request changes nothing.
+async fn ask(asked: &Health) -> Result<Answer, Failed> {
+    let mut client = connect(&asked.node).await?;
+    let facts = client.health(asked.timeout).await.map_err(|failure| {
+        Failed::environment(format!("the node at {} does not say how it is: {}", asked.node, failure.reason))
+    })?;
+    Ok(Answer { facts })
+}
+
+impl Answer {
+    fn fact(&self, name: &str) -> Option<&str> {
+        self.facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Why the node cannot write, if it cannot. Older builds report only the engine state.
+    fn obstacle(&self) -> Option<&str> {
+        match self.fact("can_write") {
+            Some("yes") => None,
+            Some(_) => Some(self.fact("cannot_write_reason").unwrap_or("it does not say why")),
+            None => self.fact("engine_state").filter(|state| *state != "healthy"),
+        }
+    }
+
+    /// Returns the exit code, and prints the reason unless the JSON output already has it.
+    fn conclude(&self, json: bool) -> ExitCode {
+        let Some(obstacle) = self.obstacle() else { return ExitCode::SUCCESS };
+        if !json {
+            say(&format!("stormglass: {} cannot write: {obstacle}", self.fact("node").unwrap_or("the node")));
+        }
+        ExitCode::from(1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn answer(facts: &[(&str, &str)]) -> Answer {
+        Answer { facts: facts.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect() }
+    }
+
+    #[test]
+    fn a_node_that_says_nothing_of_writing_is_judged_by_its_engine() {
+        assert_eq!(answer(&[("engine_state", "healthy")]).obstacle(), None);
+        assert_eq!(
+            answer(&[("engine_state", "sync: input/output error")]).obstacle(),
+            Some("sync: input/output error")
+        );
+        let full = [("engine_state", "healthy"), ("can_write", "no"), ("cannot_write_reason", "the disk is full")];
+        assert_eq!(answer(&full).obstacle(), Some("the disk is full"));
+    }
+}

@@ -1,0 +1,213 @@
+//! `stormglass keyspace index`: creates, drops and lists the indexes of a document keyspace.
+//!
+//! ```text
+//!   create people by-city --on address.city     waits until every node has built it
+//!   list people                                 the write overhead and usage of each, summed over all nodes
+//! ```
+
+use std::collections::BTreeMap;
+use std::io::IsTerminal;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use indicatif::{ProgressBar, ProgressStyle};
+use serde_json::json;
+use stormglass_node::documents::IndexOn;
+use stormglass_node::metadata::Command;
+use stormglass_node::wire::IndexState;
+use stormglass_node::world::NodeId;
+
+use crate::arguments::Asked;
+use crate::connection::{Clients, change, nodes};
+use crate::error::Failed;
+use crate::output::{is_unread, print, say, size};
+
+/// Polling interval.
+const LOOK: Duration = Duration::from_millis(100);
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Indexes {
+    /// Create an index and wait until every node has built it. Reads and writes continue meanwhile.
+    Create(Create),
+    /// Drop an index.
+    #[command(after_help = "Example:\n  stormglass keyspace index drop people by-city")]
+    Drop(OfIndex),
+    /// List a keyspace's indexes with their write overhead and usage.
+    #[command(after_help = "Example:\n  stormglass keyspace index list people")]
+    List(List),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass keyspace index create people by-city --on address.city\n  \
+    stormglass keyspace index create people by-age --on age --range\n  \
+    stormglass keyspace index create people by-tag --on tags --each\n\n\
+    Strings, numbers, true, false and null are indexed. With --each, so is every element of an array. Objects are not \
+    indexed.")]
+pub(crate) struct Create {
+    #[command(flatten)]
+    of: OfIndex,
+    /// The path of the field: address.city, or /address/city if a name contains dots.
+    #[arg(long, value_name = "PATH")]
+    on: String,
+    /// Also support ordered range queries. Index entries are then as long as the values.
+    #[arg(long)]
+    range: bool,
+    /// Index each element of the arrays on the path.
+    #[arg(long)]
+    each: bool,
+    /// Return immediately. Queries are rejected until enough nodes have built the index.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OfIndex {
+    /// A keyspace created with `--kind document`.
+    keyspace: String,
+    /// The name of the index.
+    name: String,
+    #[command(flatten)]
+    asked: Asked,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct List {
+    /// The keyspace.
+    keyspace: String,
+    #[command(flatten)]
+    asked: Asked,
+}
+
+pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, Failed> {
+    match command {
+        Indexes::Create(create) => {
+            let Create { of, on, range, each, no_wait } = create;
+            let on = IndexOn { path: on.clone(), range: *range, each: *each };
+            on.check().map_err(|error| Failed::usage(error.to_string()))?;
+            let (keyspace, name) = (of.keyspace.clone(), of.name.clone());
+            let made = change(Command::CreateIndex { keyspace, name, on }, &of.asked, json).await?;
+            if !no_wait {
+                built(of, json).await?;
+            }
+            Ok(made)
+        }
+        Indexes::Drop(OfIndex { keyspace, name, asked }) => {
+            change(Command::DropIndex { keyspace: keyspace.clone(), name: name.clone() }, asked, json).await
+        }
+        Indexes::List(list) => show(list, json).await,
+    }
+}
+
+/// Waits until every reachable node has built the index.
+async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
+    let (mut nodes, away) = nodes(&of.asked).await?;
+    let bar = if json || !std::io::stderr().is_terminal() { ProgressBar::hidden() } else { ProgressBar::new(0) };
+    let style = ProgressStyle::with_template("building {bar:30} {pos} of {len} partitions, {eta} left");
+    bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
+    let mut left: Vec<NodeId> = nodes.keys().copied().collect();
+    while !left.is_empty() {
+        let (mut done, mut all) = (0, 0);
+        for (node, client) in &mut nodes {
+            let states = indexes_of(client, of).await.map_err(|failed| {
+                Failed::environment(format!(
+                    "{node}: {}; it goes on building: see `stormglass keyspace index list`",
+                    failed.message()
+                ))
+            })?;
+            let state = states.iter().find(|state| state.name == of.name);
+            // A node that does not know the index yet still has to build it.
+            let (built, to_build) = state.map_or((0, 1), |state| (state.partitions_built, state.partitions_to_build));
+            (done, all) = (done + u64::from(built), all + u64::from(to_build));
+            left.retain(|other| other != node || to_build > 0);
+        }
+        bar.set_length(all);
+        bar.set_position(done);
+        tokio::time::sleep(LOOK).await;
+    }
+    bar.finish_and_clear();
+    for node in away {
+        say(&format!("{node} does not answer: it builds the index when it is there again"));
+    }
+    Ok(())
+}
+
+async fn indexes_of(client: &mut crate::connection::NodeClient, of: &OfIndex) -> Result<Vec<IndexState>, Failed> {
+    Ok(client.indexes(&of.keyspace, of.asked.timeout).await?)
+}
+
+async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
+    let (mut nodes, away): (Clients, _) = nodes(&list.asked).await?;
+    let mut all: BTreeMap<String, IndexState> = BTreeMap::new();
+    for client in nodes.values_mut() {
+        for state in client.indexes(&list.keyspace, list.asked.timeout).await? {
+            let sum = all.entry(state.name.clone()).or_insert_with(|| IndexState {
+                name: state.name.clone(),
+                path: state.path.clone(),
+                range: state.range,
+                each: state.each,
+                ..IndexState::default()
+            });
+            sum.partitions_built += state.partitions_built;
+            sum.partitions_to_build += state.partitions_to_build;
+            sum.pages += state.pages;
+            sum.rows += state.rows;
+            sum.row_bytes += state.row_bytes;
+            sum.entries += state.entries;
+            sum.entry_bytes += state.entry_bytes;
+        }
+    }
+    for state in all.into_values().take_while(|_| !is_unread()) {
+        let percent = (state.row_bytes > 0).then(|| 100.0 * state.entry_bytes as f64 / state.row_bytes as f64);
+        if json {
+            print(&object(&state, percent).to_string());
+            continue;
+        }
+        let IndexState { name, path, partitions_built, partitions_to_build, .. } = &state;
+        let kind = [(state.range, ", ranges"), (state.each, ", each element")];
+        let kind: String = kind.iter().filter(|(has, _)| *has).map(|(_, kind)| *kind).collect();
+        let stage = match partitions_to_build {
+            0 => "built".to_string(),
+            all => format!("being built: {partitions_built} of {all} partitions"),
+        };
+        print(&format!("{name}  on {path}{kind}; {stage}"));
+        let asked = match state.pages {
+            0 => "never asked".to_string(),
+            pages => format!("asked for {pages} pages"),
+        };
+        let cost = match percent {
+            None => "nothing was written yet".to_string(),
+            Some(percent) => format!(
+                "writes cost {percent:.0}% more: {} entries, {}, for {} rows, {}",
+                state.entries,
+                size(state.entry_bytes),
+                state.rows,
+                size(state.row_bytes)
+            ),
+        };
+        print(&format!("    {asked}; {cost}"));
+    }
+    for node in away {
+        say(&format!("{node} does not answer, and is left out"));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn object(state: &IndexState, percent: Option<f64>) -> serde_json::Value {
+    json!({
+        "name": state.name,
+        "on": state.path,
+        "range": state.range,
+        "each": state.each,
+        "is_built": state.partitions_to_build == 0,
+        "partitions_built": state.partitions_built,
+        "partitions_to_build": state.partitions_to_build,
+        "pages_read": state.pages,
+        "rows_written": state.rows,
+        "rows_written_bytes": state.row_bytes,
+        "entries_written": state.entries,
+        "entries_written_bytes": state.entry_bytes,
+        "write_cost_increase_percent": percent,
+    })
+}

@@ -1,0 +1,108 @@
+//! The `--kind`, `--family` and `--split` options of a keyspace.
+//! The kind and the split points cannot be changed after creation.
+
+use std::collections::BTreeMap;
+
+use clap::{Args, ValueEnum};
+use stormglass_node::cells::{Family, Layout, check_family_name};
+use stormglass_node::config::parse_duration;
+use stormglass_node::metadata::Kind;
+
+use crate::error::Failed;
+
+/// The keyspace kind, and the options for wide-column keyspaces.
+#[derive(Debug, Args)]
+pub(crate) struct OfWide {
+    /// The data model [default: kv].
+    #[arg(long, value_enum)]
+    kind: Option<KindName>,
+    /// A column family of a wide keyspace, with optional retention per column: readings, or readings:versions=3,age=7d. Can be repeated.
+    #[arg(long = "family", value_name = "NAME[:versions=N,age=TIME]", value_parser = family)]
+    families: Vec<(String, Family)>,
+    /// Partition by row range, with a split at this row key. Can be repeated; cannot be changed after creation. Sequential row keys then
+    /// all go to one partition, which `stormglass hot` shows.
+    #[arg(long = "split", value_name = "ROW")]
+    splits: Vec<String>,
+}
+
+/// The values of `--kind`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum KindName {
+    /// Arbitrary bytes.
+    Kv,
+    /// JSON documents, which can be validated, patched and indexed. Defaults to `--conflict linearizable`.
+    Document,
+    /// Timestamped cells in rows and column families; see `stormglass cell`.
+    Wide,
+}
+
+impl OfWide {
+    /// The kind of a new keyspace; `None` for plain key-value.
+    pub(crate) fn kind(&self) -> Result<Option<Kind>, Failed> {
+        let Self { kind, splits, .. } = self;
+        if *kind == Some(KindName::Wide) {
+            let mut splits = splits.clone();
+            splits.sort();
+            return Ok(Some(Kind::Wide(Layout { families: self.families(), splits })));
+        }
+        if !self.families.is_empty() || !splits.is_empty() {
+            return Err(Failed::usage("only a wide keyspace has families and split points: add --kind wide"));
+        }
+        Ok((*kind == Some(KindName::Document)).then_some(Kind::Document))
+    }
+
+    /// Refuses a kind or split points that differ from those of an existing keyspace.
+    pub(crate) fn require_same(&self, existing: &Kind) -> Result<(), Failed> {
+        let (kind, splits) = match existing {
+            Kind::Wide(layout) => (KindName::Wide, &layout.splits[..]),
+            Kind::Document => (KindName::Document, &[][..]),
+            _ => (KindName::Kv, &[][..]),
+        };
+        let mut given = self.splits.clone();
+        given.sort();
+        if self.kind.is_some_and(|given| given != kind) || !(given.is_empty() || given == splits) {
+            return Err(Failed::usage(
+                "the kind and split points of a keyspace cannot be changed; create a new keyspace",
+            ));
+        }
+        Ok(())
+    }
+
+    /// The column families and their retention rules.
+    pub(crate) fn families(&self) -> BTreeMap<String, Family> {
+        self.families.iter().cloned().collect()
+    }
+}
+
+fn family(text: &str) -> Result<(String, Family), String> {
+    let (name, keeps) = text.split_once(':').unwrap_or((text, ""));
+    check_family_name(name).map_err(|error| error.to_string())?;
+    let mut family = Family::default();
+    for rule in keeps.split(',').filter(|rule| !rule.is_empty()) {
+        match rule.split_once('=') {
+            Some(("versions", count)) => {
+                family.versions = Some(count.parse().map_err(|_| format!("`{count}` is no number of versions"))?);
+            }
+            Some(("age", age)) => {
+                family.age_micros = Some(u64::try_from(parse_duration(age)?.as_micros()).unwrap_or(u64::MAX));
+            }
+            _ => return Err(format!("`{rule}` says nothing of what is kept: write versions=3 or age=7d")),
+        }
+    }
+    Ok((name.to_string(), family))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_family_says_what_it_keeps() {
+        let kept = |text: &str| family(text).unwrap().1;
+        assert_eq!(kept("f"), Family::default());
+        assert_eq!(kept("f:versions=3,age=2s"), Family { versions: Some(3), age_micros: Some(2_000_000) });
+        for wrong in ["", "a b", "f:versions", "f:versions=x", "f:age=soon", "f:size=3"] {
+            assert!(family(wrong).is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! Arguments of `stormglass serve`.
+//! The help text includes a sample configuration file.
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+#[derive(Debug, Args)]
+#[command(after_help = "A node.yaml:\n\n  \
+    node: n1\n  \
+    data: ./data/n1\n  \
+    nodes:                  # initial members; the cluster forms once all are up\n    \
+    n1: 127.0.0.1:7101\n    \
+    n2: 127.0.0.1:7102\n    \
+    n3: 127.0.0.1:7103\n  \
+    replication: 3          # replicas of each key\n  \
+    partitions: 64          # a power of two; cannot be changed later\n  \
+    durability: always      # always | interval 10ms | none\n  \
+    wal_segment_bytes: 67108864  # approximate size of a WAL segment\n  \
+    max_clock_offset: 500ms # timestamps further in the future are rejected\n  \
+    request_timeout: 1s\n\n\
+    For a node that joins through `stormglass cluster init` or `stormglass cluster add`, replace `nodes` with:\n\n  \
+    listen: 127.0.0.1:7101\n\n\
+    The log goes to standard error. Each line has a time, a level (INFO, WARN, ERROR) and a message; with --json it is \
+    JSON.\n\n\
+    On SIGTERM or SIGINT, the node waits up to request_timeout for in-flight requests and closes its data. A second \
+    signal stops it at once (exit code 4), and the next start recovers. SIGHUP is ignored.\n\n\
+    Example:\n  \
+    stormglass serve --config n1.yaml --http 127.0.0.1:8101")]
+pub(crate) struct Serve {
+    /// The node's configuration file.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) config: PathBuf,
+    /// Store backups from `stormglass cluster backup` in DIR/NODE [default: `backups` next to the data directory].
+    #[arg(long, value_name = "DIR")]
+    pub(crate) backups: Option<PathBuf>,
+    /// Hinted handoff limit for each node that is down. Beyond it, only the affected partitions are recorded, and they are repaired first
+    /// when the node returns. 0 records only partitions.
+    #[arg(long, value_name = "SIZE", default_value = "128MiB", value_parser = engine::quantity::bytes)]
+    pub(crate) hints: u64,
+    /// Also serve the HTTP/JSON API at this address, such as 127.0.0.1:8101. There is no authentication: anyone who can reach it can read
+    /// and change all data.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) http: Option<String>,
+    /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
+    #[arg(long)]
+    pub(crate) end_with_input: bool,
+}

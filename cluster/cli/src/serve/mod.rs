@@ -1,0 +1,200 @@
+//! `stormglass serve`: runs a production node, from loading its configuration to shutdown.
+//!
+//! ```text
+//!   configuration ─▶ signals ─▶ port ─▶ data ─▶ serve ── SIGTERM ─▶ finish requests ─▶ close data ─▶ 0
+//!                                                                └─ second signal: exit at once; the next start recovers ─▶ 4
+//! ```
+//!
+//! All messages go to the log, including startup errors.
+
+pub(crate) mod arguments;
+pub(crate) mod log;
+mod monitor;
+mod network;
+mod signals;
+
+use std::backtrace::{Backtrace, BacktraceStatus};
+use std::panic::PanicHookInfo;
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use engine::Recovery;
+use stormglass_node::config::NodeConfig;
+use stormglass_node::node::Node;
+use stormglass_node::world::ClusterWorld;
+use stormglass_node::world::real::RealClusterWorld;
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
+
+use self::arguments::Serve;
+use self::log::Log;
+use self::monitor::Watch;
+use self::signals::Signals;
+use crate::arguments::load_config;
+use crate::error::Failed;
+
+/// Polling interval and timeout for sending the last responses at shutdown.
+const LOOK: Duration = Duration::from_millis(1);
+
+const LAST_ANSWERS: Duration = Duration::from_millis(500);
+
+pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed> {
+    let log = Log::start(json).map_err(|error| Failed::environment(format!("no thread for the log: {error}")))?;
+    let panics = log.clone();
+    std::panic::set_hook(Box::new(move |panic| tell_panic(panic, &panics)));
+    let ended = run(serve, &log).await.or_else(|failed| {
+        log.error(failed.message());
+        if json { Err(failed) } else { Ok(failed.code()) }
+    });
+    log.flush();
+    ended
+}
+
+async fn run(serve: &Serve, log: &Log) -> Result<ExitCode, Failed> {
+    let config = load_config(&serve.config)?;
+    let unheard = |error| Failed::environment(format!("signals cannot be received: {error}"));
+    let mut signals = Signals::listen().map_err(unheard)?;
+    if serve.end_with_input {
+        signals.listen_to_input().map_err(unheard)?;
+    }
+    has_a_place(&config.data)?;
+    let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
+    let fixed = config.nodes.clone();
+    // Bind the port first: a node that cannot listen should not touch its data.
+    let world = crate::serve::network::listen(&config, log).await?;
+    let door = match &serve.http {
+        Some(address) => Some(stormglass_server::http::listen(address).await?),
+        None => None,
+    };
+    let node = tokio::select! {
+        biased;
+        signal = signals.stop(log) => {
+            log.info(&format!("{signal}: {name} ends before it has served"));
+            return Ok(ExitCode::SUCCESS);
+        }
+        node = start(world.clone(), config) => node?,
+    };
+    serve.backups.iter().for_each(|folder| node.keep_backups_in(folder));
+    node.keep_hints_within(serve.hints);
+    log.info(&format!("{name} serves on {address}, data in {}; {}", data.display(), recovered(node.recovery())));
+    let mut watch = Watch::default();
+    let serving = async { tokio::join!(node.serve(), watch.run(&node, log)).0 };
+    tokio::pin!(serving);
+    let (stop, stopped) = oneshot::channel::<()>();
+    let door = door.map(|listener| {
+        let (node, world, log) = (node.clone(), world.clone(), log.clone());
+        log.info(&format!(
+            "{name} serves HTTP on {}",
+            listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string())
+        ));
+        tokio::spawn(async move {
+            stormglass_server::http::serve(listener, (&node, &world), fixed, |line| log.warn(line), async {
+                drop(stopped.await)
+            })
+            .await
+        })
+    });
+    let signal = tokio::select! {
+        biased;
+        signal = signals.stop(log) => signal,
+        () = &mut serving => "nothing is left to serve",
+    };
+    log.info(&format!("{signal}: {name} takes no new requests, and ends when those that have begun are answered"));
+    tokio::select! {
+        biased;
+        signal = signals.stop(log) => {
+            log.warn(&format!("{signal} again: {name} ends at once, and recovers when it is started again"));
+            Ok(ExitCode::from(4))
+        }
+        ended = end(&node, &world, serving, (stop, door), log) => {
+            ended?;
+            log.info(&format!("{name} has closed its data"));
+            Ok(ExitCode::SUCCESS)
+        }
+    }
+}
+
+async fn start(world: RealClusterWorld, config: NodeConfig) -> Result<Node<RealClusterWorld>, Failed> {
+    let started = if config.is_in_group {
+        Node::start_in_group(world, config, None).await
+    } else {
+        Node::start_by_file(world, config).await
+    };
+    Ok(started?)
+}
+
+/// Finishes in-flight requests and closes the data. `serving` is polled meanwhile.
+async fn end(
+    node: &Node<RealClusterWorld>,
+    world: &RealClusterWorld,
+    serving: impl Future<Output = ()>,
+    (stop, door): (oneshot::Sender<()>, Option<JoinHandle<()>>),
+    log: &Log,
+) -> Result<(), Failed> {
+    let _ = stop.send(());
+    let left = tokio::select! {
+        biased;
+        left = node.finish_requests() => left,
+        () = serving => 0,
+    };
+    if left > 0 {
+        log.warn(&format!("{left} requests were not answered within request_timeout: their outcome is unknown"));
+    }
+    let unsent = || world.network().statistics().client_queues.frames_queued;
+    let sent = async {
+        while unsent() > 0 {
+            tokio::time::sleep(LOOK).await;
+        }
+    };
+    // A client that does not read would block shutdown without this timeout.
+    let _ = tokio::time::timeout(LAST_ANSWERS, sent).await;
+    if let Some(door) = door {
+        let _ = tokio::time::timeout(LAST_ANSWERS, door).await;
+    }
+    Ok(node.close().await?)
+}
+
+/// Logs a panic as a bug. The node continues without the task that panicked.
+fn tell_panic(panic: &PanicHookInfo<'_>, log: &Log) {
+    log.error(&format!("a bug, please report it: {panic}"));
+    let backtrace = Backtrace::capture();
+    if backtrace.status() == BacktraceStatus::Captured {
+        log.error(&backtrace.to_string());
+    }
+    log.flush();
+}
+
+/// Requires the data directory's parent to exist: a missing parent may be an unmounted disk.
+fn has_a_place(data: &Path) -> Result<(), Failed> {
+    match data.parent() {
+        Some(parent) if !parent.as_os_str().is_empty() && !parent.is_dir() => Err(Failed::environment(format!(
+            "{} is to be in {}, which is not there: make that folder, or mount its disk",
+            data.display(),
+            parent.display()
+        ))),
+        _ => Ok(()),
+    }
+}
+
+fn recovered(recovery: &Recovery) -> String {
+    let found = match (&recovery.torn_tail, recovery.closed_cleanly) {
+        (Some(torn), _) => {
+            let kept = torn.kept_in.as_ref().map_or("nothing".to_string(), |file| file.display().to_string());
+            format!(
+                "a torn tail of {} bytes was cut from {} at offset {} (kept in {kept}); writes from sequence {} on may be \
+                 missing, none of them acknowledged as durable",
+                torn.length,
+                torn.file.display(),
+                torn.offset,
+                torn.missing_from
+            )
+        }
+        (None, true) => "it had been closed cleanly".to_string(),
+        (None, false) => "its log was whole".to_string(),
+    };
+    if recovery.segments == 0 {
+        return "a new directory".to_string();
+    }
+    format!("recovered up to sequence {}: {found}", recovery.sequence)
+}

@@ -1,0 +1,36 @@
+//! Builds the real `World` of a node.
+//! This is the only place that sets its identity, listen address and connection logging.
+
+use std::sync::Arc;
+
+use engine::world::World;
+use engine::world::real::RealWorld;
+use stormglass_node::config::NodeConfig;
+use stormglass_node::world::real::{Ending, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
+
+use super::log::Log;
+use crate::error::Failed;
+
+/// A node's world: listens where the configuration says, and knows its peers.
+pub(crate) async fn listen(config: &NodeConfig, log: &Log) -> Result<RealClusterWorld, Failed> {
+    let world = RealWorld::new();
+    let address = &config.nodes[&config.node];
+    let refused = |error: std::io::Error| Failed::environment(format!("cannot listen on {address}: {error}"));
+    let mut resolved = tokio::net::lookup_host(address).await.map_err(refused)?;
+    let socket =
+        resolved.next().ok_or_else(|| Failed::environment(format!("{address} does not resolve to an address")))?;
+    // Membership changes, so the node checks the sender of each message instead of each connection.
+    let mut settings = TcpSettings::new(0, world.rng("reconnect"));
+    settings.hears_strangers = true;
+    let log = log.clone();
+    settings.on_event = Some(Arc::new(move |event| tell(event, &log)));
+    let network = TcpNetwork::listen(config.node, socket, config.nodes.clone(), settings).await.map_err(refused)?;
+    Ok(RealClusterWorld::new(world, network))
+}
+
+/// Logs why a connection ended, except for a normal close or an I/O error.
+fn tell(event: &NetworkEvent, log: &Log) {
+    if !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
+        log.warn(&event.to_string());
+    }
+}

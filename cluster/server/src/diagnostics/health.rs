@@ -1,0 +1,283 @@
+//! Derives cluster health from all nodes' summaries: write safety, unhealthy nodes and why, and background activity.
+//!
+//! ```text
+//!   partitions and their replicas ┐
+//!   nodes that answer             ┴─▶ the partition with the fewest replicas up: 3 of 3 good │ 2 of 3 one failure left │ 1 of 3 refused
+//!   pressure, hints, failures     ───▶ one line per problem, with a remedy
+//! ```
+//!
+//! This module does no I/O.
+
+use std::collections::BTreeSet;
+
+use engine::quantity::format_bytes;
+use serde_json::{Value, json};
+use stormglass_node::world::NodeId;
+
+/// Write pressure at which to warn, in percent of the throttling threshold. One sorted run below that threshold gives 88.
+const PRESSURE_HIGH: u64 = 85;
+
+/// Lower rates of failed requests are not reported.
+const FAILURES_A_SECOND: f64 = 1.0;
+
+/// A node with its summary, or the reason that it gave none.
+#[derive(Debug)]
+pub(crate) struct Seen {
+    pub(crate) node: NodeId,
+    pub(crate) address: String,
+    pub(crate) summary: Result<Value, String>,
+}
+
+/// Severity.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Level {
+    Good,
+    Warning,
+    Bad,
+}
+
+impl Level {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Good => "good",
+            Self::Warning => "warning",
+            Self::Bad => "bad",
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Trouble {
+    node: NodeId,
+    level: Level,
+    what: String,
+    remedy: String,
+}
+
+/// The health verdict, together with the summaries.
+pub(crate) fn overview(nodes: &[Seen], partitions: &[Value]) -> Value {
+    let summaries = || nodes.iter().filter_map(|seen| seen.summary.as_ref().ok());
+    let newest = summaries().max_by_key(|summary| summary["epoch"].as_u64());
+    let mut troubles: Vec<Trouble> = nodes.iter().flat_map(troubles_of).collect();
+    troubles.sort_by_key(|trouble| std::cmp::Reverse(trouble.level));
+    let (level, headline) = writes(nodes, partitions);
+    let field = |name: &str| newest.map_or(Value::Null, |summary| summary[name].clone());
+    let node = |seen: &Seen| {
+        let (summary, error) = match &seen.summary {
+            Ok(summary) => (summary.clone(), Value::Null),
+            Err(error) => (Value::Null, error.as_str().into()),
+        };
+        let worst = troubles.iter().filter(|trouble| trouble.node == seen.node).map(|trouble| trouble.level).max();
+        json!({
+            "node": seen.node.to_string(),
+            "address": seen.address,
+            "level": worst.unwrap_or(Level::Good).name(),
+            "error": error,
+            "summary": summary,
+        })
+    };
+    json!({
+        "level": level.name(),
+        "headline": headline,
+        "epoch": field("epoch"),
+        "leader": field("leader"),
+        "replication": field("replication"),
+        "troubles": troubles.iter().map(|trouble| json!({
+            "node": trouble.node.to_string(),
+            "level": trouble.level.name(),
+            "what": trouble.what,
+            "remedy": trouble.remedy,
+        })).collect::<Vec<_>>(),
+        "activities": summaries().flat_map(activities_of).collect::<Vec<_>>(),
+        "nodes": nodes.iter().map(node).collect::<Vec<_>>(),
+        "partitions": partitions,
+    })
+}
+
+/// Whether quorum writes can succeed on every partition.
+fn writes(nodes: &[Seen], partitions: &[Value]) -> (Level, String) {
+    // A node that is partitioned from the others may respond here but receives no writes.
+    let can_write = |seen: &&Seen| {
+        let takes_writes = |summary: &Value| summary["engine_state"].is_null() && summary["can_write"] != false;
+        seen.summary.as_ref().is_ok_and(takes_writes)
+    };
+    let up: BTreeSet<String> = nodes.iter().filter(can_write).map(|seen| seen.node.to_string()).collect();
+    let counted = partitions.iter().filter_map(|partition| {
+        let replicas = partition["replicas"].as_array()?;
+        let is_up = |replica: &&Value| replica.as_str().is_some_and(|replica| up.contains(replica));
+        Some((replicas.iter().filter(is_up).count(), replicas.len()))
+    });
+    let counted: Vec<(usize, usize)> = counted.collect();
+    let Some(replication) = counted.iter().map(|(_, all)| *all).max() else {
+        return (Level::Warning, "There is no data here yet: found a cluster, or add this node to one.".to_string());
+    };
+    let majority = replication / 2 + 1;
+    let refused = counted.iter().filter(|(up, _)| *up < majority).count();
+    let fewest = counted.iter().map(|(up, _)| *up).min().unwrap_or(0);
+    match () {
+        () if refused == counted.len() => (Level::Bad, "Writes at quorum are refused.".to_string()),
+        () if refused > 0 => {
+            let share = 100 * refused / counted.len();
+            (Level::Bad, format!("Writes at quorum are refused for {} % of the keys.", share.max(1)))
+        }
+        () if fewest < replication => {
+            let left = fewest - majority;
+            let more = match left {
+                0 => "One more failure would stop some of them.".to_string(),
+                left => format!("{left} more node{} may fail.", if left == 1 { "" } else { "s" }),
+            };
+            (Level::Warning, format!("Writes at quorum succeed, on fewer replicas than wanted. {more}"))
+        }
+        () if replication == 1 => {
+            (Level::Warning, "Every write is on one node only: its disk is all there is.".to_string())
+        }
+        () => (Level::Good, format!("Writes are safe: each is stored on {replication} nodes.")),
+    }
+}
+
+fn troubles_of(seen: &Seen) -> Vec<Trouble> {
+    let node = seen.node;
+    let trouble = |level, what: String, remedy: &str| Trouble { node, level, what, remedy: remedy.to_string() };
+    let summary = match &seen.summary {
+        Ok(summary) => summary,
+        Err(error) => {
+            let remedy = "Look whether its process runs and its machine is reachable.";
+            return vec![trouble(Level::Bad, format!("does not answer: {error}"), remedy)];
+        }
+    };
+    let mut found = Vec::new();
+    let text = |name: &str| summary[name].as_str().map(str::to_string);
+    if let Some(state) = text("engine_state") {
+        found.push(trouble(
+            Level::Bad,
+            format!("takes no writes: {state}"),
+            "Make room or mend the disk, then restart the node.",
+        ));
+    } else if summary["can_write"] == false {
+        let obstacles = summary["obstacles"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let obstacles = obstacles.collect::<Vec<_>>().join("; ");
+        found.push(trouble(Level::Bad, format!("cannot coordinate writes: {obstacles}"), ""));
+    }
+    for part in summary["pressure"].as_array().into_iter().flatten() {
+        let (percent, cause) = (part["percent"].as_u64().unwrap_or(0), part["cause"].as_str().unwrap_or_default());
+        let remedy = "Writers outrun the disk: write less, or give it a faster one. The figure falls when compaction catches up.";
+        match percent {
+            100.. => found.push(trouble(Level::Warning, format!("slows writers down: {cause}, {percent} %"), remedy)),
+            PRESSURE_HIGH.. => {
+                found.push(trouble(
+                    Level::Warning,
+                    format!("will slow writers down soon: {cause}, {percent} %"),
+                    remedy,
+                ));
+            }
+            _ => {}
+        }
+    }
+    let rate = |name: &str| summary["latest"][name].as_f64().unwrap_or(0.0);
+    let failures = rate("not_applied_per_second") + rate("unknown_per_second");
+    if failures >= FAILURES_A_SECOND
+        && let Some(reason) = text("request_failure")
+    {
+        let what = format!("{failures:.0} requests a second fail, the last one because {reason}");
+        found.push(trouble(Level::Warning, what, "Slow requests name the replica that they waited for."));
+    }
+    if let Some(corruption) = text("corruption") {
+        let remedy = "It heals when the other replicas can be read. If they never can, see `stormglass scrub --help`.";
+        found.push(trouble(Level::Bad, format!("has {corruption}"), remedy));
+    }
+    if let Some(filling) = text("filling") {
+        found.push(trouble(Level::Warning, format!("is being filled: {filling}"), "It answers reads when it is done."));
+    }
+    if summary["compactions_failed"].as_u64().is_some_and(|failed| failed > 0)
+        && let Some(failure) = text("last_failure")
+    {
+        found.push(trouble(Level::Warning, format!("a flush or compaction failed: {failure}"), "It is tried again."));
+    }
+    if let Some(behind) = summary["partitions_behind"].as_u64().filter(|behind| *behind > 0) {
+        let what = format!("{behind} partitions missed more writes than were kept for them");
+        found.push(trouble(
+            Level::Warning,
+            what,
+            "They are compared first; `stormglass repair` shows how far that is.",
+        ));
+    }
+    found
+}
+
+/// A node's background activities.
+fn activities_of(summary: &Value) -> Vec<String> {
+    let node = summary["node"].as_str().unwrap_or("?");
+    let mut doing = Vec::new();
+    if summary["is_moving"] == true && summary["role"] == "leader" {
+        doing.push("Partitions are moving to other nodes.".to_string());
+    }
+    for hint in summary["hints"].as_array().into_iter().flatten() {
+        let (to, bytes) = (hint["node"].as_str().unwrap_or("?"), hint["bytes"].as_u64().unwrap_or(0));
+        doing.push(format!("{node} keeps {} of writes for {to}, until it is there again.", format_bytes(bytes)));
+    }
+    if let Some(backup) = summary["backup"].as_str() {
+        doing.push(format!("{node} is being backed up: {backup}."));
+    }
+    let (done, all) =
+        (summary["repair"]["done"].as_u64().unwrap_or(0), summary["repair"]["partitions"].as_u64().unwrap_or(0));
+    if done < all {
+        doing.push(format!("{node} compares replicas: {done} of {all} partitions."));
+    }
+    let debt = summary["debt_bytes"].as_u64().unwrap_or(0);
+    if debt > 0 {
+        doing.push(format!("{node} has {} to compact.", format_bytes(debt)));
+    }
+    doing
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn cluster(up: &[bool]) -> Value {
+        let nodes: Vec<Seen> = (1..)
+            .zip(up)
+            .map(|(number, up)| Seen {
+                node: NodeId(number),
+                address: String::new(),
+                summary: if *up {
+                    Ok(json!({ "node": format!("n{number}"), "epoch": 1 }))
+                } else {
+                    Err("gone".to_string())
+                },
+            })
+            .collect();
+        let partitions = [
+            json!({ "partition": 0, "replicas": ["n1", "n2", "n3"] }),
+            json!({ "partition": 1, "replicas": ["n2", "n3", "n4"] }),
+        ];
+        overview(&nodes, &partitions)
+    }
+
+    #[test]
+    fn the_partition_with_the_fewest_replicas_decides() {
+        for (up, level, said) in [
+            ([true, true, true, true], "good", "each is stored on 3 nodes"),
+            ([false, true, true, true], "warning", "One more failure would stop some"),
+            ([false, false, true, true], "bad", "50 %"),
+            ([false, false, false, true], "bad", "Writes at quorum are refused."),
+        ] {
+            let seen = cluster(&up);
+            assert_eq!(seen["level"], level, "{up:?}: {seen}");
+            assert!(seen["headline"].as_str().is_some_and(|headline| headline.contains(said)), "{up:?}: {seen}");
+        }
+    }
+
+    #[test]
+    fn pressure_is_named_before_writers_wait() {
+        let summary = |percent: u64| Seen {
+            node: NodeId(2),
+            address: String::new(),
+            summary: Ok(json!({ "pressure": [{ "cause": "sorted runs in level 0", "percent": percent }] })),
+        };
+        let said = |percent| troubles_of(&summary(percent)).into_iter().map(|trouble| trouble.what).collect::<String>();
+        assert_eq!(said(84), "");
+        assert_eq!(said(99), "will slow writers down soon: sorted runs in level 0, 99 %");
+        assert_eq!(said(150), "slows writers down: sorted runs in level 0, 150 %");
+    }
+}

@@ -1,0 +1,217 @@
+//! Reads a key once and explains where the time went: the coordinator, the replicas and their engines.
+//!
+//! ```text
+//!   get user1 ─▶ report: n1 after 0.2 ms, n2 after 180 ms, 2 needed ─┐
+//!   each replica: system table `explain`, `pressure`, `requests`   ──┴▶ causes, the most expensive first, each with a remedy
+//! ```
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde_json::{Value, json};
+use stormglass_node::client::{Client, Versioned};
+use stormglass_node::coordinator::{Completed, ConsistencyReport, Level, Said};
+use stormglass_node::world::NodeId;
+
+use super::gather::{Ask, Connections, roster};
+use crate::Error;
+use crate::members::Dial;
+use crate::render::object_of_key;
+
+/// The most reasons reported.
+const REASONS_MAX: usize = 3;
+
+/// The most earlier slow requests reported.
+const EARLIER_MAX: usize = 5;
+
+/// A cause of latency, its cost to this read, and its remedy.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Reason {
+    micros: u64,
+    what: String,
+    remedy: String,
+}
+
+/// A replica's engine diagnostics, for the key and overall.
+#[derive(Debug, Default)]
+struct Replica {
+    explained: Value,
+    pressure: Vec<Value>,
+}
+
+/// Reads a key and explains it.
+pub async fn explain<W: Dial>(
+    client: &mut Client<W>,
+    (key, keyspace, level, timeout): (Bytes, String, Option<Level>, Duration),
+    fixed: &BTreeMap<NodeId, String>,
+    connections: &Connections<W>,
+) -> Result<Value, Error> {
+    let Completed { result, report } = client.get(key.clone(), level, timeout).await;
+    let Some(report) = report else {
+        return Err(result
+            .err()
+            .map_or_else(|| Error::Unavailable("the read came without a report".to_string()), Error::from));
+    };
+    let mut nodes = roster(client, fixed).await;
+    let all = nodes.clone();
+    nodes.addresses.retain(|node, _| report.answers.contains_key(node));
+    let explained = connections.rows_of_all(&nodes, &Ask::new("explain", key.clone(), &keyspace)).await;
+    let pressure = connections.rows_of_all(&nodes, &Ask::table("pressure")).await;
+    let mut replicas: BTreeMap<NodeId, Replica> = BTreeMap::new();
+    for (node, rows) in explained {
+        replicas.entry(node).or_default().explained =
+            rows.ok().and_then(|rows| rows.into_iter().next()).unwrap_or_default();
+    }
+    for (node, rows) in pressure {
+        replicas.entry(node).or_default().pressure = rows.unwrap_or_default();
+    }
+    let slow = connections.rows_of_all(&all, &Ask::table("requests")).await;
+    let (mut answer, own) = (object_of_key(&key), object_of_key(&key));
+    let is_same = |row: &Value| {
+        row["keyspace"] == keyspace.as_str() && own.iter().all(|(name, value)| row[name.as_str()] == *value)
+    };
+    let mut earlier: Vec<Value> = slow.into_values().filter_map(Result::ok).flatten().filter(is_same).collect();
+    earlier.sort_by_key(|row| std::cmp::Reverse(row["ended_micros"].as_u64()));
+    earlier.truncate(EARLIER_MAX);
+    let mut found = reasons(&report, &replicas);
+    found.truncate(REASONS_MAX);
+    let outcome = match &result {
+        Ok(Versioned { value: Some(value), .. }) => format!("found, {} bytes", value.len()),
+        Ok(_) => "no value".to_string(),
+        Err(failure) => failure.reason.clone(),
+    };
+    let parts = report.answers.iter().map(|(node, said)| {
+        let explained = replicas.get(node).map_or(&Value::Null, |replica| &replica.explained);
+        json!({
+            "node": node.to_string(),
+            "after_micros": said.after_micros,
+            "answered": said.has_answered(),
+            "engine_micros": explained["micros"],
+            "blocks": explained["cost"]["blocks"],
+            "blocks_cached": explained["cost"]["blocks_cached"],
+            "tables": explained["cost"]["tables"],
+        })
+    });
+    answer.insert("keyspace".to_string(), keyspace.into());
+    answer.insert("outcome".to_string(), outcome.into());
+    answer.insert("has_decided".to_string(), result.is_ok().into());
+    answer.insert("level".to_string(), report.level.to_string().into());
+    answer.insert("required".to_string(), report.required.into());
+    answer.insert("coordinator".to_string(), report.coordinator.to_string().into());
+    answer.insert("took_micros".to_string(), report.took_micros.into());
+    answer.insert("replicas".to_string(), parts.collect());
+    answer.insert("writes".to_string(), writes(&replicas).into());
+    answer.insert("earlier".to_string(), earlier.into());
+    let told = found
+        .into_iter()
+        .map(|reason| json!({ "micros": reason.micros, "what": reason.what, "remedy": reason.remedy }));
+    answer.insert("reasons".to_string(), told.collect());
+    Ok(Value::Object(answer))
+}
+
+/// The causes of a read's latency, largest first.
+fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> Vec<Reason> {
+    let mut found = Vec::new();
+    let Some((decisive, node)) = report.decisive() else {
+        for (node, answer) in report.answers.iter().filter(|(_, answer)| !answer.has_answered()) {
+            let why = match &answer.said {
+                Said::Refused(reason) => format!("refused: {reason}"),
+                _ => "did not answer".to_string(),
+            };
+            let what = format!("{node} {why}, and {} of {} replicas are needed", report.required, report.answers.len());
+            let remedy = "`stormglass top` shows how it is; a lower level needs fewer replicas".to_string();
+            found.push(Reason { micros: report.took_micros, what, remedy });
+        }
+        return found;
+    };
+    let explained = replicas.get(&node).map_or(&Value::Null, |replica| &replica.explained);
+    let engine = explained["micros"].as_u64().unwrap_or(0).min(decisive);
+    let needed = if report.required > 1 { format!(" ({} answers are needed)", report.required) } else { String::new() };
+    let cost = explained["reasons"]
+        .as_array()
+        .and_then(|reasons| reasons.first()?.as_str())
+        .unwrap_or("it has what it needs in memory");
+    let from_disk = explained["cost"]["disk_reads"].as_u64().unwrap_or(0) > 0;
+    let remedy = if from_disk { "more memory for its block cache" } else { "" };
+    found.push(Reason { micros: engine, what: format!("the engine of {node}: {cost}"), remedy: remedy.to_string() });
+    let way = decisive - engine;
+    let (what, remedy) = match node == report.coordinator {
+        true => (format!("waiting in {node} itself"), "its processor or disk is busy: `stormglass top`"),
+        false => (
+            format!("the network to {node}, and its queue{needed}"),
+            "a lower level, a nearer node, or less load on that one",
+        ),
+    };
+    found.push(Reason { micros: way, what, remedy: remedy.to_string() });
+    let rest = report.took_micros.saturating_sub(decisive);
+    let repaired: Vec<String> = report.repaired().iter().map(ToString::to_string).collect();
+    if !repaired.is_empty() {
+        let what = format!("bringing {} up to date before the answer", repaired.join(", "));
+        found.push(Reason {
+            micros: rest,
+            what,
+            remedy: "it happens once: the next read finds them equal".to_string(),
+        });
+    } else if rest > 0 {
+        found.push(Reason {
+            micros: rest,
+            what: format!("the coordinator {}", report.coordinator),
+            remedy: String::new(),
+        });
+    }
+    found.sort_by_key(|reason| std::cmp::Reverse(reason.micros));
+    found
+}
+
+/// Whether writes to the key are being throttled, and why.
+fn writes(replicas: &BTreeMap<NodeId, Replica>) -> Vec<String> {
+    let of_node = replicas.iter().flat_map(|(node, replica)| replica.pressure.iter().map(move |part| (node, part)));
+    let waits = of_node.filter_map(|(node, part)| {
+        let (percent, cause) = (part["percent"].as_u64()?, part["cause"].as_str()?);
+        match percent {
+            100.. => Some(format!("{node} slows writers down: {cause}, {percent} % of what it bears")),
+            90.. => Some(format!("{node} will slow writers down soon: {cause}, {percent} % of what it bears")),
+            _ => None,
+        }
+    });
+    waits.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_node::coordinator::Answer;
+
+    use super::*;
+
+    fn report(took_micros: u64, answers: &[(u16, Option<u64>)]) -> ConsistencyReport {
+        let nodes: Vec<NodeId> = answers.iter().map(|(node, _)| NodeId(*node)).collect();
+        let mut report = ConsistencyReport::new(NodeId(1), Level::Quorum, 2, &nodes);
+        for (node, after) in answers {
+            let said = if after.is_some() { Said::Holds(None) } else { Said::Nothing };
+            report.answers.insert(NodeId(*node), Answer { said, after_micros: *after, repaired: false });
+        }
+        report.took_micros = took_micros;
+        report
+    }
+
+    #[test]
+    fn the_dearest_reason_stands_first() {
+        let engine = |micros: u64| Replica {
+            explained: json!({ "micros": micros, "reasons": ["2 blocks were read from the disk"], "cost": { "disk_reads": 2 } }),
+            pressure: vec![],
+        };
+        let replicas = [(NodeId(1), engine(50)), (NodeId(2), engine(90_000))].into();
+        let found = reasons(&report(101_000, &[(1, Some(100)), (2, Some(100_000)), (3, None)]), &replicas);
+        assert_eq!(found[0].micros, 90_000);
+        assert_eq!(found[0].what, "the engine of n2: 2 blocks were read from the disk");
+        assert_eq!((found[1].micros, found[2].micros), (10_000, 1_000));
+    }
+
+    #[test]
+    fn replicas_that_say_nothing_are_the_reason_where_too_few_answer() {
+        let found = reasons(&report(1_000_000, &[(1, Some(100)), (2, None), (3, None)]), &BTreeMap::new());
+        assert_eq!(found.len(), 2);
+        assert!(found[0].what.starts_with("n2 did not answer, and 2 of 3"), "{found:?}");
+    }
+}

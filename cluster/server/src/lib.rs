@@ -1,0 +1,24 @@
+//! The HTTP front end of a node, and the code that it shares with the command line. Its modules, from the outside in:
+//!
+//! ```text
+//!   http          routes for keys, documents, cells and the dashboard; problem documents
+//!   metrics       Prometheus metrics
+//!   diagnostics   the cluster overview, and the explanation of a slow read
+//!   members       connections to the other nodes
+//!   parse         parameters shared with the command line
+//!   render        JSON shared with the command line
+//! ```
+//!
+//! Code that uses a node or a client is generic over the world, so the request path is compiled once, in the program.
+
+#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the HTTP server uses real sockets and timers")]
+
+pub mod diagnostics;
+mod error;
+pub mod http;
+pub mod members;
+mod metrics;
+pub mod parse;
+pub mod render;
+
+pub use error::Error;

@@ -1,0 +1,100 @@
+//! Connections to the members of a cluster.
+//!
+//! A node of another cluster may be listening at a member's address, so every connection checks which node answers.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use engine::world::World;
+use engine::world::real::RealWorld;
+use serde_json::Value;
+use stormglass_node::client::Client;
+use stormglass_node::metadata::{Answer, GroupStatus, Member, Request};
+use stormglass_node::world::ClusterWorld;
+use stormglass_node::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
+use stormglass_node::world::{ClientId, NodeId};
+
+use crate::Error;
+
+/// The metadata group's status, as the connected node sees it.
+pub async fn status_of<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<GroupStatus, Error> {
+    match client.metadata(&Request::Status, timeout).await? {
+        Answer::Status(status) => Ok(*status),
+        other => Err(Error::Unavailable(format!("unexpected reply from the node: {other:?}"))),
+    }
+}
+
+/// The members according to the connected node's local metadata, which may be stale.
+pub async fn members<W: ClusterWorld>(
+    client: &mut Client<W>,
+    timeout: Duration,
+) -> Result<BTreeMap<NodeId, Member>, Error> {
+    let read = Request::Read { prefix: "member/".to_string(), after: String::new(), stale: true };
+    let Answer::Documents { documents, .. } = client.metadata(&read, timeout).await? else {
+        return Ok(BTreeMap::new());
+    };
+    let member = |(name, member): (String, Value)| {
+        Some((name.strip_prefix("member/")?.parse().ok()?, serde_json::from_value(member).ok()?))
+    };
+    Ok(documents.into_iter().filter_map(member).collect())
+}
+
+/// The members of one cluster, with their addresses.
+#[derive(Debug, Clone)]
+pub struct Roster {
+    /// 0 for a cluster without a metadata group.
+    pub(crate) cluster: u64,
+    pub(crate) addresses: BTreeMap<NodeId, String>,
+}
+
+impl Roster {
+    /// The members, in order.
+    pub fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.addresses.keys().copied()
+    }
+
+    /// Reads the roster from the node that `client` is connected to.
+    pub async fn read<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<Self, Error> {
+        let addresses = members(client, timeout).await?.into_iter().map(|(node, member)| (node, member.address));
+        Ok(Self { addresses: addresses.collect(), cluster: status_of(client, timeout).await?.cluster })
+    }
+
+    /// Connects to a member, and fails if another node answers. A member with an empty disk belongs to no cluster yet, and is accepted.
+    pub async fn connect<W: Dial>(&self, node: NodeId, timeout: Duration) -> Result<Client<W>, Error> {
+        let address = self.addresses.get(&node).ok_or_else(|| Error::Invalid(format!("{node} is not a member")))?;
+        let (world, found) = W::dial(address).await?;
+        let mut client = Client::new(world, found);
+        let cluster = if self.cluster == 0 { 0 } else { status_of(&mut client, timeout).await?.cluster };
+        if ![0, self.cluster].contains(&cluster) {
+            return Err(Error::Unavailable(format!("{found} of cluster {cluster:016x} answers at {address}")));
+        }
+        if found != node {
+            return Err(Error::Unavailable(format!("{found} answers at {address} instead of {node}")));
+        }
+        Ok(client)
+    }
+}
+
+/// A world in which a client can connect to an address.
+pub trait Dial: ClusterWorld {
+    /// A new client's world, and the node that answers at `address`.
+    fn dial(address: &str) -> impl Future<Output = Result<(Self, NodeId), Error>> + Send;
+}
+
+impl Dial for RealClusterWorld {
+    async fn dial(address: &str) -> Result<(Self, NodeId), Error> {
+        if !address.contains(':') {
+            let reason = format!("`{address}` is not the address of a node: write HOST:PORT, as in 127.0.0.1:7101");
+            return Err(Error::Invalid(reason));
+        }
+        let world = RealWorld::new();
+        let identity = ClientId(world.rng("client").next_u64());
+        let settings = TcpSettings::new(0, world.rng("reconnect"));
+        let network = TcpNetwork::client(identity, BTreeMap::new(), settings);
+        let node = network
+            .dial(address)
+            .await
+            .map_err(|error| Error::Unavailable(format!("no node answers at {address}: {error}")))?;
+        Ok((RealClusterWorld::new(world, network), node))
+    }
+}

@@ -1,0 +1,204 @@
+//! The JSON that HTTP and `--json` share.
+//! Bytes that are not UTF-8 get an escaped field for display and an exact `_base64` field.
+
+use std::time::{Duration, SystemTime};
+
+use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use base64::{Engine as _, alphabet};
+use bytes::Bytes;
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Map, Value, json};
+use stormglass_node::cells::{Address, Resume};
+use stormglass_node::client::{Cell, Values};
+use stormglass_node::coordinator::{ConsistencyReport, Said};
+use stormglass_node::documents::Patch;
+use stormglass_node::wire::{CellsCost, QueryCost};
+use stormglass_node::world::NodeId;
+
+/// Encodes the position of the next page for `--after`.
+pub fn place_text(place: &Resume) -> String {
+    context_text(&place.to_bytes())
+}
+
+/// Microseconds since 1970 as an RFC 3339 timestamp.
+pub fn time_text(micros: u64) -> String {
+    // humantime cannot format dates after the year 9999.
+    let time = SystemTime::UNIX_EPOCH.checked_add(Duration::from_micros(micros));
+    match time.filter(|_| micros < 253_402_300_800_000_000) {
+        Some(time) => humantime::format_rfc3339_micros(time).to_string(),
+        None => micros.to_string(),
+    }
+}
+
+/// A replica's read cost as JSON.
+pub fn cells_cost_json(cost: &CellsCost) -> Value {
+    json!({
+        "node": NodeId(cost.node as u16).to_string(), "looked_at": cost.looked_at, "sent": cost.sent, "skips": cost.skips,
+        "blocks": cost.blocks, "blocks_cached": cost.blocks_cached, "bytes_read": cost.bytes_read, "tables": cost.tables,
+    })
+}
+
+/// A cell as JSON.
+pub fn cell_json(cell: &Cell) -> Value {
+    let Cell { address: Address { row, family, qualifier, timestamp }, value } = cell;
+    let mut fields = Map::new();
+    add_bytes(&mut fields, "row", row);
+    fields.insert("family".to_string(), family.clone().into());
+    add_bytes(&mut fields, "qualifier", qualifier);
+    fields.insert("timestamp".to_string(), (*timestamp).into());
+    fields.insert("time".to_string(), time_text(*timestamp).into());
+    add_bytes(&mut fields, "value", value);
+    Value::Object(fields)
+}
+
+/// A read result as JSON fields.
+pub fn read_fields(key: &[u8], read: &Values, report: Option<&ConsistencyReport>) -> Map<String, Value> {
+    let mut fields = object_of_key(key);
+    fields.insert("version".to_string(), read.version.map(|version| version.to_string()).into());
+    fields.insert("report".to_string(), report.map(report_json).into());
+    if !read.context.is_empty() {
+        fields.insert("context".to_string(), context_text(&read.context).into());
+        let sibling = |value: &Bytes| {
+            let mut fields = Map::new();
+            add_bytes(&mut fields, "value", value);
+            Value::Object(fields)
+        };
+        fields.insert("siblings".to_string(), read.values.iter().map(sibling).collect());
+    }
+    add_value(&mut fields, read.values.first().map(|value| &value[..]));
+    fields
+}
+
+/// Adds the field `value`, which is null if there is none.
+pub fn add_value(fields: &mut Map<String, Value>, value: Option<&[u8]>) {
+    match value {
+        Some(value) => add_bytes(fields, "value", value),
+        None => drop(fields.insert("value".to_string(), Value::Null)),
+    }
+}
+
+/// Adds the node's name to a row.
+pub fn with_node(node: &str, row: Value) -> Value {
+    let Value::Object(fields) = row else { return row };
+    let mut named = serde_json::Map::new();
+    named.insert("node".to_string(), node.into());
+    named.extend(fields);
+    Value::Object(named)
+}
+
+/// The cost of a patch as JSON. The whole document is rewritten.
+pub fn patch_cost_json(patch: &Patch, document: &Bytes, begun_again: u32) -> Value {
+    json!({ "bytes_asked": patch.bytes(), "bytes_written": document.len(), "begun_again": begun_again })
+}
+
+/// The consistency report as JSON.
+pub fn report_json(report: &ConsistencyReport) -> Value {
+    let answers = report.answers.iter().map(|(node, answer)| {
+        let (said, version) = match &answer.said {
+            Said::Nothing => ("nothing", None),
+            Said::Holds(version) => ("holds", *version),
+            Said::Applied => ("applied", None),
+            Said::Superseded(version) => ("superseded", Some(*version)),
+            Said::Refused(_) => ("refused", None),
+        };
+        json!({
+            "node": node.to_string(),
+            "said": said,
+            "version": version.map(|version| version.to_string()),
+            "after_micros": answer.after_micros,
+            "repaired": answer.repaired,
+            "reason": if let Said::Refused(reason) = &answer.said { Some(reason) } else { None },
+        })
+    });
+    json!({
+        "level": report.level.to_string(),
+        "required": report.required,
+        "coordinator": report.coordinator.to_string(),
+        "took_micros": report.took_micros,
+        "answers": answers.collect::<Vec<_>>(),
+    })
+}
+
+/// Bytes for display: unchanged if they are UTF-8, otherwise escaped.
+pub fn readable(bytes: &[u8]) -> String {
+    std::str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_string)
+}
+
+/// A query's cost as JSON.
+pub fn query_cost_json(cost: &QueryCost, pages: u32) -> Value {
+    json!({
+        "index": cost.index,
+        "on": cost.path,
+        "pages": pages,
+        "nodes": cost.nodes,
+        "documents_sent": cost.sent,
+        "documents_read_again": cost.read_again,
+    })
+}
+
+/// The key and document as a JSON document_json, preserving the document's number formatting and field order.
+pub fn document_json(key: &[u8], document: &[u8]) -> String {
+    let fields = Value::Object(object_of_key(key)).to_string();
+    let text = std::str::from_utf8(document).ok().map(|text| text.trim_start_matches('\u{feff}'));
+    let document = text.and_then(|text| serde_json::from_str::<Box<RawValue>>(text).ok());
+    let document = document.or_else(|| to_raw_value(&Value::Null).ok()).map(|document| document.to_string());
+    // One line per document, even if it was written with line breaks.
+    let document = document.unwrap_or_default().replace(['\n', '\r'], " ");
+    format!("{},\"document\":{document}}}", &fields[..fields.len() - 1])
+}
+
+/// Encodes with padding; decodes with or without it.
+pub(crate) const BASE64: GeneralPurpose = GeneralPurpose::new(
+    &alphabet::STANDARD,
+    GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
+);
+
+/// A context as `get` shows it.
+pub fn context_text(context: &[u8]) -> String {
+    BASE64.encode(context)
+}
+
+/// The bytes in base64, unless they are text.
+pub fn base64_unless_text(bytes: &[u8]) -> Option<String> {
+    std::str::from_utf8(bytes).is_err().then(|| BASE64.encode(bytes))
+}
+
+/// Adds the field `name`. For bytes that are not UTF-8, also adds `name_base64`, which is the exact value.
+pub fn add_bytes(fields: &mut Map<String, Value>, name: &str, bytes: &[u8]) {
+    fields.insert(name.to_string(), readable(bytes).into());
+    if let Some(encoded) = base64_unless_text(bytes) {
+        fields.insert(format!("{name}_base64"), encoded.into());
+    }
+}
+
+/// A JSON object that begins with a key.
+pub fn object_of_key(key: &[u8]) -> Map<String, Value> {
+    let mut fields = Map::new();
+    add_bytes(&mut fields, "key", key);
+    fields
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_after_the_year_9999_stays_a_number() {
+        assert_eq!(time_text(2_000_000), "1970-01-01T00:00:02.000000Z");
+        assert_eq!(time_text(u64::MAX), u64::MAX.to_string());
+    }
+
+    #[test]
+    fn a_document_is_shown_on_one_line_as_it_was_written() {
+        assert_eq!(document_json(b"a", b"{\n \"n\": 1.0}"), "{\"key\":\"a\",\"document\":{  \"n\": 1.0}}");
+    }
+
+    #[test]
+    fn text_that_looks_like_an_escape_is_told_from_bytes() {
+        let (mut text, mut bytes) = (Map::new(), Map::new());
+        add_bytes(&mut text, "value", b"\\xff");
+        add_bytes(&mut bytes, "value", b"\xff");
+        assert_eq!(text["value"], bytes["value"], "programs that read the first field go on");
+        assert_eq!((text.get("value_base64"), &bytes["value_base64"]), (None, &Value::from("/w==")));
+    }
+}
