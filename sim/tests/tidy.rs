@@ -1,7 +1,7 @@
-//! The rules of the house, as tests: layers, headers, lengths, words.
+//! Repository lints, as tests: layering, import cycles, file headers, file length and banned constructs.
 //!
-//! The first half reads the repository; each failure names file, line and remedy. The second half shows every rule a
-//! planted violation, and something like it that is none: a rule that cannot fail is worth nothing.
+//! The first half checks the repository; each failure names the file, the line and the remedy. The second half tests each rule on a
+//! violation and on similar valid code.
 
 mod tidy_rules;
 
@@ -11,10 +11,10 @@ use std::path::{Path, PathBuf};
 use tidy_rules::source::Source;
 use tidy_rules::{Violation, files, layers, words};
 
-const CRATES: [&str; 6] = ["engine", "cluster", "cluster/node", "cluster/cli", "sim", "reports"];
+const CRATES: [&str; 7] = ["engine", "cluster", "cluster/node", "cluster/server", "cluster/cli", "sim", "reports"];
 
 #[test]
-fn crates_know_only_what_is_below_them() {
+fn crates_depend_only_on_lower_layers() {
     let mut violations: Vec<Violation> = sources().iter().flat_map(layers::crates).collect();
     for name in CRATES {
         let path = format!("{name}/Cargo.toml");
@@ -29,7 +29,7 @@ fn only_the_roots_name_the_real_world() {
 }
 
 #[test]
-fn no_two_rooms_import_each_other() {
+fn top_level_modules_have_no_import_cycles() {
     none(CRATES.iter().flat_map(|name| layers::cycles(&sources_of(name))).collect());
 }
 
@@ -60,14 +60,14 @@ fn every_scenario_says_what_it_teaches() {
 }
 
 #[test]
-fn the_rules_see_the_whole_house() {
+fn the_rules_find_the_sources_of_every_crate() {
     for name in CRATES {
         assert!(sources_of(name).iter().any(|source| source.path.ends_with("/src/lib.rs")), "no sources of {name}");
     }
 }
 
 fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository").to_path_buf()
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate is in the repository").to_path_buf()
 }
 
 fn sources() -> Vec<Source> {
@@ -81,7 +81,7 @@ fn sources_of(name: &str) -> Vec<Source> {
 }
 
 /// The files with this extension in a folder and those below it, ordered by name; none when there is no such folder.
-/// What cargo built lies in `target`, also below `engine/benches/peers`, and is not of the house.
+/// Skips cargo's `target` folders, such as the one in `engine/benches/peers`.
 fn files_below(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let Ok(entries) = fs::read_dir(folder) else { return Vec::new() };
     let mut entries: Vec<PathBuf> = entries.map(|entry| entry.expect("the folder can be read").path()).collect();
@@ -101,7 +101,7 @@ fn files_below(folder: &Path, extension: &str) -> Vec<PathBuf> {
 }
 
 fn from_root(path: &Path) -> String {
-    path.strip_prefix(root()).expect("the file lies in the repository").to_string_lossy().replace('\\', "/")
+    path.strip_prefix(root()).expect("the file is in the repository").to_string_lossy().replace('\\', "/")
 }
 
 fn read(path: &Path) -> String {
@@ -110,8 +110,8 @@ fn read(path: &Path) -> String {
 
 #[track_caller]
 fn none(violations: Vec<Violation>) {
-    let told: Vec<String> = violations.iter().map(Violation::to_string).collect();
-    assert!(told.is_empty(), "\n{}\n", told.join("\n"));
+    let messages: Vec<String> = violations.iter().map(Violation::to_string).collect();
+    assert!(messages.is_empty(), "\n{}\n", messages.join("\n"));
 }
 
 /// The lines at which a rule finds violations.
@@ -133,7 +133,7 @@ fn a_crate_that_names_one_above_it_is_found_in_code_and_manifest() {
 }
 
 #[test]
-fn the_real_world_named_in_a_room_is_found() {
+fn the_real_world_named_outside_the_roots_is_found() {
     let text = "use engine::world::{self, Disk, real::RealWorld};\nlet x = crate::world::real::RealDisk::new();\nuse engine::world::World;\n#[cfg(test)]\nmod tests {\n    use engine::world::real::RealWorld;\n}\n";
     assert_eq!(lines(layers::real_world(&Source::new("cluster/src/replica/mod.rs", text))), [1, 2]);
     assert_eq!(lines(layers::real_world(&Source::new("cluster/cli/src/lib.rs", text))), []);
@@ -141,18 +141,40 @@ fn the_real_world_named_in_a_room_is_found() {
 }
 
 #[test]
-fn two_rooms_that_import_each_other_are_told_with_both_places() {
+fn two_modules_that_import_each_other_are_reported_with_both_locations() {
     let wal = Source::new("engine/src/wal/mod.rs", "use crate::world::Disk;\nuse crate::{\n    Key,\n};\n");
     let format = Source::new("engine/src/format/key.rs", "fn a() {}\nuse super::super::wal::Wal;\n");
     let root = Source::new("engine/src/lib.rs", "pub mod wal;\npub use format::key::Key;\n");
     let violations = layers::cycles(&[wal, format, root]);
     assert_eq!(lines(violations.clone()), [2]);
-    let told = violations[0].to_string();
-    assert!(told.contains("engine/src/format/key.rs:2") && told.contains("engine/src/wal/mod.rs:2"), "{told}");
+    let message = violations[0].to_string();
+    assert!(message.contains("engine/src/format/key.rs:2") && message.contains("engine/src/wal/mod.rs:2"), "{message}");
 }
 
 #[test]
-fn rooms_that_import_one_way_or_only_in_tests_are_no_cycle() {
+fn a_longer_cycle_is_reported_once_with_every_location() {
+    let module = |name: &str, next: &str| {
+        Source::new(&format!("cluster/cli/src/{name}/mod.rs"), &format!("use crate::{next}::X;\n"))
+    };
+    let violations = layers::cycles(&[module("a", "b"), module("b", "c"), module("c", "d"), module("d", "b")]);
+    assert_eq!(violations.len(), 1, "{violations:?}");
+    let message = violations[0].to_string();
+    assert!(message.contains("b -> c -> d -> b"), "{message}");
+    assert!(["b", "c", "d"].iter().all(|name| message.contains(&format!("src/{name}/mod.rs:1"))), "{message}");
+}
+
+#[test]
+fn a_nested_package_that_depends_on_a_higher_one_is_found() {
+    let manifest =
+        "[dependencies]\nclap.workspace = true\nstormglass-cli.workspace = true\nstormglass-server.workspace = true\n";
+    assert_eq!(lines(layers::manifest("cluster/node/Cargo.toml", manifest)), [2, 3, 4]);
+    assert_eq!(lines(layers::manifest("cluster/server/Cargo.toml", manifest)), [2, 3]);
+    assert_eq!(lines(layers::manifest("cluster/cli/Cargo.toml", manifest)), []);
+    assert_eq!(lines(layers::crates(&Source::new("cluster/server/src/a.rs", "use stormglass_cli::main;\n"))), [1]);
+}
+
+#[test]
+fn modules_that_import_one_way_or_only_in_tests_are_no_cycle() {
     let wal = Source::new(
         "engine/src/wal/mod.rs",
         "use crate::format::Key;\nuse super::format::Block;\nuse self::part::Part;\n",
@@ -187,6 +209,8 @@ fn a_library_without_its_map_is_found() {
     let found = |path: &str, text: &str| files::map(&Source::new(path, text)).is_some();
     assert!(found("engine/src/lib.rs", "//! The engine.\n\n// the path of one write\n"));
     assert!(!found("engine/src/lib.rs", "//! The engine.\n//! ## Path of\n//! one write\n"));
+    assert!(found("cluster/node/src/lib.rs", "//! The node, and its modules.\n"));
+    assert!(!found("cluster/cli/src/lib.rs", "//! The commands, and their modules.\n"));
     assert!(found("reports/src/lib.rs", "//! Reports.\n"));
     assert!(!found("reports/src/lib.rs", "//! Reports, and its modules.\n"));
     assert!(!found("engine/src/wal/mod.rs", "//! No map is needed.\n"));

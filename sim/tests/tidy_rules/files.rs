@@ -1,17 +1,17 @@
-//! Every file says why it is there, and fits into a reader's head.
+//! Rules for file headers and file length.
 //!
 //! ```text
 //!   *.rs               opens with `//!`: two lines at least, one in tests and benches; 600 lines at most
-//!   src/lib.rs         opens with the crate's map: its modules, and the path of one write through them
+//!   src/lib.rs         lists the crate's modules; in engine, cluster/node and sim, also the path of one write
 //!   scenarios/*.yaml   says in `about` what it teaches
 //! ```
 //!
-//! That a header is a good one is for a reader to judge.
+//! The quality of a header is left to review.
 
 use super::Violation;
 use super::source::Source;
 
-/// No file is longer.
+/// The maximum length of a file.
 pub(crate) const LINES_MOST: usize = 600;
 
 /// A file that does not open with a header.
@@ -31,9 +31,7 @@ pub(crate) fn header(source: &Source) -> Option<Violation> {
 pub(crate) fn length(source: &Source) -> Option<Violation> {
     let lines = source.text.lines().count();
     (lines > LINES_MOST).then(|| {
-        let remedy = format!(
-            "the file has {lines} lines, and {LINES_MOST} is the most: one room or two? Split it by what it does"
-        );
+        let remedy = format!("the file has {lines} lines, and the limit is {LINES_MOST}; split it by responsibility");
         Violation::new(&source.path, LINES_MOST + 1, remedy)
     })
 }
@@ -43,7 +41,12 @@ pub(crate) fn map(source: &Source) -> Option<Violation> {
     if !source.path.ends_with("/src/lib.rs") {
         return None;
     }
-    let sign = if source.house_crate() == "reports" { "modules" } else { "path of one write" };
+    let sign = match source.package() {
+        "engine" | "cluster/node" | "sim" => "path of one write",
+        // This crate only re-exports.
+        "cluster" => "packages",
+        _ => "modules",
+    };
     let header: Vec<&str> = header_lines(&source.text).map(|line| line.trim_start_matches("//!").trim()).collect();
     let found = header.join(" ").to_lowercase().contains(sign);
     (!found).then(|| {

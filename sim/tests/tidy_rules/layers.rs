@@ -1,28 +1,27 @@
-//! Arrows point one way: `engine <- cluster <- sim -> reports`, and no two rooms of a crate import each other.
+//! Dependencies point one way: `engine <- cluster <- sim -> reports`, and within `cluster`, `node <- server <- cli`.
 //!
 //! ```text
-//!   engine    names no cluster, sim, reports, madsim      cluster   names no sim, reports, madsim
-//!   reports   names none of the house, no madsim          sim       may name them all
-//!   world::real   is named at the roots only: engine/src/world, cluster/src/world, cluster/src/bin, and tests;
-//!                 by `engine::open`, which wires a database for programs that want one in a line;
-//!                 by `storm run --real`, whose nodes are processes;
-//!                 and by `storm syscalls`, which opens on a real disk what real system calls may have left there
-//!   crate::a  imports crate::b  and  crate::b  imports crate::a      a cycle: both places are told
+//!   engine    uses no cluster, sim, reports, madsim       cluster   uses no sim, reports, madsim
+//!   reports   uses no other workspace crate, no madsim    sim       may use them all
+//!   world::real   is used only in tests and where a program chooses its world; see `real_world`
+//!   crate::a -> crate::b -> ... -> crate::a               an import cycle: every location is reported
 //! ```
 //!
-//! A room is a top-level module of a crate. What `lib.rs` hands on (`pub use room::Thing`) counts as its room.
+//! Cycles are checked between the top-level modules of a crate. A re-export in `lib.rs` counts as the module that it comes from.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::Violation;
-use super::source::{Source, paths};
+use super::source::{Source, package_of, paths};
 
 /// The crates that may not be named, by the crate that would name them.
-fn forbidden(house_crate: &str) -> &'static [&'static str] {
-    match house_crate {
-        "engine" => &["cluster", "sim", "reports", "madsim"],
-        "cluster" => &["sim", "reports", "madsim"],
-        "reports" => &["engine", "cluster", "sim", "madsim"],
+fn forbidden(package: &str) -> &'static [&'static str] {
+    match package {
+        "engine" => &["cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "reports", "madsim"],
+        "cluster/node" => &["stormglass_server", "stormglass_cli", "clap", "sim", "reports", "madsim"],
+        "cluster/server" => &["stormglass_cli", "clap", "sim", "reports", "madsim"],
+        "cluster" | "cluster/cli" => &["sim", "reports", "madsim"],
+        "reports" => &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "madsim"],
         _ => &[],
     }
 }
@@ -33,8 +32,8 @@ pub(crate) fn crates(source: &Source) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (line, path) in paths(&lines) {
         let first = path.split("::").next().unwrap_or_default().trim();
-        if forbidden(source.house_crate()).contains(&first) {
-            violations.push(upward(&source.path, line, source.house_crate(), first));
+        if forbidden(source.package()).contains(&first) {
+            violations.push(upward(&source.path, line, source.package(), first));
         }
     }
     violations
@@ -42,7 +41,7 @@ pub(crate) fn crates(source: &Source) -> Vec<Violation> {
 
 /// A manifest that depends on a crate above its own, in any kind of dependency.
 pub(crate) fn manifest(path: &str, text: &str) -> Vec<Violation> {
-    let house_crate = path.split('/').next().unwrap_or_default();
+    let package = package_of(path);
     let (mut violations, mut in_dependencies) = (Vec::new(), false);
     for (index, line) in text.lines().enumerate() {
         let line = line.trim();
@@ -54,18 +53,18 @@ pub(crate) fn manifest(path: &str, text: &str) -> Vec<Violation> {
         }
         for name in names {
             let name = name.trim_matches('"');
-            if in_dependencies && forbidden(house_crate).contains(&name) {
-                violations.push(upward(path, index + 1, house_crate, name));
+            if in_dependencies && forbidden(package).contains(&name.replace('-', "_").as_str()) {
+                violations.push(upward(path, index + 1, package, name));
             }
         }
     }
     violations
 }
 
-fn upward(path: &str, line: usize, house_crate: &str, named: &str) -> Violation {
+fn upward(path: &str, line: usize, package: &str, named: &str) -> Violation {
     let remedy = format!(
-        "`{house_crate}` may not know `{named}` (arrows point one way: engine <- cluster <- sim -> reports); move what \
-         needs it into the crate above, or hand it in through a trait"
+        "`{package}` must not depend on `{named}`, which belongs to a higher layer; move the code that needs it up, or pass it in \
+         through a trait"
     );
     Violation::new(path, line, remedy)
 }
@@ -90,49 +89,69 @@ pub(crate) fn real_world(source: &Source) -> Vec<Violation> {
         let segments: Vec<&str> = path.split("::").map(str::trim).collect();
         segments.windows(2).any(|pair| pair == ["world", "real"])
     });
-    let remedy =
-        "only the two roots name `world::real`; be generic over `World`, or over the one side of it that you need";
+    let remedy = "only a program may use `world::real`; make this code generic over `World`, or over the part of it that it needs";
     named.map(|(line, _)| Violation::new(&source.path, line, remedy)).collect()
 }
 
-/// Pairs of rooms of one crate that import each other. `sources` are the files of that crate.
+/// Import cycles between the top-level modules of one crate. `sources` are the files of that crate.
 pub(crate) fn cycles(sources: &[Source]) -> Vec<Violation> {
-    let handed_on = handed_on(sources);
-    // (room that imports, room that is imported) -> the first place where it does
+    let reexports = reexports(sources);
+    // (importer, imported) -> the location of the first such import
     let mut imports: BTreeMap<(String, String), (String, usize)> = BTreeMap::new();
     for source in sources {
         let Some(module) = module_of(&source.path) else { continue };
-        let Some(room) = module.first().cloned() else { continue };
+        let Some(top) = module.first().cloned() else { continue };
         for (line, path) in paths(&source.production_lines()) {
             let Some(name) = name_at_root(&module, &path) else { continue };
-            let imported = handed_on.get(&name).cloned().unwrap_or(name);
-            if imported != room {
-                imports.entry((room.clone(), imported)).or_insert_with(|| (source.path.clone(), line));
+            let imported = reexports.get(&name).cloned().unwrap_or(name);
+            if imported != top {
+                imports.entry((top.clone(), imported)).or_insert_with(|| (source.path.clone(), line));
             }
         }
     }
-    let mut violations = Vec::new();
-    for ((from, to), (path, line)) in &imports {
-        let back = imports.get(&(to.clone(), from.clone()));
-        if let (true, Some((other, other_line))) = (from < to, back) {
-            let remedy = format!(
-                "the rooms `{from}` and `{to}` import each other (here, and at {other}:{other_line}); move what both need \
-                 into one of them, or into a third"
-            );
-            violations.push(Violation::new(path, *line, remedy));
-        }
-    }
-    violations
+    let mut starts: Vec<&str> = imports.keys().map(|(from, _)| from.as_str()).collect();
+    starts.dedup();
+    let report = |cycle: Vec<&str>| {
+        let locations: Vec<_> =
+            cycle.windows(2).map(|pair| &imports[&(pair[0].to_string(), pair[1].to_string())]).collect();
+        let others: Vec<String> = locations[1..].iter().map(|(path, line)| format!("{path}:{line}")).collect();
+        let remedy = format!(
+            "import cycle {} (here, and at {}); move the shared code into one of these modules, or into a new one",
+            cycle.join(" -> "),
+            others.join(", ")
+        );
+        Violation::new(&locations[0].0, locations[0].1, remedy)
+    };
+    starts.into_iter().filter_map(|start| shortest_cycle(start, &imports)).map(report).collect()
 }
 
-/// What `lib.rs` hands on from its rooms: name -> room.
-fn handed_on(sources: &[Source]) -> BTreeMap<String, String> {
+/// The shortest cycle through `start` and modules that sort after it, so that no cycle is reported twice.
+fn shortest_cycle<'a, T>(start: &'a str, imports: &'a BTreeMap<(String, String), T>) -> Option<Vec<&'a str>> {
+    let (mut queue, mut visited) = (VecDeque::from([vec![start]]), Vec::new());
+    while let Some(route) = queue.pop_front() {
+        for (_, to) in imports.keys().filter(|(from, to)| route.last() == Some(&from.as_str()) && to.as_str() >= start)
+        {
+            let longer = [&route[..], &[to.as_str()]].concat();
+            if to == start {
+                return Some(longer);
+            }
+            if !visited.contains(&to) {
+                visited.push(to);
+                queue.push_back(longer);
+            }
+        }
+    }
+    None
+}
+
+/// The re-exports of `lib.rs`: name -> top-level module.
+fn reexports(sources: &[Source]) -> BTreeMap<String, String> {
     let mut names = BTreeMap::new();
     for source in sources.iter().filter(|source| source.path.ends_with("/src/lib.rs")) {
         for (_, path) in paths(&source.production_lines()) {
             let segments: Vec<&str> = path.trim_start_matches("crate::").split("::").collect();
-            if let [room, .., name] = segments[..] {
-                names.insert(name.to_string(), room.to_string());
+            if let [top, .., name] = segments[..] {
+                names.insert(name.to_string(), top.to_string());
             }
         }
     }

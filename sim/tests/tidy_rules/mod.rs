@@ -1,9 +1,9 @@
-//! The rules of the house as functions from source text to violations, so that each can be shown a planted one.
+//! The lints as functions from source text to violations, so that each can be tested on a sample.
 //!
 //! ```text
 //!   Source { path, text } ──▶ rule ──▶ [Violation { path, line, remedy }]
 //!   source.rs   what is code, what is comment, string or test; what a file imports
-//!   layers.rs   which crate may name which, who may name the real world, rooms that import each other
+//!   layers.rs   dependencies between crates, uses of the real world, import cycles
 //!   files.rs    headers, lengths, maps
 //!   words.rs    what production code may not contain
 //! ```
@@ -25,7 +25,7 @@ pub(crate) struct Violation {
     pub(crate) path: String,
     /// The line, counted from 1.
     pub(crate) line: usize,
-    /// What is wrong and how to cure it, in one sentence.
+    /// What is wrong and how to fix it, in one sentence.
     pub(crate) remedy: String,
 }
 

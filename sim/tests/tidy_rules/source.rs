@@ -23,9 +23,9 @@ impl Source {
         Self { path: path.to_string(), text: text.to_string(), code: code_only(text) }
     }
 
-    /// The crate that the file belongs to: the first folder of its path.
-    pub(crate) fn house_crate(&self) -> &str {
-        self.path.split('/').next().unwrap_or_default()
+    /// The folder of the package that the file belongs to.
+    pub(crate) fn package(&self) -> &str {
+        package_of(&self.path)
     }
 
     /// Whether the whole file is a test, a bench, or helps them.
@@ -43,6 +43,13 @@ impl Source {
         let numbered = self.code.lines().enumerate().map(|(index, line)| (index + 1, line));
         numbered.filter(|(number, _)| !tests.iter().any(|range| range.contains(number))).collect()
     }
+}
+
+/// The folder of the package that contains a path, such as `engine` or `cluster/node`.
+pub(crate) fn package_of(path: &str) -> &str {
+    let nested = ["cluster/node", "cluster/server", "cluster/cli"];
+    let contains = |folder: &&str| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
+    nested.into_iter().find(contains).unwrap_or_else(|| path.split('/').next().unwrap_or_default())
 }
 
 /// The text with everything that is not code turned into spaces; line breaks and the quotes of strings stay.
@@ -156,7 +163,7 @@ fn block_length(code: &str) -> usize {
     code.len().saturating_sub(1)
 }
 
-/// Every path that the given lines of code import with `use`, or name outright, with its line. Groups are spelled out.
+/// Every path that the given lines of code import with `use`, or name outright, with its line. Groups are expanded.
 pub(crate) fn paths(lines: &[(usize, &str)]) -> Vec<(usize, String)> {
     let mut paths = Vec::new();
     let mut open: Option<(usize, String)> = None;
@@ -183,7 +190,7 @@ pub(crate) fn paths(lines: &[(usize, &str)]) -> Vec<(usize, String)> {
     paths
 }
 
-/// What stands behind `use` in a line that begins with it, whatever its visibility.
+/// The text after `use` in a line that begins with it, whatever its visibility.
 fn use_statement(line: &str) -> Option<&str> {
     let line = line.trim_start();
     let line = match line.strip_prefix("pub") {

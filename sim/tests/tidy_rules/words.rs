@@ -3,17 +3,17 @@
 //! ```text
 //!   .unwrap()                        an error names what the caller must do; `expect` says why it cannot happen
 //!   todo!  unimplemented!  dbg!      unfinished
-//!   cfg(test) but on a module        tests would try other code than what runs
+//!   cfg(test) but on a module        tests would not exercise the production code
 //!   select! without biased           the order in which branches are tried would be random
 //! ```
 //!
-//! Clocks, files, threads and hash maps are the business of clippy's lists (`.clippy.toml` in each crate): they see
+//! Clocks, files, threads and hash maps are covered by clippy's lists (`.clippy.toml` in each crate): they see
 //! through imports.
 
 use super::Violation;
 use super::source::Source;
 
-/// Everything of that kind in the production code of a file.
+/// The banned constructs in the production code of a file.
 pub(crate) fn banned(source: &Source) -> Vec<Violation> {
     let lines = source.production_lines();
     let mut violations = Vec::new();
@@ -58,8 +58,8 @@ fn test_switches(source: &Source) -> Vec<Violation> {
             let on_module = opening == "cfg(" && condition.starts_with("test)") && is_on_module(&source.code[at..]);
             if asks && !on_module {
                 let line = source.code[..at].matches('\n').count() + 1;
-                let remedy = "`cfg(test)` in production logic: tests must run the code that runs; keep it to `mod tests`, and \
-                              hand differences in as values";
+                let remedy = "`cfg(test)` in production logic: tests must exercise the production code; keep it to `mod tests`, and \
+                              pass differences in as values";
                 violations.push(Violation::new(&source.path, line, remedy));
             }
         }
@@ -82,7 +82,7 @@ fn unbiased_selects(source: &Source) -> Vec<Violation> {
         let body = source.code[at + name.len()..].trim_start();
         if body.starts_with(['{', '(']) && !body[1..].trim_start().starts_with("biased") {
             let line = source.code[..at].matches('\n').count() + 1;
-            let remedy = "`select!` without `biased;` tries its branches in random order, and a run no longer repeats; begin it with `biased;`";
+            let remedy = "`select!` without `biased;` tries its branches in random order, which makes runs nondeterministic; begin it with `biased;`";
             violations.push(Violation::new(&source.path, line, remedy));
         }
     }
