@@ -80,13 +80,13 @@ fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
     done(&nodes.ask("put a b"));
 
     // What may not be is refused with the reason.
-    refused(&nodes.ask("cluster add n2 127.0.0.1:1"), 3, "n2 is a member already");
-    refused(&nodes.ask("cluster remove n2"), 3, "n2 holds 64 partitions");
-    refused(&nodes.ask("cluster remove n9"), 3, "n9 is not a member");
-    refused(&nodes.ask("keyspace create users --replication 9"), 3, "9 replicas of each key need as many nodes");
+    refused(&nodes.ask("cluster add n2 127.0.0.1:1"), 2, "n2 is a member already");
+    refused(&nodes.ask("cluster remove n2"), 2, "n2 holds 64 partitions");
+    refused(&nodes.ask("cluster remove n9"), 2, "n9 is not a member");
+    refused(&nodes.ask("keyspace create users --replication 9"), 2, "9 replicas of each key need as many nodes");
     done(&nodes.ask("keyspace create users"));
-    refused(&nodes.ask("keyspace create users"), 3, "a keyspace `users` already");
-    refused(&nodes.ask("metadata set x 1 --if-value 0"), 3, "x is not there, not `0`");
+    refused(&nodes.ask("keyspace create users"), 2, "a keyspace `users` already");
+    refused(&nodes.ask("metadata set x 1 --if-value 0"), 1, "x is not there, not `0`");
     refused(&nodes.ask("metadata get x"), 1, "what `metadata set` sets is under setting/");
 
     // A node is added only where it answers, and belongs to nobody else.
@@ -123,7 +123,7 @@ fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
     wait_until("n3 serves again", || stormglass(&["get", "a", "--node", &nodes.address(3)]).code == 0);
     refused(&nodes.ask("cluster readmit n2"), 2, "has not lost its disk");
     wait_until("n3 is filled", || nodes.document("placement-disk/n3")["instead_of"] == 0);
-    refused(&nodes.ask("cluster accept-loss n3"), 3, "is not being filled");
+    refused(&nodes.ask("cluster accept-loss n3"), 2, "is not being filled");
 
     // Whoever leads now, the second of these passes it on.
     done(&nodes.ask("cluster transfer-leader n1"));
@@ -152,7 +152,7 @@ fn a_keyspace_keeps_its_keys_apart_and_takes_them_along_when_it_goes() {
     let _servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
     done(&nodes.found(&[1, 2, 3]));
     done(&nodes.ask("put ada outside"));
-    refused(&nodes.ask("put ada inside --keyspace users"), 3, "there is no keyspace `users`: make it with");
+    refused(&nodes.ask("put ada inside --keyspace users"), 2, "there is no keyspace `users`: make it with");
     done(&nodes.ask("keyspace create users --write all --read one"));
     // Any node may be asked at once, whether it has heard of the keyspace or not.
     for node in 1..=3 {
@@ -172,7 +172,7 @@ fn a_keyspace_keeps_its_keys_apart_and_takes_them_along_when_it_goes() {
     assert_eq!((document["read"].as_str(), document["write"].as_str()), (Some("all"), Some("all")), "{document}");
 
     done(&nodes.ask("keyspace drop users"));
-    refused(&nodes.ask("get ada --keyspace users"), 3, "the keyspace `users` was removed");
+    refused(&nodes.ask("get ada --keyspace users"), 2, "the keyspace `users` was removed");
     assert_eq!(nodes.ask("get ada").out.trim(), "outside");
     let data = folder.path().join("data-n2");
     let log = || stormglass(&["inspect", "wal", data.to_str().unwrap()]);
@@ -278,7 +278,7 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
     // What no file says, an operator does.
     done(&nodes.ask("cluster move n3 elsewhere.example:7101"));
     assert_eq!(nodes.document("member/n3")["address"], "elsewhere.example:7101");
-    refused(&nodes.ask("cluster move n3 nowhere"), 3, "write host:port");
+    refused(&nodes.ask("cluster move n3 nowhere"), 2, "write host:port");
 }
 
 #[test]
@@ -314,7 +314,7 @@ fn a_node_joins_and_gets_its_share_and_another_leaves_without_a_row_missing() {
     done(&nodes.ask("cluster drain n3"));
     wait_until("n3 may go", || nodes.ask("cluster remove n3").code == 0);
     has_all(1);
-    refused(&nodes.ask("cluster drain n4"), 3, "there would be 2 nodes for 3 replicas");
+    refused(&nodes.ask("cluster drain n4"), 2, "there would be 2 nodes for 3 replicas");
 
     // What has moved is deleted where it was.
     let rows = |node: usize| {
@@ -363,7 +363,7 @@ fn nodes_say_in_which_zone_they_are_and_a_data_centre_answers_alone() {
     refused(&found("--zone n1=eu/a/b"), 2, "`eu/a/b` is no zone");
     refused(&found("--zone n4=eu"), 2, "n4 has a zone and no address");
     done(&found("--zone n1=eu/a --zone n2=eu/b --zone n3=us"));
-    refused(&nodes.ask("cluster zone n2 us"), 3, "n2 holds 64 partitions, and its zone decides where they are");
+    refused(&nodes.ask("cluster zone n2 us"), 2, "n2 holds 64 partitions, and its zone decides where they are");
     done(&nodes.ask(&format!("cluster add n4 {} --zone us", nodes.address(4))));
     assert_eq!(nodes.document("member/n4")["zone"], "us");
     assert!(nodes.ask("cluster status").out.contains("eu/b"));

@@ -120,7 +120,7 @@ fn accepting_the_loss_of_a_single_replica_keeps_the_locks_of_another_keyspace() 
     std::fs::remove_dir_all(cluster.folder.path().join("n3")).unwrap();
     (2..=3).for_each(|node| cluster.start(node));
     cluster.wait_for_status("accept-loss n3");
-    assert_eq!(cluster.ask(1, "cluster accept-loss n1").code, 3, "n1 has lost nothing");
+    assert_eq!(cluster.ask(1, "cluster accept-loss n1").code, 2, "n1 has lost nothing");
     cluster.run(1, "cluster accept-loss n3");
     cluster.eventually(2, "scan --consistency all");
     cluster.kill(1);

@@ -151,7 +151,7 @@ fn what_cannot_be_is_refused_and_says_that_nothing_was_applied() {
         ("GET /v1/keys?limit=0", b"", 400),
         ("PUT /v1/keys/a", &large, 413),
         ("PUT /v1/keys/a\nIf-None-Match: *", b"x", 400),
-        ("PUT /v1/keys/a?keyspace=nowhere", b"x", 503),
+        ("PUT /v1/keys/a?keyspace=nowhere", b"x", 404),
         ("PUT /v1/keys/a\nSec-Fetch-Site: cross-site", b"x", 403),
         ("PUT /v1/documents/users/a", b"{", 400),
         ("PATCH /v1/documents/users/a\nContent-Type: application/json", b"{}", 415),
@@ -166,8 +166,34 @@ fn what_cannot_be_is_refused_and_says_that_nothing_was_applied() {
             (status, &json!("not_applied"), &json!(status)),
             "{request}"
         );
+        assert!(problem["code"].is_string(), "{request}: {problem}");
     }
     assert_eq!(served.ask("GET /v1/keys/a", b"").0, 404);
+}
+
+#[test]
+fn errors_have_the_same_codes_over_http_and_on_the_command_line() {
+    let served = Served::new();
+    served.keyspace("users", "linearizable");
+    let command = |words: &str| {
+        let printed =
+            stormglass(&[&["--json"], &words.split(' ').collect::<Vec<_>>()[..], &["--node", &served.node]].concat());
+        (printed.code, serde_json::from_str::<Value>(&printed.out).unwrap())
+    };
+    for (words, request, code) in [
+        ("put a { --keyspace nowhere", "PUT /v1/keys/a?keyspace=nowhere", "keyspace_not_found"),
+        ("document put a { --keyspace users", "PUT /v1/documents/users/a", "invalid_document"),
+        ("put a { --no-such-flag", "PUT /v1/keys/a?no-such-flag", "invalid_request"),
+    ] {
+        let ((exit_code, error), (_, problem)) = (command(words), served.json(request, b"{"));
+        assert_eq!((exit_code, &error["code"], &problem["code"]), (2, &json!(code), &json!(code)), "{error} {problem}");
+        assert!(
+            ![&error["error"], &problem["detail"]].iter().any(|text| text.to_string().contains(code)),
+            "{error} {problem}"
+        );
+    }
+    let (exit_code, error) = command("keyspace create users");
+    assert_eq!((exit_code, &error["code"]), (2, &json!("already_exists")), "{error}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, Command, Request};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::Dial;
@@ -43,7 +44,9 @@ pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> 
     match connect(&asked.address).await?.metadata(&read, asked.timeout).await? {
         Answer::Documents { mut documents, .. } => {
             let found = documents.remove(name).map(serde_json::from_value).transpose();
-            found.map_err(|error| Failed::environment(format!("{name}: {error}: upgrade this build")))
+            found.map_err(|error| {
+                Failed::new(ErrorCode::UpgradeRequired, format!("{name}: {error}: upgrade this build"))
+            })
         }
         other => Err(strange(&other)),
     }
@@ -68,7 +71,7 @@ pub(crate) fn print_entry(index: u64, json: bool) -> ExitCode {
 }
 
 pub(crate) fn strange(answer: &Answer) -> Failed {
-    Failed::environment(format!("the node's answer makes no sense here: {answer:?}"))
+    Failed::new(ErrorCode::Internal, format!("the node's answer makes no sense here: {answer:?}"))
 }
 
 /// Polls until `look` returns a value or the timeout expires.

@@ -50,7 +50,10 @@ use crate::storage::{backup, maintenance, statistics};
 
 /// Runs the command given on the command line, and returns its exit code.
 pub fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let arguments = match Arguments::try_parse() {
+        Ok(arguments) => arguments,
+        Err(error) => return usage_error(&error),
+    };
     let json = arguments.json;
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
@@ -63,6 +66,17 @@ pub fn main() -> ExitCode {
         Ok(code) => code,
         Err(failed) => failed.report(json),
     }
+}
+
+/// Prints help, the version or a usage error. With `--json`, a usage error is also printed as an error object.
+fn usage_error(error: &clap::Error) -> ExitCode {
+    let wants_json = std::env::args_os().take_while(|word| word != "--").any(|word| word == "--json");
+    if !(wants_json && error.use_stderr()) {
+        error.exit();
+    }
+    let _ = error.print();
+    let text = error.to_string();
+    Failed::usage(text.trim_start_matches("error: ").trim_end()).report(true)
 }
 
 async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {

@@ -20,7 +20,7 @@ use crate::output::harmless;
 /// Parses and validates a key argument.
 pub(crate) fn checked_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
     let key = typed_key(text, is_base64)?;
-    stormglass_node::limits::check_key(&key).map_err(|error| Failed::usage(error.to_string()))?;
+    stormglass_node::limits::check_key(&key)?;
     Ok(key)
 }
 

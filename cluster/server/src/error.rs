@@ -1,9 +1,10 @@
-//! Failures to reach or query a member.
+//! Failures that HTTP and the command line share.
 //! HTTP converts them to problem documents, and the command line to exit codes.
 
-use stormglass_node::outcome::Failure;
+use stormglass_node::documents::DocumentError;
+use stormglass_node::outcome::{ErrorCode, Failure};
 
-/// A failure to reach or query a member.
+/// A failure to reach or query a member, or an invalid document. It displays without its code.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
@@ -14,6 +15,23 @@ pub enum Error {
     #[error("{0}")]
     Unavailable(String),
     /// The node reported a failure.
-    #[error(transparent)]
+    #[error("{}", .0.message())]
     Request(#[from] Failure),
+    /// A document or a patch was rejected.
+    #[error(transparent)]
+    Document(#[from] DocumentError),
+}
+
+impl Error {
+    /// The stable error code.
+    pub fn code(&self) -> ErrorCode {
+        match self {
+            Self::Invalid(_) => ErrorCode::InvalidRequest,
+            Self::Unavailable(_) => ErrorCode::Unavailable,
+            Self::Request(failure) => failure.code(),
+            Self::Document(DocumentError::Malformed(_)) => ErrorCode::InvalidDocument,
+            Self::Document(DocumentError::Conflict(_)) => ErrorCode::ConditionFailed,
+            Self::Document(DocumentError::TooLarge(_)) => ErrorCode::ValueTooLarge,
+        }
+    }
 }

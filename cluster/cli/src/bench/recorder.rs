@@ -51,8 +51,8 @@ impl Recorder {
     pub(super) fn completed(&self, event: &Event, value: Option<&str>, result: &Result<(), Failure>, at: Duration) {
         let (kind, error) = match result {
             Ok(()) => ("ok", None),
-            Err(failure) if failure.unknown => ("info", Some(failure.reason.as_str())),
-            Err(failure) => ("fail", Some(failure.reason.as_str())),
+            Err(failure) if failure.unknown => ("info", Some(failure.message())),
+            Err(failure) => ("fail", Some(failure.message())),
         };
         self.line(event, kind, value, error, at);
     }

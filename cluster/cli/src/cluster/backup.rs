@@ -18,6 +18,7 @@ use stormglass_node::backup::Manifest;
 use stormglass_node::client::{ClusterBackup, back_up_cluster};
 use stormglass_node::config::NodeConfig;
 use stormglass_node::node::usual_backups_folder;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::BackupState;
 use stormglass_node::world::NodeId;
 
@@ -38,10 +39,13 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     let mut clients = BTreeMap::new();
     for (node, member) in members.iter().filter(|(node, _)| !without.contains(node)) {
         let client = connect(&member.address).await.map_err(|failed| {
-            Failed::environment(format!(
-                "{}: no backup was begun. Start {node}, or leave it out with `--without {node}`",
-                failed.message()
-            ))
+            Failed::new(
+                failed.code(),
+                format!(
+                    "{}: no backup was begun. Start {node}, or leave it out with `--without {node}`",
+                    failed.message()
+                ),
+            )
         })?;
         clients.insert(*node, client);
     }
@@ -56,7 +60,10 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     let made = back_up_cluster(metadata.cluster(), &mut clients, without, asked.timeout, progress).await;
     bar.finish_and_clear();
     let made = made.map_err(|failure| {
-        Failed::environment(format!("no backup was begun: {}. `--without NODE` leaves a node out", failure.reason))
+        Failed::new(
+            failure.code(),
+            format!("no backup was begun: {}. `--without NODE` leaves a node out", failure.message()),
+        )
     })?;
     if json {
         show_json(&made)
@@ -143,7 +150,10 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
     let config = load_config(file)?;
     if std::fs::read_dir(&config.data).is_ok_and(|mut entries| entries.next().is_some()) {
         let (node, data) = (config.node, config.data.display());
-        return Err(Failed::usage(format!("{data} is not empty: stop {node} and move it away. Nothing was restored")));
+        return Err(Failed::new(
+            ErrorCode::InvalidState,
+            format!("{data} is not empty: stop {node} and move it away. Nothing was restored"),
+        ));
     }
     let backups = restore.backups.clone().unwrap_or_else(|| usual_backups_folder(&config.data));
     let backups = backups.join(config.node.to_string());
@@ -198,9 +208,12 @@ async fn require_one_backup(nodes: &[Restored], number: u32) -> Result<(), Faile
     };
     for (node, own) in &manifests {
         if !manifest.nodes.contains_key(node) || own.as_ref().is_some_and(|own| own.id != manifest.id) {
-            return Err(Failed::check(format!(
-                "backup {number} of {node} is not part of the cluster backup {number} that {first} has; choose another with `--backup`"
-            )));
+            return Err(Failed::negative(
+                ErrorCode::InvalidState,
+                format!(
+                    "backup {number} of {node} is not part of the cluster backup {number} that {first} has; choose another with `--backup`"
+                ),
+            ));
         }
     }
     if !manifest.excluded.is_empty() {
@@ -224,6 +237,9 @@ fn choose(nodes: &[Restored], wanted: Option<u32>) -> Result<u32, Failed> {
         };
         let lists: Vec<String> = nodes.iter().map(list).collect();
         let wanted = wanted.map_or("no sound backup".to_string(), |number| format!("no sound backup {number}"));
-        Failed::check(format!("there is {wanted} that all of these nodes have. {}", lists.join("; ")))
+        Failed::negative(
+            ErrorCode::NotFound,
+            format!("there is {wanted} that all of these nodes have. {}", lists.join("; ")),
+        )
     })
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use serde::Serialize;
 use serde_json::json;
 use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::SPEAK_VERSION;
 use stormglass_node::world::NodeId;
@@ -83,9 +84,10 @@ pub(crate) async fn is_upgraded(asked: &Asked) -> Result<bool, Failed> {
 pub(crate) async fn require_upgrade(asked: &Asked) -> Result<(), Failed> {
     match is_upgraded(asked).await? {
         true => Ok(()),
-        false => Err(Failed::environment(format!(
-            "this needs cluster version {CLUSTER_VERSION}: see `stormglass cluster upgrade --help`"
-        ))),
+        false => Err(Failed::new(
+            ErrorCode::UpgradeRequired,
+            format!("this needs cluster version {CLUSTER_VERSION}: see `stormglass cluster upgrade --help`"),
+        )),
     }
 }
 
@@ -100,7 +102,10 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
                 .await?
                 .speaks;
             if speaks.min(member.speaks) < SPEAK_VERSION {
-                return Err(Failed::check(format!("{node} has not joined with this build yet: nothing was changed")));
+                return Err(Failed::negative(
+                    ErrorCode::UpgradeRequired,
+                    format!("{node} has not joined with this build yet: nothing was changed"),
+                ));
             }
         }
         commit(Command::Rules { version: CLUSTER_VERSION }, asked).await?;
@@ -132,10 +137,14 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
                 return Ok(entry);
             }
             if metadata.replication_changes().get(name).is_none_or(|(_, target)| *target != replication) {
-                return Err(Failed::check("the keyspace was dropped, or given another replication factor, meanwhile"));
+                return Err(Failed::negative(
+                    ErrorCode::Conflict,
+                    "the keyspace was dropped, or given another replication factor, meanwhile",
+                ));
             }
             if metadata.balance().is_paused && metadata.placement().is_some_and(|placement| !placement.is_moving()) {
-                return Err(Failed::check(
+                return Err(Failed::negative(
+                    ErrorCode::InvalidState,
                     "the change is queued, but data movement is paused: run `stormglass cluster rebalance`",
                 ));
             }

@@ -8,6 +8,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, Change, Command, ExpectedSetting, Request};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::real::RealClusterWorld;
 
 use crate::arguments::Asked;
@@ -78,7 +79,7 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
             0 if !get.prefix.is_empty() => {
                 let reason =
                     format!("no name begins with `{}`; what `metadata set` sets is under setting/", get.prefix);
-                Err(Failed::check(reason))
+                Err(Failed::negative(ErrorCode::NotFound, reason))
             }
             _ => Ok(ExitCode::SUCCESS),
         },
@@ -111,7 +112,7 @@ pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Fa
     loop {
         let read = Request::Read { prefix: get.prefix.clone(), after, stale: get.stale };
         let Answer::Documents { applied, documents } = client.metadata(&read, get.asked.timeout).await? else {
-            return Err(Failed::environment("the node's answer makes no sense here"));
+            return Err(Failed::new(ErrorCode::Internal, "the node's answer makes no sense here"));
         };
         let Some(last) = documents.keys().next_back().cloned() else { return Ok(printed) };
         for (name, document) in documents {

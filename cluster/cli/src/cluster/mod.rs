@@ -20,6 +20,7 @@ use engine::world::real::RealWorld;
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Command, Founding, Member, Request};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::{members, status_of};
@@ -111,7 +112,7 @@ pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> 
         }
         if status.cluster != 0 {
             let reason = format!("{node} belongs to cluster {:016x} already: nothing was founded", status.cluster);
-            return Err(Failed::usage(reason));
+            return Err(Failed::new(ErrorCode::InvalidState, reason));
         }
         let member = Member { address: address.clone(), disk: status.disk, speaks: status.speaks, ..Member::default() };
         if members.insert(*node, member).is_some() {
@@ -140,11 +141,14 @@ pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> 
             Ok(_) => accepted.push(node.to_string()),
             Err(failed) => {
                 let so_far = if accepted.is_empty() { "nobody else".to_string() } else { accepted.join(" ") };
-                return Err(Failed::environment(format!(
-                    "{node} did not accept ({}); {so_far} did. If they are no majority, stop them, remove their data and \
+                return Err(Failed::new(
+                    failed.code(),
+                    format!(
+                        "{node} did not accept ({}); {so_far} did. If they are no majority, stop them, remove their data and \
                      begin again; else start {node} and see `stormglass cluster status`",
-                    failed.message()
-                )));
+                        failed.message()
+                    ),
+                ));
             }
         }
     }
@@ -185,7 +189,7 @@ pub(crate) async fn check_newcomer(
     }
     let own_cluster = status_of(client, *timeout).await?.cluster;
     let (world, found) = dial(address).await.map_err(|failed| {
-        Failed::environment(format!(
+        Failed::new(failed.code(), format!(
             "{}: start {node} there, then add it. Nothing was changed. (If only the cluster can reach it, and not this machine: \
              --unchecked)",
             failed.message()
@@ -195,10 +199,13 @@ pub(crate) async fn check_newcomer(
         return Err(Failed::usage(format!("{found} answers at {address}, not {node}: nothing was changed")));
     }
     let elsewhere = |cluster: String| {
-        Failed::usage(format!(
-            "{node} at {address} belongs to {cluster}: nothing was changed. Start it with an empty data directory and `listen:` \
+        Failed::new(
+            ErrorCode::InvalidState,
+            format!(
+                "{node} at {address} belongs to {cluster}: nothing was changed. Start it with an empty data directory and `listen:` \
              in its node.yaml, then add it"
-        ))
+            ),
+        )
     };
     match status_of(&mut Client::new(world, found), *timeout).await {
         Ok(status) if !client.topology(*timeout, true).await?.admits_build(status.speaks) => {
@@ -206,10 +213,7 @@ pub(crate) async fn check_newcomer(
         }
         Ok(status) if status.cluster == 0 || status.cluster == own_cluster => Ok(()),
         Ok(status) => Err(elsewhere(format!("cluster {:016x}", status.cluster))),
-        Err(failed) => Err(Failed::environment(format!(
-            "{node} at {address}: {}: nothing was changed",
-            Failed::from(failed).message()
-        ))),
+        Err(failed) => Err(Failed::new(failed.code(), format!("{node} at {address}: {}: nothing was changed", failed))),
     }
 }
 
@@ -217,12 +221,16 @@ pub(crate) async fn check_newcomer(
 async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
     let members = members(&mut client, asked.timeout).await?;
-    let member = members.get(&node).ok_or_else(|| Failed::usage(format!("{node} is not a member")))?;
+    let member =
+        members.get(&node).ok_or_else(|| Failed::new(ErrorCode::NotFound, format!("{node} is not a member")))?;
     let new = status_of(&mut connect(&member.address).await?, asked.timeout).await?;
     let name = format!("placement-disk/{node}");
     let has_new_disk = document::<Value>(&name, asked).await?.is_some();
     if new.node != node || (new.disk == member.disk && !has_new_disk) || (new.disk != member.disk && new.cluster != 0) {
-        return Err(Failed::usage(format!("{node} has not lost its disk: there is nothing to take back")));
+        return Err(Failed::new(
+            ErrorCode::InvalidState,
+            format!("{node} has not lost its disk: there is nothing to take back"),
+        ));
     }
     say("waiting until the others have gone on without the old disk");
     let is_back = wait_for(asked.timeout, async || {

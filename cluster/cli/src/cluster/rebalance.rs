@@ -15,6 +15,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Balance, Command, Planned, Request};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::members;
@@ -63,7 +64,10 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     let mut client = connect(&asked.address).await?;
     let before = members(&mut client, asked.timeout).await?;
     if !before.contains_key(old) {
-        return Err(Failed::usage(format!("{old} is not a member: see `stormglass cluster status`")));
+        return Err(Failed::new(
+            ErrorCode::NotFound,
+            format!("{old} is not a member: see `stormglass cluster status`"),
+        ));
     }
     // Repeating an interrupted command resumes it.
     if !before.contains_key(new) {
@@ -85,7 +89,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     let mut ticker = Ticker::new();
     loop {
         let metadata = client.topology(asked.timeout, false).await?;
-        let placement = metadata.placement().ok_or_else(|| Failed::environment("there is no cluster"))?;
+        let placement = metadata.placement().ok_or_else(|| Failed::new(ErrorCode::NoCluster, "there is no cluster"))?;
         let held = placement.all().filter(|partition| placement.concerned(*partition).contains(old)).count();
         if held == 0 {
             break;
@@ -93,7 +97,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         if metadata.balance().is_paused && !placement.is_moving() {
             let reason =
                 format!("{old} holds {held} partitions, and nothing moves: `stormglass cluster rebalance` goes on");
-            return Err(Failed::check(reason));
+            return Err(Failed::negative(ErrorCode::InvalidState, reason));
         }
         let filling = filling(&mut client, asked).await?;
         let line = format!(

@@ -116,7 +116,7 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
                 Ok(state) if state.ended >= begun || state.begun < begun => drop(awaited.remove(&node)),
                 Ok(state) => drop(progress.insert(node, (state.done, state.partitions))),
                 Err(failure) => {
-                    say(&format!("{node}: {}; what it found is not known", failure.reason));
+                    say(&format!("{node}: {}; what it found is not known", failure.message()));
                     awaited.remove(&node);
                 }
             }

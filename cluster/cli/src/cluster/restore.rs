@@ -15,6 +15,7 @@ use serde_json::json;
 use stormglass_node::client::Client;
 use stormglass_node::config::parse_duration;
 use stormglass_node::coordinator::{Failure, FailureKind};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::restore::{Event, Existing, Options, Progress, RestoreError, Source, describe_keyspace};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -117,12 +118,12 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
     let asked = Asked { address: address.clone(), timeout: options.timeout };
     let release = async |name: &str| {
         let released = release_name(name, &asked).await;
-        released.map_err(|failed| Failure::not_applied(FailureKind::Refused, failed.message()))
+        released.map_err(|failed| Failure::not_applied(FailureKind::Refused, failed.message()).with_code(failed.code()))
     };
     let finished = tokio::select! {
         biased;
-        _ = interrupt.recv() => return Err(stopped("interrupted")),
-        _ = terminate.recv() => return Err(stopped("terminated")),
+        _ = interrupt.recv() => return Err(stopped(ErrorCode::Unavailable, "interrupted")),
+        _ = terminate.recv() => return Err(stopped(ErrorCode::Unavailable, "terminated")),
         done = stormglass_node::restore::restore(&world, &source, &scratch.path, clients, &options, release, report) => done.map_err(failed)?,
     };
     match finished.iter().map(|keyspace| keyspace.rejected).sum::<u64>() {
@@ -131,18 +132,19 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
     }
 }
 
-fn stopped(reason: &str) -> Failed {
-    Failed::environment(format!("the restore did not finish ({reason}); repeat the command to resume"))
+fn stopped(code: ErrorCode, reason: &str) -> Failed {
+    Failed::new(code, format!("the restore did not finish ({reason}); repeat the command to resume"))
 }
 
 fn failed(error: RestoreError) -> Failed {
     match error {
         RestoreError::Refused(reason) => Failed::usage(reason),
         RestoreError::Storage(error) => checked(error),
-        RestoreError::Cluster(failure) => stopped(&failure.reason),
-        RestoreError::Incomplete { .. } => Failed::check(format!(
-            "{error}; choose another with `--backup`, or accept the loss with `--allow-incomplete`"
-        )),
+        RestoreError::Cluster(failure) => stopped(failure.code(), failure.message()),
+        RestoreError::Incomplete { .. } => Failed::negative(
+            ErrorCode::InvalidState,
+            format!("{error}; choose another with `--backup`, or accept the loss with `--allow-incomplete`"),
+        ),
         other => Failed::check(other.to_string()),
     }
 }

@@ -15,6 +15,7 @@ use serde_json::json;
 use stormglass_node::cells::{Address, Column, Deleted, Resume, Rows, Selection};
 use stormglass_node::client::Cell;
 use stormglass_node::limits::MAX_SCAN_ROWS;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::CellsCost;
 use stormglass_node::world::NodeId;
 use stormglass_server::parse::{column, column_of_cell, moment, narrowed, place};
@@ -166,7 +167,7 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
         CellCommand::Scan(ScanCells { target, .. }) | CellCommand::Delete(DeleteCells { target, .. }) => target,
     };
     if target.data.is_some() {
-        return Err(Failed::usage("cells are kept by a cluster: leave --data out"));
+        return Err(Failed::new(ErrorCode::UnsupportedOperation, "cells are kept by a cluster: leave --data out"));
     }
     if target.keyspace.is_empty() {
         return Err(Failed::usage(
@@ -205,7 +206,7 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
             let selection = Selection::of(&Rows::One(row), &get.columns);
             let found = read(selection, &get.wanted, &get.target, false, json).await?;
             if found == 0 && !json {
-                return Err(Failed::check(format!("{} has no such cells", get.row)));
+                return Err(Failed::negative(ErrorCode::NotFound, format!("{} has no such cells", get.row)));
             }
             Ok(if found == 0 { ExitCode::from(1) } else { ExitCode::SUCCESS })
         }

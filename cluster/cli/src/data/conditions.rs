@@ -61,7 +61,7 @@ impl OfPut {
 pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let (key, value) = (typed_key(&put.key, put.target.key_base64)?, value_to_put(put)?);
     // Checked before connecting, so that the error needs no running node.
-    stormglass_node::limits::check_value(&value).map_err(|error| Failed::usage(error.to_string()))?;
+    stormglass_node::limits::check_value(&value)?;
     let (mut client, target) = (connect_to(&put.target).await?, &put.target);
     let condition = put.condition.condition();
     let completed = client.put_if(key.clone(), value, condition, target.consistency, target.timeout).await;

@@ -13,6 +13,7 @@ use serde_json::Value;
 use stormglass_node::client::{Patched, Versioned};
 use stormglass_node::coordinator::Completed;
 use stormglass_node::documents::{DocumentError, Patch, check};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_server::render::{object_of_key, patch_cost_json, readable, report_json};
 
@@ -77,14 +78,14 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
         Document::Query(QueryDocuments { target, .. }) => target,
     };
     if target.data.is_some() {
-        return Err(Failed::usage("documents are kept by a cluster: leave --data out"));
+        return Err(Failed::new(ErrorCode::UnsupportedOperation, "documents are kept by a cluster: leave --data out"));
     }
     match command {
         Document::Get(get) => keys::get(&get, json).await,
         Document::Put(put) => {
             // Standard input can be read only once.
             let document = value_to_put(&put)?;
-            check(&document).map_err(|error| Failed::usage(error.to_string()))?;
+            check(&document)?;
             let document = String::from_utf8(document.to_vec()).expect("what was checked is text");
             let put = Put { value: Some(document), file: None, ..put };
             match put.condition.condition() {
@@ -106,7 +107,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
         (Some(merge), _) => Patch::Merge(Bytes::from(merge.clone())),
         (None, operations) => Patch::Operations(Bytes::from(operations.clone().unwrap_or_default())),
     };
-    patch.check().map_err(|error| Failed::usage(error.to_string()))?;
+    patch.check()?;
     let mut client = connect_to(target).await?;
     let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
@@ -137,7 +138,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
             let there = version.map_or("was never written".to_string(), |version| format!("has the version {version}"));
             Err(Failed::check(format!("not changed: {} {there}", readable(&key))))
         }
-        Patched::Refused(error @ DocumentError::Malformed(_)) => Err(Failed::usage(error.to_string())),
-        Patched::Refused(error) => Err(Failed::check(format!("not changed: {error}"))),
+        Patched::Refused(error @ DocumentError::Conflict(_)) => Err(Failed::check(format!("not changed: {error}"))),
+        Patched::Refused(error) => Err(error.into()),
     }
 }

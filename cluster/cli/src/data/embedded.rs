@@ -8,6 +8,7 @@ use engine::world::real::RealWorld;
 use engine::world::{Clock, WallTime, World};
 use serde_json::Value;
 use stormglass_node::embedded::Embedded;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_server::render::object_of_key;
 
 use super::arguments::{Delete, Get, Put};
@@ -29,7 +30,7 @@ pub(crate) async fn get(data: &Path, get: &Get, json: bool) -> Result<ExitCode, 
     if json {
         return Ok(print_read(object_of_key(&key), value.as_deref()));
     }
-    let value = value.ok_or_else(|| Failed::check(format!("{} has no value", get.key)))?;
+    let value = value.ok_or_else(|| Failed::negative(ErrorCode::NotFound, format!("{} has no value", get.key)))?;
     write_value(&value)?;
     Ok(ExitCode::SUCCESS)
 }
@@ -37,7 +38,7 @@ pub(crate) async fn get(data: &Path, get: &Get, json: bool) -> Result<ExitCode, 
 pub(crate) async fn put(data: &Path, put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let key = checked_key(&put.key, put.target.key_base64)?;
     let value = value_to_put(put)?;
-    stormglass_node::limits::check_value(&value).map_err(|error| Failed::usage(error.to_string()))?;
+    stormglass_node::limits::check_value(&value)?;
     let database = open(data, &put.target.engine, true).await?;
     match put.ttl {
         None => database.put(&key, value).await?,

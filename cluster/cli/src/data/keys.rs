@@ -8,6 +8,7 @@ use bytes::Bytes;
 use serde_json::{Map, Value, json};
 use stormglass_node::client::Client;
 use stormglass_node::coordinator::Completed;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::render::{add_value, context_text, object_of_key, read_fields, report_json};
@@ -31,7 +32,7 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
         return Ok(if read.values.is_empty() { ExitCode::from(1) } else { ExitCode::SUCCESS });
     }
     if read.values.is_empty() {
-        return Err(Failed::check(format!("{} has no value", get.key)));
+        return Err(Failed::negative(ErrorCode::NotFound, format!("{} has no value", get.key)));
     }
     let count = read.values.len();
     for (place, value) in read.values.iter().enumerate() {
@@ -60,7 +61,7 @@ pub(crate) fn print_read(mut fields: Map<String, Value>, value: Option<&[u8]>) -
 pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     let (key, value) = (typed_key(&put.key, put.target.key_base64)?, value_to_put(put)?);
     // Checked before connecting, so that the error needs no running node.
-    stormglass_node::limits::check_value(&value).map_err(|error| Failed::usage(error.to_string()))?;
+    stormglass_node::limits::check_value(&value)?;
     let mut client = connect_to(&put.target).await?;
     let context = put.context.clone().unwrap_or_default();
     let completed = client.put_knowing(key.clone(), value, context, put.target.consistency, put.target.timeout).await;

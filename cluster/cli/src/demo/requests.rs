@@ -98,7 +98,7 @@ pub(super) async fn ask_once(address: &str, ledger: &Mutex<Ledger>, asked: &Aske
         Ok(mut client) => ask(&mut client, ledger, asked).await,
         Err(failure) => {
             let outcome = Outcome::Unreachable;
-            Answer { outcome, reason: Some(failure.reason), ..Answer::new(asked, None, began) }
+            Answer { outcome, reason: Some(failure.message().to_string()), ..Answer::new(asked, None, began) }
         }
     }
 }
@@ -158,7 +158,7 @@ impl Answer {
             FailureKind::Timeout if self.replicas.is_empty() => Outcome::Unreachable,
             _ => Outcome::Refused,
         };
-        Self { outcome, reason: Some(failure.reason), ..self }
+        Self { outcome, reason: Some(failure.message().to_string()), ..self }
     }
 }
 

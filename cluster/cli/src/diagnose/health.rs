@@ -61,7 +61,7 @@ pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Faile
 async fn ask(asked: &Health) -> Result<Answer, Failed> {
     let mut client = connect(&asked.node).await?;
     let facts = client.health(asked.timeout).await.map_err(|failure| {
-        Failed::environment(format!("the node at {} does not say how it is: {}", asked.node, failure.reason))
+        Failed::new(failure.code(), format!("the node at {} does not say how it is: {}", asked.node, failure.message()))
     })?;
     Ok(Answer { facts })
 }

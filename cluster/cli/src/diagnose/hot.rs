@@ -12,6 +12,7 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::Args;
 use serde_json::{Value, json};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::HotState;
 use stormglass_node::world::NodeId;
@@ -122,7 +123,7 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
         }
     }
     let placement = client.topology(asked.timeout, true).await?.placement();
-    let placement = placement.ok_or_else(|| Failed::environment("there is no cluster"))?;
+    let placement = placement.ok_or_else(|| Failed::new(ErrorCode::NoCluster, "there is no cluster"))?;
     let replicas = |partition: u32| {
         let partition = PartitionId(partition as u16);
         let nodes = placement.replicas(partition).iter().map(NodeId::to_string);

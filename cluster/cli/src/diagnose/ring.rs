@@ -17,6 +17,7 @@ use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use stormglass_node::coordinator::{Level, Said};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::{Placement, Token};
 use stormglass_node::world::NodeId;
 use stormglass_server::members::members;
@@ -70,7 +71,7 @@ struct Topology {
 
 pub(crate) async fn explain(explain: &Explain, json: bool) -> Result<ExitCode, Failed> {
     let key = typed_key(&explain.key, explain.key_base64)?;
-    stormglass_node::limits::check_key(&key).map_err(|error| Failed::usage(error.to_string()))?;
+    stormglass_node::limits::check_key(&key)?;
     let Topology { placement, addresses } = match ring(explain).await {
         Ok(ring) => ring,
         Err(failed) if explain.config.is_some() && explain.node.is_none() && failed.is_of_environment() => {
@@ -199,12 +200,15 @@ async fn ring_of(address: &str) -> Result<Topology, Failed> {
     // Partitions move, so only the metadata has the current placement. A cluster with fixed members has no metadata group.
     let told = client.topology(TIMEOUT, true).await.ok().and_then(|metadata| metadata.placement());
     let placement = told.or_else(|| placement(&facts)).ok_or_else(|| {
-        Failed::environment(format!("the node at {address} does not say how it places keys: upgrade it"))
+        Failed::new(
+            ErrorCode::UpgradeRequired,
+            format!("the node at {address} does not say how it places keys: upgrade it"),
+        )
     })?;
     if placement.epoch() == 0 {
         let reason =
             format!("the node at {address} belongs to no cluster yet: found one with `stormglass cluster init`");
-        return Err(Failed::environment(reason));
+        return Err(Failed::new(ErrorCode::NoCluster, reason));
     }
     // In a cluster with fixed members only the configuration knows the addresses.
     let members = members(&mut client, TIMEOUT).await.unwrap_or_default();

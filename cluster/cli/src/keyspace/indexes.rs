@@ -111,10 +111,10 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
         let (mut done, mut all) = (0, 0);
         for (node, client) in &mut nodes {
             let states = indexes_of(client, of).await.map_err(|failed| {
-                Failed::environment(format!(
-                    "{node}: {}; it goes on building: see `stormglass keyspace index list`",
-                    failed.message()
-                ))
+                Failed::new(
+                    failed.code(),
+                    format!("{node}: {}; it goes on building: see `stormglass keyspace index list`", failed.message()),
+                )
             })?;
             let state = states.iter().find(|state| state.name == of.name);
             // A node that does not know the index yet still has to build it.

@@ -10,6 +10,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use stormglass_node::documents::Reshape;
 use stormglass_node::metadata::{Command, MigrationStep};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::MigrationState;
 
 use super::arguments::Named;
@@ -72,10 +73,13 @@ pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitC
         Migrations::Undo(named) => (named, MigrationStep::Undo),
         Migrations::Close(named) => {
             if !state(named).await?.is_some_and(|state| state.is_done) {
-                return Err(Failed::check(format!(
-                    "some documents may have the other shape still: `stormglass keyspace migration status {}` says when it is done",
-                    named.name
-                )));
+                return Err(Failed::negative(
+                    ErrorCode::InvalidState,
+                    format!(
+                        "some documents may have the other shape still: `stormglass keyspace migration status {}` says when it is done",
+                        named.name
+                    ),
+                ));
             }
             (named, MigrationStep::Close)
         }

@@ -11,6 +11,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use stormglass_node::documents::Schema;
 use stormglass_node::metadata::{Command, KeyspaceSchema};
+use stormglass_node::outcome::ErrorCode;
 
 use super::arguments::Named;
 use crate::arguments::Asked;
@@ -61,7 +62,7 @@ pub(crate) async fn schemas(command: &Schemas, json: bool) -> Result<ExitCode, F
         }
         Schemas::Show(Named { name, asked }) => {
             let Some(schema) = document::<KeyspaceSchema>(&format!("schema/{name}"), asked).await? else {
-                return Err(Failed::check(format!("`{name}` takes any document")));
+                return Err(Failed::negative(ErrorCode::NotFound, format!("`{name}` takes any document")));
             };
             let KeyspaceSchema { refuses, text, .. } = schema;
             print(&if json { json!({ "refuses": refuses, "schema": text }).to_string() } else { text });

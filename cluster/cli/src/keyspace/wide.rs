@@ -7,6 +7,7 @@ use clap::{Args, ValueEnum};
 use stormglass_node::cells::{Family, Layout, check_family_name};
 use stormglass_node::config::parse_duration;
 use stormglass_node::metadata::Kind;
+use stormglass_node::outcome::ErrorCode;
 
 use crate::error::Failed;
 
@@ -61,7 +62,8 @@ impl OfWide {
         let mut given = self.splits.clone();
         given.sort();
         if self.kind.is_some_and(|given| given != kind) || !(given.is_empty() || given == splits) {
-            return Err(Failed::usage(
+            return Err(Failed::new(
+                ErrorCode::UnsupportedOperation,
                 "the kind and split points of a keyspace cannot be changed; create a new keyspace",
             ));
         }

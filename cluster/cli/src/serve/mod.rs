@@ -45,7 +45,7 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
     std::panic::set_hook(Box::new(move |panic| tell_panic(panic, &panics)));
     let ended = run(serve, &log).await.or_else(|failed| {
         log.error(failed.message());
-        if json { Err(failed) } else { Ok(failed.code()) }
+        if json { Err(failed) } else { Ok(failed.exit_code()) }
     });
     log.flush();
     ended

@@ -16,6 +16,7 @@ use engine::world::real::RealWorld;
 use engine::{Db, Options};
 use serde_json::json;
 use stormglass_node::backup::{Listed, Manifest, Restored};
+use stormglass_node::outcome::ErrorCode;
 
 use super::arguments::{Backup, Backups, Checkpoint, Restore, Verify};
 use crate::error::{Failed, checked};
@@ -126,7 +127,7 @@ pub(crate) async fn backups(wanted: &Backups, json: bool) -> Result<ExitCode, Fa
         match defect_of(&wanted.backups, listed).await {
             None => show_backup(listed, json),
             Some(defect) if json => {
-                print(&json!({ "number": listed.number, "complete": false, "error": defect }).to_string())
+                print(&json!({ "number": listed.number, "complete": false, "error": defect, "code": ErrorCode::InvalidState.as_str() }).to_string())
             }
             Some(defect) => print(&format!("{:>6}  INCOMPLETE: {defect}", listed.number)),
         }
@@ -157,9 +158,10 @@ pub(crate) async fn restore_directory(
     {
         let problem = format!("backup {} is INCOMPLETE: {defect}", listed.number);
         if !allow_incomplete {
-            return Err(Failed::check(format!(
-                "{problem}. Choose another with `--backup`, or pass `--allow-incomplete`"
-            )));
+            return Err(Failed::negative(
+                ErrorCode::InvalidState,
+                format!("{problem}. Choose another with `--backup`, or pass `--allow-incomplete`"),
+            ));
         }
         say(&format!("stormglass: {problem}"));
         return stormglass_node::backup::restore_incomplete(world, backups, Some(listed.number), directory)
@@ -173,7 +175,9 @@ fn show_backup(listed: &Listed, json: bool) {
     let number = listed.number;
     print(&match &listed.backup {
         Ok(backup) if json => serde_json::to_string(backup).expect("a backup is plain values"),
-        Err(error) if json => json!({ "number": number, "error": error.to_string() }).to_string(),
+        Err(error) if json => {
+            json!({ "number": number, "error": error.to_string(), "code": ErrorCode::CorruptData.as_str() }).to_string()
+        }
         Err(error) => format!("{number:>6}  DAMAGED: {error}"),
         Ok(stormglass_node::backup::Backup { rows, metadata }) => {
             let made = SystemTime::UNIX_EPOCH.checked_add(Duration::from_micros(rows.created_micros));

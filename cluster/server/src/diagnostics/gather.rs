@@ -79,14 +79,11 @@ impl<W: Dial> Connections<W> {
     }
 
     /// Queries every node in the roster.
-    pub async fn rows_of_all(&self, roster: &Roster, ask: &Ask) -> BTreeMap<NodeId, Result<Vec<Value>, String>> {
+    pub async fn rows_of_all(&self, roster: &Roster, ask: &Ask) -> BTreeMap<NodeId, Result<Vec<Value>, Error>> {
         let mut asked = JoinSet::new();
         for node in roster.addresses.keys().copied() {
             let (connections, roster, ask) = (self.clone(), roster.clone(), ask.clone());
-            asked.spawn(async move {
-                let rows = connections.rows(&roster, node, &ask).await;
-                (node, rows.map_err(|failed| failed.to_string()))
-            });
+            asked.spawn(async move { (node, connections.rows(&roster, node, &ask).await) });
         }
         asked.join_all().await.into_iter().collect()
     }
@@ -110,6 +107,7 @@ pub async fn look<W: Dial>(
     let partitions = client.system_table("partitions", Bytes::new(), PATIENCE).await.unwrap_or_default();
     let summaries = connections.rows_of_all(&roster, &Ask::table("summary")).await;
     let seen = summaries.into_iter().map(|(node, rows)| {
+        let rows = rows.map_err(|error| error.to_string());
         let summary = rows.and_then(|rows| rows.into_iter().next().ok_or_else(|| "it says nothing".to_string()));
         Seen { node, address: roster.addresses.get(&node).cloned().unwrap_or_default(), summary }
     });

@@ -79,7 +79,7 @@ pub async fn explain<W: Dial>(
     let outcome = match &result {
         Ok(Versioned { value: Some(value), .. }) => format!("found, {} bytes", value.len()),
         Ok(_) => "no value".to_string(),
-        Err(failure) => failure.reason.clone(),
+        Err(failure) => failure.message().to_string(),
     };
     let parts = report.answers.iter().map(|(node, said)| {
         let explained = replicas.get(node).map_or(&Value::Null, |replica| &replica.explained);

@@ -14,10 +14,11 @@ use std::time::Duration;
 
 use axum::extract::{Path, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
-use axum::http::{HeaderName, HeaderValue, StatusCode, Uri};
+use axum::http::{HeaderName, HeaderValue, Uri};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::system::TABLES;
 use stormglass_node::world::NodeId;
 use tokio::sync::Mutex;
@@ -26,7 +27,6 @@ use tokio::time::Instant;
 use super::Served;
 use super::problem::Problem;
 use super::query::{Query, rest_of_path};
-use crate::Error;
 use crate::diagnostics;
 use crate::diagnostics::{Ask, Connections, look, roster};
 use crate::members::Dial;
@@ -63,14 +63,6 @@ impl<W: Dial> Console<W> {
 
 fn json_of(text: String) -> Response {
     ([(CONTENT_TYPE, "application/json"), (CACHE_CONTROL, "no-store")], text).into_response()
-}
-
-fn problem_of(error: Error) -> Problem {
-    match error {
-        Error::Invalid(reason) => Problem::bad_request(reason),
-        Error::Unavailable(reason) => Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason),
-        Error::Request(failure) => Problem::of_read(failure, None),
-    }
 }
 
 pub(super) async fn page() -> Response {
@@ -126,15 +118,16 @@ pub(super) async fn table<W: Dial>(
     if of != "all" {
         nodes.addresses.retain(|node, _| node.to_string() == of);
         if nodes.addresses.is_empty() {
-            return Err(Problem::new(StatusCode::NOT_FOUND, format!("{of} is no member of this cluster")));
+            return Err(Problem::new(ErrorCode::NotFound, format!("{of} is no member of this cluster")));
         }
     }
     let mut rows = Vec::new();
     for (node, answer) in connections.rows_of_all(&nodes, &ask).await {
         match answer {
             Ok(of_node) => rows.extend(of_node.into_iter().map(|row| with_node(&node.to_string(), row))),
-            Err(error) if of != "all" => return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, error)),
-            Err(error) => rows.push(json!({ "node": node.to_string(), "error": error })),
+            Err(error) if of != "all" => return Err(error.into()),
+            Err(error) => rows
+                .push(json!({ "node": node.to_string(), "error": error.to_string(), "code": error.code().as_str() })),
         }
     }
     Ok(json_of(Value::Array(rows).to_string()))
@@ -145,7 +138,7 @@ pub(super) async fn explain<W: Dial>(State(console): State<Console<W>>, uri: Uri
     let mut client = query.client(&console.served);
     let asked = (rest_of_path(&uri, "/v1/why/"), query.keyspace.clone(), query.level, query.timeout);
     let answer = diagnostics::explain(&mut client, asked, &console.fixed, &console.connections).await;
-    Ok(json_of(answer.map_err(problem_of)?.to_string()))
+    Ok(json_of(answer?.to_string()))
 }
 
 pub(super) async fn metrics<W: Dial>(State(console): State<Console<W>>) -> Response {
@@ -167,9 +160,6 @@ pub(super) async fn ready<W: Dial>(State(console): State<Console<W>>) -> Result<
     let fact = |name: &str| facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str());
     match fact("can_write") {
         Some("yes") => Ok(json_of(json!({ "can_write": true }).to_string())),
-        _ => Err(Problem::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            fact("cannot_write_reason").unwrap_or("it does not say why"),
-        )),
+        _ => Err(Problem::new(ErrorCode::Unavailable, fact("cannot_write_reason").unwrap_or("it does not say why"))),
     }
 }

@@ -138,7 +138,7 @@ pub(super) async fn patch<W: ClusterWorld>(
         MERGE => Patch::Merge,
         other => {
             let why = format!("`{other}` is no patch: the content type is {OPERATIONS} or {MERGE}");
-            let problem = Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why);
+            let problem = Problem::bad_request(why).with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE);
             let accepted = HeaderValue::from_static("application/json-patch+json, application/merge-patch+json");
             return Ok(([("accept-patch", accepted)], problem).into_response());
         }
@@ -169,10 +169,8 @@ pub(super) async fn patch<W: ClusterWorld>(
 }
 
 fn refused(error: DocumentError) -> Problem {
-    let status = match error {
-        DocumentError::Malformed(_) => StatusCode::BAD_REQUEST,
-        DocumentError::Conflict(_) => StatusCode::CONFLICT,
-        DocumentError::TooLarge(_) => StatusCode::PAYLOAD_TOO_LARGE,
-    };
-    Problem::new(status, error.to_string())
+    let is_conflict = matches!(error, DocumentError::Conflict(_));
+    let problem = Problem::from(crate::Error::from(error));
+    // RFC 5789 asks for 409 when a patch does not apply; 412 is for conditional headers.
+    if is_conflict { problem.with_status(StatusCode::CONFLICT) } else { problem }
 }

@@ -22,6 +22,7 @@ use serde_json::{Map, Value};
 use stormglass_node::client::{Changed, Client, Condition, Versioned};
 use stormglass_node::coordinator::{Completed, ConsistencyReport};
 use stormglass_node::limits::{MAX_SCAN_ROWS, MAX_VALUE_BYTES};
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_node::world::ClusterWorld;
 use tokio::sync::OwnedSemaphorePermit;
@@ -79,7 +80,7 @@ pub(super) async fn read<W: ClusterWorld>(
     let wants_json = kind != "application/json" && headers.get_all(ACCEPT).iter().any(wants_fields);
     match &read.values[..] {
         [] => {
-            let problem = Problem::new(StatusCode::NOT_FOUND, "the key has no value");
+            let problem = Problem::new(ErrorCode::NotFound, "the key has no value");
             let problem = match read.version {
                 Some(version) => problem.with("version", version.to_string()),
                 None => problem,
@@ -198,7 +199,7 @@ pub(super) async fn change<W: ClusterWorld>(
 
 /// The 412 response for a failed condition, with the current state.
 pub(super) fn differs(there: Versioned, report: Option<Value>) -> Response {
-    let problem = Problem::new(StatusCode::PRECONDITION_FAILED, "the condition does not hold: nothing was changed");
+    let problem = Problem::new(ErrorCode::ConditionFailed, "the condition does not hold: nothing was changed");
     let problem = problem.with("version", there.version.map(|version| version.to_string()));
     let problem = match report {
         Some(report) => problem.with("report", report),
@@ -259,7 +260,7 @@ pub(super) async fn read_body<W: ClusterWorld>(
 ) -> Result<(Bytes, OwnedSemaphorePermit), Problem> {
     let too_long = || {
         let why = format!("the body has more than {MAX_VALUE_BYTES} bytes: split the value over several keys");
-        Problem::new(StatusCode::PAYLOAD_TOO_LARGE, why)
+        Problem::new(ErrorCode::ValueTooLarge, why)
     };
     // Without a Content-Length, reserve the maximum size.
     let said = single(headers, CONTENT_LENGTH)?.and_then(|length| length.parse().ok());
@@ -269,9 +270,10 @@ pub(super) async fn read_body<W: ClusterWorld>(
     }
     let until = Instant::now() + timeout;
     let late = || {
-        Problem::new(StatusCode::REQUEST_TIMEOUT, "the body did not arrive in the request's time: nothing was begun")
+        Problem::new(ErrorCode::Timeout, "the body did not arrive in the request's time: nothing was begun")
+            .with_status(StatusCode::REQUEST_TIMEOUT)
     };
-    let busy = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "other large values are on their way: try again");
+    let busy = || Problem::new(ErrorCode::Overloaded, "other large values are on their way: try again");
     let room = timeout_at(until, served.bodies.clone().acquire_many_owned(length as u32)).await.map_err(|_| busy())?;
     let value = timeout_at(until, to_bytes(body, MAX_VALUE_BYTES)).await.map_err(|_| late())?;
     let value = value.map_err(|_| too_long())?;

@@ -31,6 +31,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use stormglass_node::node::Node;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::NodeId;
 use tokio::net::TcpListener;
@@ -162,10 +163,11 @@ fn router<W: Dial>(served: Served<W>, fixed: BTreeMap<NodeId, String>) -> Router
         .merge(data_routes(served))
         .fallback(async |uri: Uri| {
             let why = format!("there is nothing at {}: the paths are in cluster/docs/http.md", uri.path());
-            Problem::new(StatusCode::NOT_FOUND, why)
+            Problem::new(ErrorCode::NotFound, why)
         })
         .method_not_allowed_fallback(async || {
-            Problem::new(StatusCode::METHOD_NOT_ALLOWED, "this path takes other methods: the header Allow names them")
+            Problem::new(ErrorCode::UnsupportedOperation, "this path takes other methods: the header Allow names them")
+                .with_status(StatusCode::METHOD_NOT_ALLOWED)
         })
         .layer(from_fn(guard))
 }
@@ -180,7 +182,9 @@ async fn guard(request: Request, next: Next) -> Response {
             .get("sec-fetch-site")
             .is_some_and(|site| matches!(site.as_bytes(), b"cross-site" | b"same-site"));
     let mut response = if is_of_another_site {
-        Problem::new(StatusCode::FORBIDDEN, "a page of another site may not use this node").into_response()
+        Problem::new(ErrorCode::InvalidRequest, "a page of another site may not use this node")
+            .with_status(StatusCode::FORBIDDEN)
+            .into_response()
     } else {
         next.run(request).await
     };

@@ -4,17 +4,10 @@
 //!   HTTP/1.1 503 Service Unavailable
 //!   content-type: application/problem+json
 //!
-//!   {"title":"Service Unavailable","status":503,"detail":"...","outcome":"not_applied"}
+//!   {"title":"Service Unavailable","status":503,"code":"unavailable","detail":"...","outcome":"not_applied"}
 //! ```
 //!
-//! | status | when |
-//! |--:|---|
-//! | 400 | invalid request: an impossible consistency level, a key that is too long |
-//! | 404, 405 | no value, no such path, no such method there |
-//! | 412 | a condition failed |
-//! | 413 | a value or document above the limit |
-//! | 503 | not applied; a retry may succeed |
-//! | 504 | unknown whether it was applied |
+//! `cluster/docs/errors.md` lists the codes and their statuses.
 
 use axum::body::Body;
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
@@ -22,12 +15,27 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
 use stormglass_node::coordinator::{ConsistencyReport, Failure, FailureKind};
+use stormglass_node::outcome::ErrorCode;
 
+use crate::Error;
 use crate::render::report_json;
+
+/// The status of a request that was not applied.
+fn status_of(code: ErrorCode) -> StatusCode {
+    match code {
+        ErrorCode::KeyspaceNotFound | ErrorCode::NotFound => StatusCode::NOT_FOUND,
+        ErrorCode::AlreadyExists | ErrorCode::InvalidState => StatusCode::CONFLICT,
+        ErrorCode::ConditionFailed => StatusCode::PRECONDITION_FAILED,
+        ErrorCode::ValueTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+        code if code.is_caller_error() => StatusCode::BAD_REQUEST,
+        _ => StatusCode::SERVICE_UNAVAILABLE,
+    }
+}
 
 /// An error response; see the module documentation.
 #[derive(Debug)]
 pub(super) struct Problem {
+    code: ErrorCode,
     status: StatusCode,
     detail: String,
     is_unknown: bool,
@@ -36,22 +44,23 @@ pub(super) struct Problem {
 
 impl Problem {
     /// An error for a request that was definitely not applied.
-    pub(super) fn new(status: StatusCode, detail: impl Into<String>) -> Self {
-        Self { status, detail: detail.into(), is_unknown: false, more: Map::new() }
+    pub(super) fn new(code: ErrorCode, detail: impl Into<String>) -> Self {
+        Self { code, status: status_of(code), detail: detail.into(), is_unknown: false, more: Map::new() }
     }
 
     pub(super) fn bad_request(detail: impl ToString) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, detail.to_string())
+        Self::new(ErrorCode::InvalidRequest, detail.to_string())
     }
 
     /// The failure of a request to the cluster.
     pub(super) fn of(failure: Failure, report: Option<&ConsistencyReport>) -> Self {
-        let status = match failure.kind {
-            _ if failure.unknown => StatusCode::GATEWAY_TIMEOUT,
-            FailureKind::BadRequest => StatusCode::BAD_REQUEST,
-            _ => StatusCode::SERVICE_UNAVAILABLE,
-        };
-        let problem = Self { is_unknown: failure.unknown, ..Self::new(status, failure.reason) };
+        let mut problem = Self { is_unknown: failure.unknown, ..Self::new(failure.code(), failure.message()) };
+        if failure.unknown {
+            problem.status = StatusCode::GATEWAY_TIMEOUT;
+        } else if failure.kind == FailureKind::BadRequest && problem.status.is_server_error() {
+            // The node has classified the request as invalid, so clients must not be told to retry it.
+            problem.status = StatusCode::BAD_REQUEST;
+        }
         match report {
             Some(report) => problem.with("report", report_json(report)),
             None => problem,
@@ -63,6 +72,11 @@ impl Problem {
         Self::of(Failure { unknown: false, ..failure }, report)
     }
 
+    /// Overrides the status, where HTTP defines a more specific one than the code's.
+    pub(super) fn with_status(self, status: StatusCode) -> Self {
+        Self { status, ..self }
+    }
+
     /// Adds an extension field.
     pub(super) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.more.insert(name.to_string(), value.into());
@@ -70,11 +84,21 @@ impl Problem {
     }
 }
 
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Request(failure) => Self::of_read(failure, None),
+            other => Self::new(other.code(), other.to_string()),
+        }
+    }
+}
+
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
-        let Self { status, detail, is_unknown, more: mut fields } = self;
+        let Self { code, status, detail, is_unknown, more: mut fields } = self;
         fields.insert("title".to_string(), status.canonical_reason().unwrap_or("failed").into());
         fields.insert("status".to_string(), status.as_u16().into());
+        fields.insert("code".to_string(), code.as_str().into());
         fields.insert("detail".to_string(), detail.into());
         fields.insert("outcome".to_string(), if is_unknown { "unknown" } else { "not_applied" }.into());
         let mut response = Response::new(Body::from(Value::Object(fields).to_string() + "\n"));
@@ -85,5 +109,33 @@ impl IntoResponse for Problem {
             headers.insert(RETRY_AFTER, HeaderValue::from_static("1"));
         }
         response
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_every_code_with_its_status() {
+        for code in ErrorCode::ALL {
+            let row =
+                include_str!("../../../docs/errors.md").lines().find(|line| line.starts_with(&format!("| `{code}` |")));
+            let cells: Vec<&str> = row.unwrap_or_else(|| panic!("{code} is not in errors.md")).split(" | ").collect();
+            assert_eq!(cells[3], status_of(*code).as_str(), "{code}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_problem_has_the_code_in_its_own_field_and_an_unknown_outcome_decides_the_status() {
+        let failure = Failure::not_applied(FailureKind::Refused, "why").with_code(ErrorCode::KeyspaceNotFound);
+        let body =
+            axum::body::to_bytes(Problem::of(failure.clone(), None).into_response().into_body(), 1_024).await.unwrap();
+        let expected = serde_json::json!({
+            "code": "keyspace_not_found", "detail": "why", "outcome": "not_applied", "status": 404, "title": "Not Found",
+        });
+        assert_eq!(serde_json::from_slice::<Value>(&body).unwrap(), expected);
+        assert_eq!(Problem::of(Failure { unknown: true, ..failure }, None).status, 504);
+        assert_eq!(Problem::of(Failure::bad_request("why").with_code(ErrorCode::NoCluster), None).status, 400);
     }
 }
