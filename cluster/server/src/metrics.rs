@@ -1,64 +1,101 @@
 //! `/metrics`: a node's metrics in the Prometheus text format, each with help text.
 //!
 //! ```text
-//!   # HELP stormglass_write_pressure_ratio How near the engine is to slowing writers down: from 1 on it does.
+//!   # HELP stormglass_write_pressure_ratio Backlog relative to the write throttling threshold, by cause; throttling starts at 1.
 //!   # TYPE stormglass_write_pressure_ratio gauge
 //!   stormglass_write_pressure_ratio{cause="sorted runs in level 0"} 0.375
 //! ```
 //!
 //! Metrics use base units (seconds, bytes), and no label depends on user data. METRICS.md is generated from the same declarations.
 
-use std::fmt::Write as _;
+use std::fmt;
 
+use prometheus_client::collector::Collector;
+use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text};
+use prometheus_client::metrics::MetricType;
+use prometheus_client::registry::Registry;
 use stormglass_node::node::Node;
 use stormglass_node::system::LatencyHistogram;
 use stormglass_node::world::ClusterWorld;
 
-/// The Prometheus metric type.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Kind {
-    Counter,
-    Gauge,
-    Histogram,
+pub(crate) const CONTENT_TYPE: &str = prometheus_text::CONTENT_TYPE;
+
+type Labels = Vec<(&'static str, String)>;
+
+type Samples = Vec<(Labels, f64)>;
+
+#[derive(Debug)]
+enum Values {
+    Counter(Samples),
+    Gauge(Samples),
+    /// One histogram per value of the label `kind`.
+    Histogram(Vec<(&'static str, LatencyHistogram)>),
 }
 
-impl Kind {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Counter => "counter",
-            Self::Gauge => "gauge",
-            Self::Histogram => "histogram",
+/// A metric at the time of a scrape. The node keeps the counters, so nothing is registered between scrapes.
+#[derive(Debug)]
+pub(crate) struct Metric {
+    /// Without the prefix `stormglass_` and a counter's suffix `_total`, which the encoder adds.
+    name: String,
+    help: &'static str,
+    values: Values,
+}
+
+impl Metric {
+    fn kind(&self) -> MetricType {
+        match self.values {
+            Values::Counter(_) => MetricType::Counter,
+            Values::Gauge(_) => MetricType::Gauge,
+            Values::Histogram(_) => MetricType::Histogram,
         }
     }
 }
 
-/// A metric with its labeled values.
-#[derive(Debug)]
-pub(crate) struct Metric {
-    pub(crate) name: String,
-    pub(crate) kind: Kind,
-    pub(crate) help: String,
-    values: Vec<(String, f64)>,
+impl Collector for Metric {
+    fn encode(&self, mut encoder: DescriptorEncoder) -> fmt::Result {
+        let mut encoder = encoder.encode_descriptor(&self.name, self.help, None, self.kind())?;
+        match &self.values {
+            Values::Counter(samples) => samples.iter().try_for_each(|(labels, value)| {
+                encoder.encode_family(labels)?.encode_counter::<NoLabelSet, _, u64>(value, None)
+            }),
+            Values::Gauge(samples) => {
+                samples.iter().try_for_each(|(labels, value)| encoder.encode_family(labels)?.encode_gauge(value))
+            }
+            Values::Histogram(all) => {
+                all.iter().try_for_each(|(kind, of)| encode_histogram(encoder.encode_family(&[("kind", *kind)])?, of))
+            }
+        }
+    }
 }
 
-fn metric(name: &str, kind: Kind, help: &str, values: Vec<(String, f64)>) -> Metric {
-    Metric { name: format!("stormglass_{name}"), kind, help: help.to_string(), values }
+/// The node's buckets are cumulative; the encoder takes a count per bucket, and adds `+Inf` itself.
+fn encode_histogram(mut encoder: MetricEncoder, histogram: &LatencyHistogram) -> fmt::Result {
+    let mut below = 0;
+    let bucket = |&(micros, count): &(u64, u64)| (micros as f64 / 1e6, count - std::mem::replace(&mut below, count));
+    let buckets: Vec<(f64, u64)> = histogram.at_most.iter().map(bucket).collect();
+    encoder.encode_histogram::<NoLabelSet>(histogram.sum_micros as f64 / 1e6, histogram.count, &buckets, None)
 }
 
-fn one(value: f64) -> Vec<(String, f64)> {
-    vec![(String::new(), value)]
+fn counter(name: &str, help: &'static str, samples: Samples) -> Metric {
+    Metric { name: name.to_string(), help, values: Values::Counter(samples) }
 }
 
-fn label(name: &str, value: impl std::fmt::Display) -> String {
-    format!("{{{name}=\"{value}\"}}")
+fn gauge(name: &str, help: &'static str, samples: Samples) -> Metric {
+    Metric { name: name.to_string(), help, values: Values::Gauge(samples) }
+}
+
+fn one(value: f64) -> Samples {
+    vec![(Vec::new(), value)]
+}
+
+fn label(name: &'static str, value: impl fmt::Display) -> Labels {
+    vec![(name, value.to_string())]
 }
 
 /// All metrics of a node.
 pub(crate) fn of<W: ClusterWorld>(node: &Node<W>) -> Vec<Metric> {
-    use Kind::{Counter, Gauge, Histogram};
     let (engine, (reads, writes)) = (node.engine_statistics(), node.latencies());
     let is_writable = engine.poisoned.is_none() && engine.out_of_space.is_none();
-    let seconds = |micros: u64| micros as f64 / 1e6;
     let by_level = |value: fn(&engine::LevelStatistics) -> u64| {
         engine.levels.iter().map(|level| (label("level", level.level), value(level) as f64)).collect()
     };
@@ -69,136 +106,98 @@ pub(crate) fn of<W: ClusterWorld>(node: &Node<W>) -> Vec<Metric> {
         ("manifest", engine.manifest_bytes_written),
     ];
     let mut all = vec![
-        metric(
+        gauge(
             "engine_accepts_writes",
-            Gauge,
-            "1 while the storage engine takes writes; 0: its disk is full or has failed.",
+            "1 if the storage engine accepts writes; 0 if its disk is full or has failed.",
             one(f64::from(u8::from(is_writable))),
         ),
-        metric(
+        gauge(
             "is_metadata_leader",
-            Gauge,
-            "1 on the leader of the metadata group.",
+            "1 if this node is the metadata Raft leader.",
             one(f64::from(u8::from(node.is_leader()))),
         ),
-        metric(
-            "request_seconds",
-            Histogram,
-            "Latency of clients' reads and writes through this node.",
-            histogram(&reads, &writes),
-        ),
-        metric(
+        Metric {
+            name: "request_seconds".to_string(),
+            help: "Latency of the client reads and writes that this node coordinates.",
+            values: Values::Histogram(vec![("read", reads), ("write", writes)]),
+        },
+        gauge(
             "write_pressure_ratio",
-            Gauge,
-            "How near the engine is to slowing writers down, by cause: from 1 on it does.",
+            "Backlog relative to the write throttling threshold, by cause; throttling starts at 1.",
             node.pressure().iter().map(|part| (label("cause", part.cause), part.percent as f64 / 100.0)).collect(),
         ),
-        metric(
-            "writers_delayed_seconds_total",
-            Counter,
-            "Time that writes waited because flushes or compactions were behind.",
-            one(seconds(engine.delayed_micros)),
+        counter(
+            "writers_delayed_seconds",
+            "Time that writes were stalled by flush or compaction backlog.",
+            one(engine.delayed_micros as f64 / 1e6),
         ),
-        metric("level_bytes", Gauge, "Bytes of the tables in each level.", by_level(|level| level.bytes)),
-        metric(
+        gauge("level_bytes", "Size of the tables in each LSM level.", by_level(|level| level.bytes)),
+        gauge(
             "level_runs",
-            Gauge,
-            "Sorted runs in each level: a read may have to look into one table of each.",
+            "Sorted runs in each LSM level; a read may access one table per run.",
             by_level(|level| level.runs),
         ),
-        metric("memtable_bytes", Gauge, "Memory of the memtables.", one(engine.memtable_bytes as f64)),
-        metric("log_bytes", Gauge, "Bytes of the write-ahead log.", one(engine.wal_bytes as f64)),
-        metric(
+        gauge("memtable_bytes", "Memory used by memtables.", one(engine.memtable_bytes as f64)),
+        gauge("log_bytes", "Size of the write-ahead log.", one(engine.wal_bytes as f64)),
+        gauge(
             "memory_bytes",
-            Gauge,
-            "Memory of memtables, cached blocks and requests in progress.",
+            "Memory used by memtables, the block cache and in-flight requests.",
             one(node.memory_bytes() as f64),
         ),
-        metric(
-            "disk_written_bytes_total",
-            Counter,
-            "Bytes written to files, by what for.",
+        counter(
+            "disk_written_bytes",
+            "Bytes written to disk, by source.",
             written.map(|(what, bytes)| (label("by", what), bytes as f64)).to_vec(),
         ),
-        metric(
-            "user_written_bytes_total",
-            Counter,
-            "Bytes of keys and values written; disk_written over this is the write amplification.",
+        counter(
+            "user_written_bytes",
+            "Bytes of keys and values written; disk_written divided by this is the write amplification.",
             one(engine.user_bytes_written as f64),
         ),
-        metric(
-            "compactions_failed_total",
-            Counter,
-            "Flushes and compactions that failed; they are tried again.",
+        counter(
+            "compactions_failed",
+            "Failed flushes and compactions; they are retried.",
             one(engine.jobs_failed as f64),
         ),
-        metric("cache_hits_total", Counter, "Blocks that were in the cache.", one(engine.cache.hits as f64)),
-        metric(
-            "cache_misses_total",
-            Counter,
-            "Blocks that had to be read from files.",
-            one(engine.cache.misses as f64),
-        ),
-        metric("cache_bytes", Gauge, "Memory of the cached blocks.", one(engine.cache.resident_bytes as f64)),
-        metric(
-            "filters_asked_total",
-            Counter,
-            "Filters that were asked whether a table may have a key.",
-            one(engine.reads.filters_asked as f64),
-        ),
-        metric(
-            "filters_false_positive_total",
-            Counter,
-            "Filters that said perhaps of a table without the key.",
+        counter("cache_hits", "Block cache hits.", one(engine.cache.hits as f64)),
+        counter("cache_misses", "Block cache misses.", one(engine.cache.misses as f64)),
+        gauge("cache_bytes", "Memory used by the block cache.", one(engine.cache.resident_bytes as f64)),
+        counter("filters_asked", "Table filter lookups.", one(engine.reads.filters_asked as f64)),
+        counter(
+            "filters_false_positive",
+            "Table filter false positives.",
             one(engine.reads.filters_false_positive as f64),
         ),
-        metric(
+        gauge(
             "hints_bytes",
-            Gauge,
-            "Writes kept for nodes that are away.",
+            "Hints stored for each node that is down.",
             node.hints().iter().map(|(of, bytes)| (label("for", of), *bytes as f64)).collect(),
         ),
-        metric(
+        gauge(
             "partitions_behind",
-            Gauge,
-            "Partitions that missed more writes than were kept for them, and are not compared yet.",
+            "Partitions whose missed writes exceeded the hint limit and that await repair.",
             one(node.partitions_behind() as f64),
         ),
     ];
     let counters = node.metrics().described().into_iter();
-    all.extend(counters.map(|(name, help, value)| metric(&format!("{name}_total"), Counter, help, one(value as f64))));
+    all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
     all
 }
 
-fn histogram(reads: &LatencyHistogram, writes: &LatencyHistogram) -> Vec<(String, f64)> {
-    let mut values = Vec::new();
-    for (kind, of) in [("read", reads), ("write", writes)] {
-        for (micros, count) in &of.at_most {
-            values.push((format!("_bucket{{kind=\"{kind}\",le=\"{}\"}}", *micros as f64 / 1e6), *count as f64));
-        }
-        values.push((format!("_bucket{{kind=\"{kind}\",le=\"+Inf\"}}"), of.count as f64));
-        values.push((format!("_sum{{kind=\"{kind}\"}}"), of.sum_micros as f64 / 1e6));
-        values.push((format!("_count{{kind=\"{kind}\"}}"), of.count as f64));
-    }
-    values
-}
-
-/// The text format (version 0.0.4).
-pub(crate) fn text(metrics: &[Metric]) -> String {
+/// The text format (version 0.0.4), which has no `# EOF` line.
+pub(crate) fn text(metrics: Vec<Metric>) -> String {
+    let mut registry = Registry::with_prefix("stormglass");
+    metrics.into_iter().for_each(|metric| registry.register_collector(Box::new(metric)));
     let mut text = String::new();
-    for Metric { name, kind, help, values } in metrics {
-        let help = help.replace('\\', "\\\\").replace('\n', " ");
-        let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} {}", kind.name());
-        for (labels, value) in values {
-            let _ = writeln!(text, "{name}{labels} {value}");
-        }
-    }
-    text
+    prometheus_text::encode(&mut text, &registry).expect("writing to a string cannot fail");
+    // Prometheus 2 identifies a bucket by the spelling of its bound, and this one was released without an exponent.
+    text.replace("le=\"6.3e-05\"", "le=\"0.000063\"")
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
+    use std::fmt::Write as _;
     use std::path::Path;
 
     use engine::world::World;
@@ -209,19 +208,23 @@ mod tests {
 
     use super::*;
 
-    /// The page METRICS.md: every metric, and the alerts worth having.
+    fn exported_name(metric: &Metric) -> String {
+        format!("stormglass_{}{}", metric.name, if matches!(metric.values, Values::Counter(_)) { "_total" } else { "" })
+    }
+
+    /// The contents of METRICS.md.
     fn page(metrics: &[Metric]) -> String {
         let mut page = String::from(INTRODUCTION);
-        for Metric { name, kind, help, .. } in metrics {
-            let _ = writeln!(page, "| `{name}` | {} | {help} |", kind.name());
+        for metric in metrics {
+            let _ = writeln!(page, "| `{}` | {} | {} |", exported_name(metric), metric.kind().as_str(), metric.help);
         }
         page
     }
 
     const INTRODUCTION: &str = "# Metrics
 
-A node that serves HTTP (`stormglass serve --http 127.0.0.1:8101`) has its metrics at `/metrics`, in the text format of Prometheus. Times are in
-seconds, sizes in bytes, and no label comes from users' data. `/health` says that the process answers, `/ready` whether the node can write (200 or 503).
+A node that serves HTTP (`stormglass serve --http 127.0.0.1:8101`) exports metrics at `/metrics` in the Prometheus text format. Times are in
+seconds and sizes in bytes, and no label contains user data. `/health` is the liveness check; `/ready` returns 200 if the node can write, or else 503.
 
 ```yaml
 scrape_configs:
@@ -230,20 +233,20 @@ scrape_configs:
 rule_files: [alerts.yaml]
 ```
 
-`alerts.yaml`, beside this page, has the rules for these alerts:
+`alerts.yaml` in this folder defines these alerts:
 
-| alert | means | do |
+| alert | meaning | action |
 |---|---|---|
-| StormglassNodeDown | a node does not answer | look at its process and machine; writes go on while a majority of each key's replicas is up |
-| StormglassNoWrites | a storage engine takes no writes | make room or mend the disk, then restart the node |
-| StormglassWritersSoonWait | an engine is near the point where it slows writers down | write less, or give the node a faster disk |
-| StormglassWritersWait | it does so | the same; `stormglass top` names the cause |
-| StormglassUnknownOutcomes | many requests end without a known outcome | look for lost nodes and slow disks: `stormglass system requests --all` |
-| StormglassHintsPile | writes for a node that is away pile up | bring it back, or remove it: `stormglass cluster remove` |
+| StormglassNodeDown | A node does not respond. | Check its process and machine. Writes continue while a majority of each key's replicas is up. |
+| StormglassNoWrites | A storage engine rejects writes. | If the disk is full, free space; writes resume automatically. After an I/O error, fix the disk and restart the node. |
+| StormglassWritersSoonWait | An engine is close to throttling writes. | Reduce the write load, or use a faster disk. |
+| StormglassWritersWait | An engine is throttling writes. | The same; `stormglass top` shows the cause. |
+| StormglassUnknownOutcomes | Many requests have an unknown outcome. | Look for down nodes and slow disks with `stormglass system requests --all`. |
+| StormglassHintsPile | Hints for a down node are accumulating. | Restart that node, or remove it with `stormglass cluster remove`. |
 
-Made from the declarations in `cluster/src/bin/stormglass/console/metrics.rs`. After a change there: `UPDATE_TESTDATA=1 cargo test -p cluster --bin stormglass metrics`.
+This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=1 cargo test -p stormglass-server metrics`.
 
-| metric | kind | what it is |
+| metric | type | description |
 |---|---|---|
 ";
 
@@ -260,7 +263,7 @@ Made from the declarations in `cluster/src/bin/stormglass/console/metrics.rs`. A
     async fn every_metric_is_on_the_page_and_every_alert_asks_for_one() {
         let folder = tempfile::tempdir().unwrap();
         let metrics = of(&node(folder.path()).await);
-        let names: BTreeSet<&str> = metrics.iter().map(|metric| &metric.name[..]).collect();
+        let names: BTreeSet<String> = metrics.iter().map(exported_name).collect();
         assert_eq!(names.len(), metrics.len(), "two metrics have one name");
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let (file, expected) = (root.join("METRICS.md"), page(&metrics));
@@ -278,10 +281,30 @@ Made from the declarations in `cluster/src/bin/stormglass/console/metrics.rs`. A
         }
     }
 
+    #[test]
+    fn counters_end_in_total_once_and_buckets_stay_cumulative() {
+        let histogram = LatencyHistogram { at_most: vec![(63, 2), (127, 5)], count: 6, sum_micros: 1_500_000 };
+        let latency =
+            Metric { name: "h".to_string(), help: "H.", values: Values::Histogram(vec![("read", histogram)]) };
+        let expected = [
+            "# HELP stormglass_c_total C.",
+            "# TYPE stormglass_c_total counter",
+            "stormglass_c_total 3.0",
+            "# HELP stormglass_h H.",
+            "# TYPE stormglass_h histogram",
+            "stormglass_h_bucket{kind=\"read\",le=\"0.000063\"} 2",
+            "stormglass_h_bucket{kind=\"read\",le=\"0.000127\"} 5",
+            "stormglass_h_bucket{kind=\"read\",le=\"+Inf\"} 6",
+            "stormglass_h_sum{kind=\"read\"} 1.5",
+            "stormglass_h_count{kind=\"read\"} 6",
+        ];
+        assert_eq!(text(vec![counter("c", "C.", one(3.0)), latency]).lines().collect::<Vec<_>>(), expected);
+    }
+
     #[tokio::test]
-    async fn the_text_has_a_sentence_a_type_and_values_for_each() {
+    async fn every_sample_has_a_name_and_a_number() {
         let folder = tempfile::tempdir().unwrap();
-        let text = text(&of(&node(folder.path()).await));
+        let text = text(of(&node(folder.path()).await));
         for line in text.lines().filter(|line| !line.starts_with('#')) {
             let (name, value) = line.rsplit_once(' ').unwrap();
             assert!(value.parse::<f64>().is_ok() && name.starts_with("stormglass_"), "{line}");

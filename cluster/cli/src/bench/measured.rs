@@ -12,11 +12,12 @@
 use std::time::Duration;
 
 use engine::Statistics;
+use engine::quantity::format_bytes;
 use serde_json::{Value, json};
 
 use super::embedded::Tally;
 use super::workload::Workload;
-use crate::output::{print, ratio, size};
+use crate::output::{print, ratio};
 
 /// Smaller byte counts are too noisy to compare.
 const COMPARED_BYTES_MIN: u64 = 64 * 1024;
@@ -132,12 +133,12 @@ impl Measured {
         let statistics = &self.statistics;
         print(&format!(
             "written: {} by callers; log {}, flushes {}, compactions {}, manifest {}, reserve {}",
-            size(statistics.user_bytes_written),
-            size(statistics.wal_bytes_written),
-            size(statistics.flushes.bytes_out),
-            size(statistics.compactions.bytes_out),
-            size(statistics.manifest_bytes_written),
-            size(statistics.reserve_bytes_written)
+            format_bytes(statistics.user_bytes_written),
+            format_bytes(statistics.wal_bytes_written),
+            format_bytes(statistics.flushes.bytes_out),
+            format_bytes(statistics.compactions.bytes_out),
+            format_bytes(statistics.manifest_bytes_written),
+            format_bytes(statistics.reserve_bytes_written)
         ));
         if let Some(amplification) = self.write_amplification() {
             let (syncs, waited) = (statistics.wal_syncs, statistics.delayed_writes);
@@ -155,8 +156,8 @@ impl Measured {
             print(&format!("statistics say {said} bytes, the process wrote {wrote} (wchar), {difference}"));
             print(&format!(
                 "the disk: {} written (write_bytes), {} read (read_bytes)",
-                size(process.disk_written),
-                size(process.disk_read)
+                format_bytes(process.disk_written),
+                format_bytes(process.disk_read)
             ));
         }
     }
@@ -166,8 +167,8 @@ impl Measured {
         let space = self.space_amplification().map(|space| format!("{space:.2}")).unwrap_or("none".to_string());
         print(&format!(
             "space: {} in tables, {} alive: amplification {space}; settled in {:.2} s",
-            size(tables),
-            size(self.live_bytes),
+            format_bytes(tables),
+            format_bytes(self.live_bytes),
             self.settled.as_secs_f64()
         ));
     }

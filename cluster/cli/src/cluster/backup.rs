@@ -10,6 +10,7 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use engine::quantity::format_bytes;
 use engine::world::World;
 use engine::world::real::RealWorld;
 use indicatif::ProgressBar;
@@ -26,7 +27,7 @@ use super::arguments::{BackupCluster, RestoreCluster};
 use crate::arguments::load_config;
 use crate::connection::connect;
 use crate::error::{Failed, checked};
-use crate::output::{print, say, size};
+use crate::output::{print, say};
 use crate::storage::backup::{defect_of, restore_directory};
 
 pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCode, Failed> {
@@ -104,7 +105,7 @@ fn show_json(ClusterBackup { manifest, nodes, .. }: &ClusterBackup) {
 fn show(ClusterBackup { manifest, nodes, .. }: &ClusterBackup) {
     for (node, BackupState { folder, bytes_total, bytes_copied, failure, .. }) in nodes {
         if manifest.is_committed {
-            let (number, all, new) = (manifest.number, size(*bytes_total), size(*bytes_copied));
+            let (number, all, new) = (manifest.number, format_bytes(*bytes_total), format_bytes(*bytes_copied));
             print(&format!("{node}: backup {number}, {all}, of which {new} are new, in {folder}"));
         } else if !failure.is_empty() {
             print(&format!("{node}: NO BACKUP: {failure}"));
@@ -138,7 +139,11 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
         print(&if json {
             json!({ "node": node, "directory": data, "backup": backup }).to_string()
         } else {
-            format!("{node}: {} is backup {number}, {}, every byte checked", data.display(), size(backup.rows.bytes))
+            format!(
+                "{node}: {} is backup {number}, {}, every byte checked",
+                data.display(),
+                format_bytes(backup.rows.bytes)
+            )
         });
     }
     say("start the nodes: they go on together as soon as all are there");

@@ -11,6 +11,7 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
@@ -26,7 +27,7 @@ use super::{added, check_newcomer};
 use crate::arguments::Asked;
 use crate::connection::{change, connect, wait_for};
 use crate::error::Failed;
-use crate::output::{print, say, size};
+use crate::output::{print, say};
 
 /// Polling interval.
 const LOOK: Duration = Duration::from_millis(200);
@@ -180,7 +181,7 @@ async fn show(
     let partitions = planned.partitions;
     print(&format!(
         "\n{copied} replicas would be copied, about {} in {rows} rows; {partitions} partitions get another owner",
-        size(bytes)
+        format_bytes(bytes)
     ));
     print(&match seconds {
         Some(seconds) => {

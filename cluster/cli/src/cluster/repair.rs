@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::{Args, Subcommand};
+use engine::quantity::format_bytes;
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
 use stormglass_node::wire::RepairPass;
@@ -19,7 +20,7 @@ use stormglass_node::world::NodeId;
 use crate::arguments::Asked;
 use crate::connection::{Clients, connect, nodes};
 use crate::error::Failed;
-use crate::output::{print, say, size};
+use crate::output::{print, say};
 
 /// Polling interval.
 const LOOK: Duration = Duration::from_millis(100);
@@ -181,7 +182,7 @@ fn show(seen: &Seen, lists_all: bool, json: bool) -> ExitCode {
     print(&format!("equal      {equal} of {partitions} partitions{since}"));
     print(&format!("healed     {healed} rows that a replica lacked, of {rows}"));
     let share = naive.checked_div(sent).map_or(String::new(), |times| format!(" (1/{times})"));
-    print(&format!("sent       {}; copying all would have been {}{share}", size(sent), size(naive)));
+    print(&format!("sent       {}; copying all would have been {}{share}", format_bytes(sent), format_bytes(naive)));
     away.iter().for_each(|node| print(&format!("away       {node} does not answer")));
     let never = partitions.saturating_sub(passes.len());
     if never > 0 {
@@ -204,7 +205,7 @@ fn show(seen: &Seen, lists_all: bool, json: bool) -> ExitCode {
             let RepairPass { rows, healed_rows, sent_bytes, obstacle, .. } = pass;
             print(&format!(
                 "{name:<20}{by:<7}{equal:>12}{rows:>10}{healed_rows:>9}{:>11}  {obstacle}",
-                size(*sent_bytes)
+                format_bytes(*sent_bytes)
             ));
         }
     }

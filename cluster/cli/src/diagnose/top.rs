@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use engine::quantity::format_bytes;
 use serde_json::Value;
 use stormglass_node::config::parse_duration;
 use stormglass_server::diagnostics::{Connections, look};
@@ -18,7 +19,7 @@ use stormglass_server::diagnostics::{Connections, look};
 use crate::arguments::Asked;
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::output::{is_unread, print, size, wrapped};
+use crate::output::{is_unread, print, wrapped};
 
 #[derive(Debug, Args)]
 #[command(
@@ -94,8 +95,8 @@ fn lines(seen: &Value) -> Vec<String> {
             rate("writes_per_second"),
             time("write_micros_p99"),
             pressure.map_or("-".to_string(), |percent| format!("{percent} %")),
-            summary["data_bytes"].as_u64().map_or("-".to_string(), size),
-            if hints == 0 { "-".to_string() } else { size(hints) },
+            summary["data_bytes"].as_u64().map_or("-".to_string(), format_bytes),
+            if hints == 0 { "-".to_string() } else { format_bytes(hints) },
         ]));
     }
     let troubles = seen["troubles"].as_array().into_iter().flatten();

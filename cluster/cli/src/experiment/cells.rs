@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use clap::Args;
 use engine::Options;
+use engine::quantity::format_bytes;
 use engine::world::Rng;
 use stormglass_node::cells::{Address, Column, Family, Layout, Rows, Selection};
 use stormglass_node::client::Client;
@@ -27,7 +28,6 @@ use super::table::{Cell, Table, grouped};
 use super::{Common, Workplace};
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::output::size;
 
 #[derive(Debug, Args)]
 #[command(
@@ -186,8 +186,8 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
         costs[3].blocks as f64 / READS as f64,
         grouped(rows * IN_ROW - kept),
         grouped(rows * IN_ROW),
-        size(after),
-        size(before),
+        format_bytes(after),
+        format_bytes(before),
         reclaimed.as_secs_f64(),
         shares[0] * 100.0,
         shares[1] * 100.0,

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Args;
+use engine::quantity::format_bytes;
 use stormglass_node::world::NodeId;
 use stormglass_server::members::status_of;
 
@@ -22,7 +23,6 @@ use crate::arguments::Asked;
 use crate::cluster::repair::{Totals, repair_now};
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::output::size;
 
 #[derive(Debug, Args)]
 #[command(
@@ -129,7 +129,8 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
 }
 
 fn tell(table: &Table, phase: &str, took: Duration, totals: Option<&Totals>, core: Option<f64>) {
-    let bytes = |part: fn(&Totals) -> u64| totals.map_or(Cell::text(""), |totals| Cell::text(size(part(totals))));
+    let bytes =
+        |part: fn(&Totals) -> u64| totals.map_or(Cell::text(""), |totals| Cell::text(format_bytes(part(totals))));
     table.row(&[
         Cell::text(phase),
         Cell::number(took.as_secs_f64(), 1),

@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use stormglass_node::documents::IndexOn;
@@ -21,7 +22,7 @@ use stormglass_node::world::NodeId;
 use crate::arguments::Asked;
 use crate::connection::{Clients, change, nodes};
 use crate::error::Failed;
-use crate::output::{is_unread, print, say, size};
+use crate::output::{is_unread, print, say};
 
 /// Polling interval.
 const LOOK: Duration = Duration::from_millis(100);
@@ -181,9 +182,9 @@ async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
             Some(percent) => format!(
                 "writes cost {percent:.0}% more: {} entries, {}, for {} rows, {}",
                 state.entries,
-                size(state.entry_bytes),
+                format_bytes(state.entry_bytes),
                 state.rows,
-                size(state.row_bytes)
+                format_bytes(state.row_bytes)
             ),
         };
         print(&format!("    {asked}; {cost}"));

@@ -28,7 +28,6 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use self::arguments::Serve;
-use self::log::Log;
 use self::monitor::Watch;
 use self::signals::Signals;
 use crate::arguments::load_config;
@@ -40,18 +39,17 @@ const LOOK: Duration = Duration::from_millis(1);
 const LAST_ANSWERS: Duration = Duration::from_millis(500);
 
 pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed> {
-    let log = Log::start(json).map_err(|error| Failed::environment(format!("no thread for the log: {error}")))?;
-    let panics = log.clone();
-    std::panic::set_hook(Box::new(move |panic| tell_panic(panic, &panics)));
-    let ended = run(serve, &log).await.or_else(|failed| {
-        log.error(failed.message());
+    log::start(json).map_err(|error| Failed::environment(format!("no thread for the log: {error}")))?;
+    std::panic::set_hook(Box::new(log_panic));
+    let ended = run(serve).await.or_else(|failed| {
+        tracing::error!("{}", failed.message());
         if json { Err(failed) } else { Ok(failed.exit_code()) }
     });
-    log.flush();
+    log::flush();
     ended
 }
 
-async fn run(serve: &Serve, log: &Log) -> Result<ExitCode, Failed> {
+async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     let config = load_config(&serve.config)?;
     let unheard = |error| Failed::environment(format!("signals cannot be received: {error}"));
     let mut signals = Signals::listen().map_err(unheard)?;
@@ -62,54 +60,51 @@ async fn run(serve: &Serve, log: &Log) -> Result<ExitCode, Failed> {
     let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
     let fixed = config.nodes.clone();
     // Bind the port first: a node that cannot listen should not touch its data.
-    let world = crate::serve::network::listen(&config, log).await?;
-    let door = match &serve.http {
+    let world = crate::serve::network::listen(&config).await?;
+    let http_server = match &serve.http {
         Some(address) => Some(stormglass_server::http::listen(address).await?),
         None => None,
     };
     let node = tokio::select! {
         biased;
-        signal = signals.stop(log) => {
-            log.info(&format!("{signal}: {name} ends before it has served"));
+        signal = signals.stop() => {
+            tracing::info!("{signal}: {name} ends before it has served");
             return Ok(ExitCode::SUCCESS);
         }
         node = start(world.clone(), config) => node?,
     };
     serve.backups.iter().for_each(|folder| node.keep_backups_in(folder));
     node.keep_hints_within(serve.hints);
-    log.info(&format!("{name} serves on {address}, data in {}; {}", data.display(), recovered(node.recovery())));
+    tracing::info!("{name} serves on {address}, data in {}; {}", data.display(), recovered(node.recovery()));
     let mut watch = Watch::default();
-    let serving = async { tokio::join!(node.serve(), watch.run(&node, log)).0 };
+    let serving = async { tokio::join!(node.serve(), watch.run(&node)).0 };
     tokio::pin!(serving);
     let (stop, stopped) = oneshot::channel::<()>();
-    let door = door.map(|listener| {
-        let (node, world, log) = (node.clone(), world.clone(), log.clone());
-        log.info(&format!(
+    let http_server = http_server.map(|listener| {
+        let (node, world) = (node.clone(), world.clone());
+        tracing::info!(
             "{name} serves HTTP on {}",
             listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string())
-        ));
+        );
         tokio::spawn(async move {
-            stormglass_server::http::serve(listener, (&node, &world), fixed, |line| log.warn(line), async {
-                drop(stopped.await)
-            })
-            .await
+            stormglass_server::http::serve(listener, (&node, &world), fixed, async { drop(stopped.await) }).await
         })
     });
     let signal = tokio::select! {
         biased;
-        signal = signals.stop(log) => signal,
+        signal = signals.stop() => signal,
         () = &mut serving => "nothing is left to serve",
     };
-    log.info(&format!("{signal}: {name} takes no new requests, and ends when those that have begun are answered"));
+    tracing::info!("{signal}: {name} takes no new requests, and ends when those that have begun are answered");
     tokio::select! {
         biased;
-        signal = signals.stop(log) => {
-            log.warn(&format!("{signal} again: {name} ends at once, and recovers when it is started again"));
+        signal = signals.stop() => {
+            tracing::warn!("{signal} again: {name} ends at once, and recovers when it is started again");
             Ok(ExitCode::from(4))
         }
-        ended = end(&node, &world, serving, (stop, door), log) => {
+        ended = end(&node, &world, serving, (stop, http_server)) => {
             ended?;
-            log.info(&format!("{name} has closed its data"));
+            tracing::info!("{name} has closed its data");
             Ok(ExitCode::SUCCESS)
         }
     }
@@ -129,8 +124,7 @@ async fn end(
     node: &Node<RealClusterWorld>,
     world: &RealClusterWorld,
     serving: impl Future<Output = ()>,
-    (stop, door): (oneshot::Sender<()>, Option<JoinHandle<()>>),
-    log: &Log,
+    (stop, http_server): (oneshot::Sender<()>, Option<JoinHandle<()>>),
 ) -> Result<(), Failed> {
     let _ = stop.send(());
     let left = tokio::select! {
@@ -139,7 +133,7 @@ async fn end(
         () = serving => 0,
     };
     if left > 0 {
-        log.warn(&format!("{left} requests were not answered within request_timeout: their outcome is unknown"));
+        tracing::warn!("{left} requests were not answered within request_timeout: their outcome is unknown");
     }
     let unsent = || world.network().statistics().client_queues.frames_queued;
     let sent = async {
@@ -149,20 +143,20 @@ async fn end(
     };
     // A client that does not read would block shutdown without this timeout.
     let _ = tokio::time::timeout(LAST_ANSWERS, sent).await;
-    if let Some(door) = door {
-        let _ = tokio::time::timeout(LAST_ANSWERS, door).await;
+    if let Some(http_server) = http_server {
+        let _ = tokio::time::timeout(LAST_ANSWERS, http_server).await;
     }
     Ok(node.close().await?)
 }
 
 /// Logs a panic as a bug. The node continues without the task that panicked.
-fn tell_panic(panic: &PanicHookInfo<'_>, log: &Log) {
-    log.error(&format!("a bug, please report it: {panic}"));
+fn log_panic(panic: &PanicHookInfo<'_>) {
+    tracing::error!("a bug, please report it: {panic}");
     let backtrace = Backtrace::capture();
     if backtrace.status() == BacktraceStatus::Captured {
-        log.error(&backtrace.to_string());
+        tracing::error!("{backtrace}");
     }
-    log.flush();
+    log::flush();
 }
 
 /// Requires the data directory's parent to exist: a missing parent may be an unmounted disk.

@@ -16,8 +16,6 @@ use std::time::Duration;
 use stormglass_node::node::Node;
 use stormglass_node::world::real::RealClusterWorld;
 
-use super::log::Log;
-
 /// Polling interval.
 const LOOK: Duration = Duration::from_secs(1);
 
@@ -42,9 +40,9 @@ pub(crate) struct Watch {
 
 impl Watch {
     /// Polls until the node stops.
-    pub(crate) async fn run(&mut self, node: &Node<RealClusterWorld>, log: &Log) {
+    pub(crate) async fn run(&mut self, node: &Node<RealClusterWorld>) {
         for looks in 0_u64.. {
-            self.look(node, log);
+            self.look(node);
             if looks.is_multiple_of(LOOKS_A_SAMPLE) {
                 node.take_sample();
             }
@@ -53,48 +51,48 @@ impl Watch {
     }
 
     /// Logs what has changed since the last poll.
-    pub(crate) fn look(&mut self, node: &Node<RealClusterWorld>, log: &Log) {
+    pub(crate) fn look(&mut self, node: &Node<RealClusterWorld>) {
         for failure in node.take_read_failures() {
-            log.error(&format!(
+            tracing::error!(
                 "stored rows cannot be read: {failure}; other replicas answer for them. Find the damage with `stormglass verify`"
-            ));
+            );
         }
         let engine = node.engine_statistics();
         if let Some(failure) = self.new_job_failure(engine.jobs_failed, engine.last_failure) {
-            log.warn(&format!("a flush or compaction failed, and is tried again: {failure}"));
+            tracing::warn!("a flush or compaction failed, and is tried again: {failure}");
         }
         let (before, told) = (std::mem::replace(&mut self.waits_for.0, node.waits_for()), &mut self.waits_for.1);
         if let Some(reason) =
             self.waits_for.0.as_ref().filter(|now| Some(*now) == before.as_ref() && Some(*now) != told.as_ref())
         {
-            log.info(&format!("there is no cluster yet: {reason}"));
+            tracing::info!("there is no cluster yet: {reason}");
             *told = Some(reason.clone());
         }
-        self.look_at_filling(node, log);
+        self.look_at_filling(node);
         if !self.has_stopped
             && let Some(cause) = node.poisoned()
         {
             self.has_stopped = true;
-            log.error(&format!(
+            tracing::error!(
                 "this node takes no more writes, and goes on reading: {cause}. Make room or mend the disk, then restart the node: it \
                  recovers from its log"
-            ));
+            );
         }
     }
 
-    fn look_at_filling(&mut self, node: &Node<RealClusterWorld>, log: &Log) {
+    fn look_at_filling(&mut self, node: &Node<RealClusterWorld>) {
         match (node.filling(), self.filling) {
             (Some(progress), None) => {
-                log.info(&format!("copying partitions from other replicas: {progress}"));
+                tracing::info!("copying partitions from other replicas: {progress}");
                 self.filling = Some(0);
             }
             (Some(progress), Some(looks)) if looks + 1 >= FILLING_LOOKS => {
-                log.info(&format!("filling: {progress}"));
+                tracing::info!("filling: {progress}");
                 self.filling = Some(0);
             }
             (Some(_), Some(looks)) => self.filling = Some(looks + 1),
             (None, Some(_)) => {
-                log.info("no partitions are left to copy");
+                tracing::info!("no partitions are left to copy");
                 self.filling = None;
             }
             (None, None) => {}

@@ -8,11 +8,10 @@ use engine::world::real::RealWorld;
 use stormglass_node::config::NodeConfig;
 use stormglass_node::world::real::{Ending, NetworkEvent, RealClusterWorld, TcpNetwork, TcpSettings};
 
-use super::log::Log;
 use crate::error::Failed;
 
 /// A node's world: listens where the configuration says, and knows its peers.
-pub(crate) async fn listen(config: &NodeConfig, log: &Log) -> Result<RealClusterWorld, Failed> {
+pub(crate) async fn listen(config: &NodeConfig) -> Result<RealClusterWorld, Failed> {
     let world = RealWorld::new();
     let address = &config.nodes[&config.node];
     let refused = |error: std::io::Error| Failed::environment(format!("cannot listen on {address}: {error}"));
@@ -22,15 +21,14 @@ pub(crate) async fn listen(config: &NodeConfig, log: &Log) -> Result<RealCluster
     // Membership changes, so the node checks the sender of each message instead of each connection.
     let mut settings = TcpSettings::new(0, world.rng("reconnect"));
     settings.hears_strangers = true;
-    let log = log.clone();
-    settings.on_event = Some(Arc::new(move |event| tell(event, &log)));
+    settings.on_event = Some(Arc::new(log_ending));
     let network = TcpNetwork::listen(config.node, socket, config.nodes.clone(), settings).await.map_err(refused)?;
     Ok(RealClusterWorld::new(world, network))
 }
 
 /// Logs why a connection ended, except for a normal close or an I/O error.
-fn tell(event: &NetworkEvent, log: &Log) {
+fn log_ending(event: &NetworkEvent) {
     if !matches!(event.ending, Ending::Closed | Ending::InputOutput(_)) {
-        log.warn(&event.to_string());
+        tracing::warn!("{event}");
     }
 }

@@ -11,8 +11,6 @@ use std::io;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::oneshot;
 
-use super::log::Log;
-
 /// Installed handlers, which replace the signals' default action of ending the process.
 pub(crate) struct Signals {
     interrupt: Signal,
@@ -45,14 +43,14 @@ impl Signals {
     }
 
     /// Waits for a stop signal and returns its name.
-    pub(crate) async fn stop(&mut self, log: &Log) -> &'static str {
+    pub(crate) async fn stop(&mut self) -> &'static str {
         let told = loop {
             tokio::select! {
                 biased;
                 _ = self.terminate.recv() => break "SIGTERM",
                 _ = self.interrupt.recv() => break "SIGINT",
                 _ = self.hangup.recv() => {
-                    log.info("SIGHUP changes nothing: a node reads its configuration when it starts");
+                    tracing::info!("SIGHUP changes nothing: a node reads its configuration when it starts");
                 }
                 () = ended(&mut self.input) => break "end of standard input",
             }

@@ -11,6 +11,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
+use engine::quantity::format_bytes;
 use engine::world::World;
 use engine::world::real::RealWorld;
 use engine::{Db, Options};
@@ -20,7 +21,7 @@ use stormglass_node::outcome::ErrorCode;
 
 use super::arguments::{Backup, Backups, Checkpoint, Restore, Verify};
 use crate::error::{Failed, checked};
-use crate::output::{print, say, size};
+use crate::output::{print, say};
 
 /// Advice for restoring a node backup that an earlier version made without metadata.
 const WITHOUT_METADATA: &str = "stormglass: an earlier version made this backup, without its cluster's members and keyspaces. Beside nodes \
@@ -99,9 +100,9 @@ pub(crate) async fn backup(backup: &Backup, json: bool) -> Result<ExitCode, Fail
         let metadata = if made.metadata.is_some() { "; with the cluster's metadata" } else { "" };
         format!(
             "backup {number}, up to sequence {sequence}: {tables} tables, {}; {} of them new, {} copied{metadata}",
-            size(bytes),
+            format_bytes(bytes),
             made.rows.tables_copied,
-            size(made.rows.bytes_copied)
+            format_bytes(made.rows.bytes_copied)
         )
     });
     Ok(ExitCode::SUCCESS)
@@ -114,7 +115,7 @@ pub(crate) async fn backups(wanted: &Backups, json: bool) -> Result<ExitCode, Fa
         print(&if json {
             serde_json::to_string(&removed).expect("what was removed is plain values")
         } else {
-            format!("backup {number} is gone, and {} tables, {}", removed.tables, size(removed.bytes))
+            format!("backup {number} is gone, and {} tables, {}", removed.tables, format_bytes(removed.bytes))
         });
         return Ok(ExitCode::SUCCESS);
     }
@@ -182,8 +183,8 @@ fn show_backup(listed: &Listed, json: bool) {
         Ok(stormglass_node::backup::Backup { rows, metadata }) => {
             let made = SystemTime::UNIX_EPOCH.checked_add(Duration::from_micros(rows.created_micros));
             let made = made.map(|made| humantime::format_rfc3339_seconds(made).to_string()).unwrap_or_default();
-            let metadata = metadata.as_ref().map_or("none".to_string(), |metadata| size(metadata.bytes));
-            let (sequence, tables, bytes) = (rows.sequence.0, rows.tables, size(rows.bytes));
+            let metadata = metadata.as_ref().map_or("none".to_string(), |metadata| format_bytes(metadata.bytes));
+            let (sequence, tables, bytes) = (rows.sequence.0, rows.tables, format_bytes(rows.bytes));
             format!("{number:>6}  {made:<20}{sequence:>14}{tables:>8}{bytes:>12}  {metadata}")
         }
     });
@@ -202,7 +203,7 @@ pub(crate) async fn restore(restore: &Restore, json: bool) -> Result<ExitCode, F
             backup.rows.number,
             backup.rows.sequence,
             backup.rows.tables,
-            size(backup.rows.bytes)
+            format_bytes(backup.rows.bytes)
         )
     });
     if lacks_metadata {

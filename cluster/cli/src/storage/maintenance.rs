@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use engine::quantity::format_bytes;
 use engine::world::real::RealWorld;
 use engine::{Db, Options};
 use serde_json::json;
@@ -16,7 +17,7 @@ use crate::arguments::engine::EngineArguments;
 use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::output::{print, size};
+use crate::output::print;
 
 pub(crate) async fn flush(flush: &Maintain, json: bool) -> Result<ExitCode, Failed> {
     // Flush only; do not compact.
@@ -44,11 +45,11 @@ async fn tidied(db: &Db<RealWorld>, json: bool) -> Result<ExitCode, Failed> {
     } else {
         format!(
             "{} flushed; {} merged into {}, {} entries dropped; {tables} tables, {}",
-            size(flushed.bytes_out),
-            size(merged.bytes_in),
-            size(merged.bytes_out),
+            format_bytes(flushed.bytes_out),
+            format_bytes(merged.bytes_in),
+            format_bytes(merged.bytes_out),
             flushed.entries_dropped + merged.entries_dropped,
-            size(statistics.table_bytes())
+            format_bytes(statistics.table_bytes())
         )
     });
     Ok(ExitCode::SUCCESS)
@@ -94,7 +95,7 @@ pub(crate) async fn compact(Compact { node, data, engine }: Compact, json: bool)
         return compact_directory(&Maintain { data, engine }, json).await;
     }
     let report = connect(&node).await?.maintain(MaintenanceTask::Compact, TIMEOUT).await?;
-    let (before, after) = (size(report.bytes_before), size(report.bytes_after));
+    let (before, after) = (format_bytes(report.bytes_before), format_bytes(report.bytes_after));
     print(&if json { json!(report).to_string() } else { format!("compacted {node}: {before} before, {after} after") });
     Ok(ExitCode::SUCCESS)
 }

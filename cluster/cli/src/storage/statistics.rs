@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use engine::Db;
+use engine::quantity::format_bytes;
 use engine::world::World;
 use engine::world::real::RealWorld;
 use serde_json::json;
@@ -14,7 +15,7 @@ use stormglass_server::render::readable;
 use super::arguments::{ExplainKey, Statistics};
 use crate::arguments::engine::EngineArguments;
 use crate::error::{Failed, checked};
-use crate::output::{print, ratio, size};
+use crate::output::{print, ratio};
 use crate::values::checked_key;
 
 /// Opens an embedded database's or a node's directory read-only, even if another process has it open.
@@ -66,24 +67,24 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
         statistics.sequence,
         statistics.memtable_keys,
         statistics.memtable_entries,
-        size(statistics.memtable_bytes)
+        format_bytes(statistics.memtable_bytes)
     ));
-    print(&format!("log: {log_segments} segments, {}", size(log_bytes)));
+    print(&format!("log: {log_segments} segments, {}", format_bytes(log_bytes)));
     print(&format!("{:>5}{:>6}{:>8}{:>12}{:>12}{:>12}", "level", "runs", "tables", "size", "entries", "tombstones"));
     for level in &statistics.levels {
         let engine::LevelStatistics { level, runs, tables, bytes, entries, tombstones } = *level;
-        print(&format!("{level:>5}{runs:>6}{tables:>8}{:>12}{entries:>12}{tombstones:>12}", size(bytes)));
+        print(&format!("{level:>5}{runs:>6}{tables:>8}{:>12}{entries:>12}{tombstones:>12}", format_bytes(bytes)));
     }
     print(&format!(
         "tables: {}; their indexes in memory: {}",
-        size(statistics.table_bytes()),
-        size(statistics.pinned_bytes)
+        format_bytes(statistics.table_bytes()),
+        format_bytes(statistics.pinned_bytes)
     ));
     if let Some(rows) = counted {
         show_reading(&statistics, rows);
     }
     if let (Some(living), Some(space)) = (living, space) {
-        let (keys, bytes) = (living.keys, size(living.bytes));
+        let (keys, bytes) = (living.keys, format_bytes(living.bytes));
         print(&format!("alive in tables: {keys} keys, {bytes}; {space} bytes in tables a live byte"));
     }
     Ok(ExitCode::SUCCESS)
@@ -123,10 +124,10 @@ fn show_reading(statistics: &engine::Statistics, rows: u64) {
         "blocks: {} looked into, {} from the cache; {} read in {} calls",
         reads.blocks,
         reads.blocks_cached,
-        size(reads.bytes_read),
+        format_bytes(reads.bytes_read),
         reads.disk_reads
     ));
     let (asked, no, wrong) = (reads.filters_asked, reads.filters_negative, reads.filters_false_positive);
     print(&format!("filters: {asked} asked, {no} said no, {wrong} said perhaps in vain"));
-    print(&format!("cache: {} of {}", size(cache.resident_bytes), size(cache.capacity_bytes)));
+    print(&format!("cache: {} of {}", format_bytes(cache.resident_bytes), format_bytes(cache.capacity_bytes)));
 }

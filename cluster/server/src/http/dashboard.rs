@@ -142,8 +142,8 @@ pub(super) async fn explain<W: Dial>(State(console): State<Console<W>>, uri: Uri
 }
 
 pub(super) async fn metrics<W: Dial>(State(console): State<Console<W>>) -> Response {
-    let text = crate::metrics::text(&crate::metrics::of(&console.served.node));
-    ([(CONTENT_TYPE, HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8"))], text).into_response()
+    let text = crate::metrics::text(crate::metrics::of(&console.served.node));
+    ([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response()
 }
 
 /// Liveness: succeeds whenever the process responds.

@@ -87,7 +87,6 @@ pub async fn serve<W: Dial>(
     listener: TcpListener,
     (node, world): (&Node<W>, &W),
     fixed: BTreeMap<NodeId, String>,
-    warn: impl Fn(&str),
     stop: impl Future<Output = ()>,
 ) {
     let served = Served {
@@ -123,7 +122,7 @@ pub async fn serve<W: Dial>(
                 });
             }
             Err(error) => {
-                warn(&format!("a connection for HTTP was not taken: {error}"));
+                tracing::warn!("a connection for HTTP was not taken: {error}");
                 tokio::time::sleep(REST).await;
             }
         }
