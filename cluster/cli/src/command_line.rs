@@ -1,7 +1,7 @@
 //! The top-level commands and their help.
 //! Each command declares its own arguments next to its code.
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::bench::arguments::Bench;
 use crate::cluster::arguments::Cluster;
@@ -11,10 +11,49 @@ use crate::data::scan::Scan;
 use crate::diagnose::health::Health;
 use crate::diagnose::ring::Ring;
 use crate::keyspace::arguments::Keyspace;
+use crate::output::wrapped_at;
 use crate::serve::arguments::Serve;
 use crate::storage::arguments::{
     Backup, Backups, Checkpoint, ExplainKey, Inspect, Maintain, Restore, Statistics, Verify,
 };
+
+/// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
+const GROUPS: [(&str, &[&str]); 7] = [
+    ("Run a node", &["serve", "demo"]),
+    ("Read and write data", &["get", "put", "delete", "scan", "document", "cell"]),
+    ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
+    ("Monitor and diagnose", &["status", "health", "top", "hot", "why", "system", "ring"]),
+    ("Inspect and maintain storage", &["inspect", "verify", "explain", "statistics", "flush", "compact", "scrub"]),
+    ("Back up and restore", &["checkpoint", "backup", "backups", "restore"]),
+    ("Measure performance", &["bench", "experiment"]),
+];
+
+/// The column at which a command's description starts.
+const INDENT: usize = 14;
+
+/// Parses the arguments of this process.
+pub(crate) fn parse() -> Result<Arguments, clap::Error> {
+    Arguments::from_arg_matches(&with_groups(Arguments::command()).try_get_matches()?)
+}
+
+fn with_groups(command: clap::Command) -> clap::Command {
+    let (header, literal) = (command.get_styles().get_header(), command.get_styles().get_literal());
+    let mut list = String::new();
+    for (heading, names) in GROUPS {
+        list += &format!("{header}{heading}:{header:#}\n");
+        for subcommand in names.iter().filter_map(|name| command.find_subcommand(name)) {
+            let mut about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
+            about.extend(subcommand.get_visible_aliases().map(|alias| format!(" [alias: {alias}]")));
+            let about = wrapped_at(&about, 80 - INDENT).join(&format!("\n{:INDENT$}", ""));
+            list += &format!("  {literal}{:width$}{literal:#}{about}\n", subcommand.get_name(), width = INDENT - 2);
+        }
+        list.push('\n');
+    }
+    let template = format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}{header}Options:{header:#}\n{{options}}{{after-help}}"
+    );
+    command.help_template(template)
+}
 
 /// A Dynamo-style database node and its administration tools.
 #[derive(Debug, Parser)]
@@ -22,8 +61,13 @@ use crate::storage::arguments::{
     name = "stormglass",
     version,
     max_term_width = 100,
-    after_help = "Exit codes: 0 success; 1 a check failed, the key has no value, or the node cannot write; 2 invalid input or usage; 3 \
-    environment failure (disk full, port in use, node unreachable); 4 outcome unknown: read to find out.\n\n\
+    after_help = "Run `stormglass help COMMAND` for a command's options and examples.\n\n\
+                  Exit codes:\n  \
+                  0  success\n  \
+                  1  a check failed, the key has no value, or the node cannot write\n  \
+                  2  invalid input or usage, such as an unknown keyspace\n  \
+                  3  environment failure: disk full, port in use, node unreachable\n  \
+                  4  outcome unknown: read to find out\n\n\
     STORMGLASS_NODE=HOST:PORT sets the default for --node in every command.\n\n\
     Examples:\n  \
     stormglass serve --config n1.yaml\n  \
@@ -133,4 +177,31 @@ pub(crate) enum Command {
     #[command(subcommand)]
     #[command(after_help = "Example:\n  stormglass experiment filters --keys 100000")]
     Experiment(crate::experiment::Experiment),
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let command = Arguments::command();
+        let mut declared: Vec<&str> = command.get_subcommands().map(clap::Command::get_name).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+        declared.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, declared, "update GROUPS");
+    }
+
+    #[test]
+    fn the_help_fits_80_columns_and_only_the_top_level_has_groups() {
+        let mut command = with_groups(Arguments::command());
+        let help = command.render_help().to_string();
+        assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+        assert!(
+            help.contains("Read and write data:\n  get         Read a key's value\n") && help.contains("--json"),
+            "{help}"
+        );
+        assert!(!command.find_subcommand_mut("cluster").unwrap().render_help().to_string().contains("Run a node:"));
+    }
 }

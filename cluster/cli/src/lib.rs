@@ -37,8 +37,6 @@ mod values;
 
 use std::process::ExitCode;
 
-use clap::Parser;
-
 use crate::cluster::{metadata, repair};
 use crate::command_line::{Arguments, Command};
 use crate::data::{cells, conditions, documents, embedded, keys, scan};
@@ -50,7 +48,7 @@ use crate::storage::{backup, maintenance, statistics};
 
 /// Runs the command given on the command line, and returns its exit code.
 pub fn main() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
+    let arguments = match command_line::parse() {
         Ok(arguments) => arguments,
         Err(error) => return usage_error(&error),
     };

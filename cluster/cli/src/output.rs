@@ -96,10 +96,15 @@ pub(crate) fn harmless(text: &str) -> String {
 
 /// Wraps text at 80 columns.
 pub(crate) fn wrapped(text: &str) -> Vec<String> {
+    wrapped_at(text, 80)
+}
+
+/// Wraps text at `width` columns.
+pub(crate) fn wrapped_at(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {
         let last = lines.last_mut().expect("there is always a line");
-        if last.len() + word.len() >= 80 {
+        if last.len() + word.len() >= width {
             lines.push(word.to_string());
         } else {
             last.push_str(if last.is_empty() { "" } else { " " });
