@@ -10,18 +10,19 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use clap::Args;
+use engine::quantity::format_bytes;
 use stormglass_node::world::NodeId;
+use stormglass_server::members::status_of;
 
 use super::load::{fill, put};
 use super::measure::processor_time;
 use super::nodes::{ANSWER, Nodes, wait_for};
 use super::table::{Cell, Column, Table, grouped};
 use super::{Common, Workplace};
-use crate::client_commands::connect;
-use crate::cluster_arguments::Asked;
-use crate::cluster_commands::status_of;
-use crate::output::{Failed, size};
-use crate::repairing::{Totals, repair_now};
+use crate::arguments::Asked;
+use crate::cluster::repair::{Totals, repair_now};
+use crate::connection::connect;
+use crate::error::Failed;
 
 #[derive(Debug, Args)]
 #[command(
@@ -128,7 +129,8 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
 }
 
 fn tell(table: &Table, phase: &str, took: Duration, totals: Option<&Totals>, core: Option<f64>) {
-    let bytes = |part: fn(&Totals) -> u64| totals.map_or(Cell::text(""), |totals| Cell::text(size(part(totals))));
+    let bytes =
+        |part: fn(&Totals) -> u64| totals.map_or(Cell::text(""), |totals| Cell::text(format_bytes(part(totals))));
     table.row(&[
         Cell::text(phase),
         Cell::number(took.as_secs_f64(), 1),
