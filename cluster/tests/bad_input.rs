@@ -1,4 +1,4 @@
-//! Everything that a person, a file or a stranger can get wrong: a clear error, the right exit code, nothing lost, no panic.
+//! Invalid arguments, files and network input: each must give a clear error and the right exit code, without data loss or a panic.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -36,7 +36,7 @@ fn a_configuration_with_a_mistake_names_file_line_and_remedy() {
 }
 
 #[test]
-fn a_port_that_is_taken_is_the_environments_failure() {
+fn a_port_in_use_is_an_environment_failure() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let _taken = std::net::TcpListener::bind(cluster.address(1)).unwrap();
@@ -48,7 +48,7 @@ fn a_disk_that_may_not_be_mounted_gets_no_new_folders() {
     let folder = tempfile::tempdir().unwrap();
     let config = folder.path().join("n1.yaml");
     std::fs::write(&config, "node: n1\ndata: disk/n1\nlisten: 127.0.0.1:7101\n").unwrap();
-    says(&stormglass(&["serve", "--config", text(&config)]), 3, &["disk, which is not there", "mount its disk"]);
+    says(&stormglass(&["serve", "--config", text(&config)]), 3, &["disk does not exist", "mount its disk"]);
     assert!(!folder.path().join("disk").exists());
 }
 
@@ -87,8 +87,7 @@ fn a_directory_of_another_node_is_refused() {
     says(&cluster.refuse(2), 2, &["holds the data of n1", "not of n2"]);
 }
 
-/// Two nodes of which each holds half of the keys, as versions wrote them whose `nodes:` were fixed for ever; with a third one in
-/// their files since.
+/// Two nodes with half of the keys each, as written by versions with fixed membership. Their files now list a third node.
 fn grown(folder: &Path) -> (ClusterFiles, [String; 2]) {
     let cluster = ClusterFiles::new(folder, 3, "replication: 1\n");
     let third = format!("  n3: {}\n", cluster.address(3));
@@ -110,7 +109,7 @@ fn grown(folder: &Path) -> (ClusterFiles, [String; 2]) {
 }
 
 #[test]
-fn data_of_fixed_members_founds_its_cluster_from_the_file_that_it_was_written_with() {
+fn data_written_with_fixed_membership_bootstraps_a_cluster_from_its_configuration() {
     let folder = tempfile::tempdir().unwrap();
     let (cluster, before) = grown(folder.path());
     says(
@@ -125,7 +124,7 @@ fn data_of_fixed_members_founds_its_cluster_from_the_file_that_it_was_written_wi
             assert_eq!((read.code, read.out.as_str()), (0, "v"), "k{key}: {read:?}");
         }
     };
-    // The files agree on the nodes, and not on where they are.
+    // The files list the same nodes, but with different addresses.
     let elsewhere = cluster.address(1).replace("127.0.0.1", "localhost");
     std::fs::write(cluster.config(1), &before[0]).unwrap();
     std::fs::write(cluster.config(2), before[1].replace(&cluster.address(1), &elsewhere)).unwrap();
@@ -133,13 +132,13 @@ fn data_of_fixed_members_founds_its_cluster_from_the_file_that_it_was_written_wi
     read_all();
     let knows_all = |node| {
         let status = stormglass(&["cluster", "status", "--node", &cluster.address(node)]);
-        // Each is known where the other's file has it.
+        // Each node is registered at the address in the other's file.
         status.out.contains(&elsewhere) && status.out.contains(&cluster.address(2))
     };
     wait_until("both nodes know where they are", || knows_all(1) && knows_all(2));
     servers.into_iter().for_each(|server| assert!(server.stop().success()));
 
-    // From now on the cluster knows its members, and a name more in the files is an address to try.
+    // The metadata now defines the members, so an extra name in the files is only a seed address.
     for node in [1, 2] {
         std::fs::write(cluster.config(node), &now[node - 1]).unwrap();
     }
@@ -186,14 +185,14 @@ fn a_value_above_the_limit_is_refused_and_the_node_goes_on() {
 }
 
 #[test]
-fn nobody_listening_is_the_environments_failure() {
+fn an_unreachable_node_is_an_environment_failure() {
     let address = format!("127.0.0.1:{}", free_ports(1)[0]);
-    says(&stormglass(&["get", "k", "--node", &address]), 3, &["no node answers at", &address]);
-    says(&stormglass(&["status", "--node", &address]), 3, &["no node answers at", &address]);
+    says(&stormglass(&["get", "k", "--node", &address]), 3, &["cannot connect to a node at", &address]);
+    says(&stormglass(&["status", "--node", &address]), 3, &["cannot connect to a node at", &address]);
 }
 
 #[test]
-fn strangers_on_the_port_are_turned_away_and_nobody_else_notices() {
+fn foreign_protocols_are_disconnected_without_affecting_other_clients() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let mut server = cluster.serve(1);
@@ -204,7 +203,7 @@ fn strangers_on_the_port_are_turned_away_and_nobody_else_notices() {
     garbage.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
     garbage.write_all(b"GET / HTTP/1.1\r\nHost: stormglass\r\n\r\n").unwrap();
     let mut answer = Vec::new();
-    // It is hung up on: reading comes to an end or to a reset, never to a time-out.
+    // The node closes the connection: the read ends with EOF or a reset, never a timeout.
     if let Err(error) = garbage.read_to_end(&mut answer) {
         assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset, "{error}");
     }

@@ -1,4 +1,4 @@
-//! A cluster of real processes whose members change: founded once, grown, and made whole again, by the commands of its operators.
+//! Membership changes on real processes: initialization, adding and removing nodes, and recovery from lost disks.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -11,7 +11,7 @@ use engine::ScanLimits;
 use serde_json::Value;
 use support::{Printed, STORMGLASS, Server, free_ports, stormglass, wait_until};
 
-/// Nodes that know who and where they are, and nothing else.
+/// Nodes configured with only a name, a directory and an address.
 struct Nodes<'f> {
     folder: &'f Path,
     ports: Vec<u16>,
@@ -48,7 +48,7 @@ impl<'f> Nodes<'f> {
         stormglass(&words.split(' ').chain(["--node", &address]).collect::<Vec<_>>())
     }
 
-    /// What the first node has under a name.
+    /// A metadata document, read from the first node.
     fn document(&self, name: &str) -> Value {
         let printed = self.ask(&format!("metadata get {name} --json"));
         let line = printed.out.lines().next().unwrap_or("null");
@@ -68,7 +68,7 @@ fn refused(printed: &Printed, code: i32, reason: &str) {
 }
 
 #[test]
-fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
+fn a_cluster_is_initialized_once_grows_and_readmits_a_node_that_lost_its_disk() {
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 4);
     let mut servers: Vec<Server> = (1..=4).map(|node| nodes.serve(node)).collect();
@@ -76,10 +76,10 @@ fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
     refused(&nodes.ask("system explain --key a"), 2, "belongs to no cluster yet");
     done(&nodes.found(&[1, 2, 3]));
     refused(&nodes.found(&[4, 1]), 2, "n1 belongs to cluster");
-    refused(&nodes.found(&[4, 4]), 2, "n4 is named twice");
+    refused(&nodes.found(&[4, 4]), 2, "n4 is listed twice");
     done(&nodes.ask("put a b"));
 
-    // What may not be is refused with the reason.
+    // Invalid changes are rejected with a reason.
     refused(&nodes.ask("cluster add n2 127.0.0.1:1"), 2, "n2 is a member already");
     refused(&nodes.ask("cluster remove n2"), 2, "n2 holds 64 partitions");
     refused(&nodes.ask("cluster remove n9"), 2, "n9 is not a member");
@@ -87,22 +87,22 @@ fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
     done(&nodes.ask("keyspace create users"));
     refused(&nodes.ask("keyspace create users"), 2, "a keyspace `users` already");
     refused(&nodes.ask("metadata set x 1 --if-value 0"), 1, "x is not there, not `0`");
-    refused(&nodes.ask("metadata get x"), 1, "what `metadata set` sets is under setting/");
+    refused(&nodes.ask("metadata get x"), 1, "settings are under setting/");
 
-    // A node is added only where it answers, and belongs to nobody else.
+    // A node is added only if it responds at the address and belongs to no other cluster.
     let nowhere = format!("127.0.0.1:{}", free_ports(1)[0]);
-    refused(&nodes.ask(&format!("cluster add n4 {nowhere}")), 3, "start n4 there, then add it. Nothing was changed");
+    refused(&nodes.ask(&format!("cluster add n4 {nowhere}")), 3, "nothing was changed. Start n4 there first");
     refused(&nodes.ask(&format!("cluster add n5 {}", nodes.address(4))), 2, "n4 answers at");
     assert!(nodes.document("member/n4").is_null() && nodes.document("member/n5").is_null());
 
-    // A node that comes later learns, and may go again.
+    // A node added later becomes a learner, and can be removed again.
     done(&nodes.ask(&format!("cluster add n4 {}", nodes.address(4))));
     wait_until("n4 was met", || nodes.document("member/n4")["disk"].as_u64().is_some_and(|disk| disk != 0));
     wait_until("n4 knows the cluster", || {
         let own = stormglass(&["metadata", "get", "keyspace/", "--stale", "--node", &nodes.address(4)]);
         own.out.contains("users")
     });
-    // Only the cluster knows where keys are: the node of the configuration is asked.
+    // The placement is in the metadata, so the configured node is queried.
     let config = folder.path().join("n4.yaml");
     let explained = stormglass(&["ring", "explain", "a", "--config", config.to_str().unwrap()]);
     done(&explained);
@@ -113,7 +113,7 @@ fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
     done(&nodes.ask("cluster drain n4 --abort"));
     done(&nodes.ask("cluster remove n4"));
 
-    // A disk is lost: the node is taken back with a new one, which is filled before it answers.
+    // A node that lost its disk is readmitted with a new one, and rebuilt before it serves reads.
     let before = nodes.document("member/n3")["disk"].clone();
     servers.remove(2).kill();
     std::fs::remove_dir_all(folder.path().join("data-n3")).unwrap();
@@ -122,10 +122,10 @@ fn a_cluster_is_founded_once_grows_and_takes_back_a_node_that_lost_its_disk() {
     assert_ne!(nodes.document("member/n3")["disk"], before);
     wait_until("n3 serves again", || stormglass(&["get", "a", "--node", &nodes.address(3)]).code == 0);
     refused(&nodes.ask("cluster readmit n2"), 2, "has not lost its disk");
-    wait_until("n3 is filled", || nodes.document("placement-disk/n3")["instead_of"] == 0);
+    wait_until("n3 is rebuilt", || nodes.document("placement-disk/n3")["instead_of"] == 0);
     refused(&nodes.ask("cluster accept-loss n3"), 2, "is not being filled");
 
-    // Whoever leads now, the second of these passes it on.
+    // Whichever node is the leader, the second command transfers leadership.
     done(&nodes.ask("cluster transfer-leader n1"));
     done(&nodes.ask("cluster transfer-leader n2"));
     done(&nodes.ask("cluster transfer-leader n2"));
@@ -146,7 +146,7 @@ fn a_node_of_another_cluster_is_not_added() {
 }
 
 #[test]
-fn a_keyspace_keeps_its_keys_apart_and_takes_them_along_when_it_goes() {
+fn a_keyspace_isolates_its_keys_and_dropping_it_deletes_them() {
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 3);
     let _servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
@@ -154,7 +154,7 @@ fn a_keyspace_keeps_its_keys_apart_and_takes_them_along_when_it_goes() {
     done(&nodes.ask("put ada outside"));
     refused(&nodes.ask("put ada inside --keyspace users"), 2, "there is no keyspace `users`: make it with");
     done(&nodes.ask("keyspace create users --write all --read one"));
-    // Any node may be asked at once, whether it has heard of the keyspace or not.
+    // Any node can be used at once, even if it has not applied the creation yet.
     for node in 1..=3 {
         let address = nodes.address(node);
         let ask = |words: &str| stormglass(&words.split(' ').chain(["--node", &address]).collect::<Vec<_>>());
@@ -184,16 +184,16 @@ fn a_keyspace_keeps_its_keys_apart_and_takes_them_along_when_it_goes() {
 }
 
 #[test]
-fn a_node_of_another_cluster_takes_no_rows_and_no_part() {
+fn a_node_of_another_cluster_rejects_rows_and_is_not_readmitted() {
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 3);
     let mut servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
     done(&nodes.found(&[1, 2, 3]));
     done(&nodes.ask("put a b --consistency all --timeout 5s"));
-    // Somebody makes another cluster of the third one, at the same address and in the same epoch.
+    // Reinitialize the third node as another cluster, at the same address and epoch.
     servers.pop().unwrap().kill();
     std::fs::remove_dir_all(folder.path().join("data-n3")).unwrap();
-    // Nobody may take it back before.
+    // It must not be readmitted before that.
     servers.drain(..).for_each(Server::kill);
     servers.push(nodes.serve(3));
     done(&nodes.found(&[3]));
@@ -227,12 +227,12 @@ fn a_removal_that_would_lose_the_quorum_is_refused() {
         let status: Value = serde_json::from_str(&nodes.ask("cluster status --json").out).unwrap();
         status["nodes"].as_object().unwrap().values().any(|node| node["silent"] == serde_json::json!(["n2", "n3"]))
     });
-    // Three of five are left: one less, and two of four could decide nothing.
+    // Three of five voters are up. Removing one would leave two of four, which is not a quorum.
     refused(&nodes.ask("cluster remove n4 --timeout 10s"), 3, "would lose its quorum");
     assert!(nodes.ask("metadata get member/n4").out.contains("n4"), "nothing was changed");
 }
 
-/// Has these nodes listen elsewhere from their next start on.
+/// Changes the listen addresses of these nodes for their next start.
 fn move_to_other_ports(nodes: &mut Nodes<'_>, moved: &[usize], extra: impl Fn(&[u16]) -> String) {
     for (node, port) in moved.iter().zip(free_ports(moved.len())) {
         nodes.ports[node - 1] = port;
@@ -253,7 +253,7 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
     done(&nodes.ask("put a b --consistency all"));
     wait_until("every start is known", || nodes.ask("metadata get start/").out.lines().count() == 3);
 
-    // One of them: the others tell it what it has missed.
+    // One node moves, and catches up from the others.
     assert!(servers.pop().unwrap().stop().success());
     move_to_other_ports(&mut nodes, &[3], |_| "listen: OWN\n".to_string());
     servers.push(nodes.serve(3));
@@ -263,7 +263,7 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
         read.out.starts_with('b')
     });
 
-    // All of them: nobody is where the cluster says, and their files say where to look.
+    // All nodes move, and find each other through the addresses in their files.
     servers.into_iter().for_each(|server| assert!(server.stop().success()));
     move_to_other_ports(&mut nodes, &[1, 2, 3], |ports| {
         let members: String = (1..).zip(ports).map(|(node, port)| format!("  n{node}: 127.0.0.1:{port}\n")).collect();
@@ -275,7 +275,7 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
     });
     done(&nodes.ask("put a c --consistency all"));
 
-    // What no file says, an operator does.
+    // An operator can set an address that is in no file.
     done(&nodes.ask("cluster move n3 elsewhere.example:7101"));
     assert_eq!(nodes.document("member/n3")["address"], "elsewhere.example:7101");
     refused(&nodes.ask("cluster move n3 nowhere"), 2, "write host:port");
@@ -316,7 +316,7 @@ fn a_node_joins_and_gets_its_share_and_another_leaves_without_a_row_missing() {
     has_all(1);
     refused(&nodes.ask("cluster drain n4"), 2, "there would be 2 nodes for 3 replicas");
 
-    // What has moved is deleted where it was.
+    // Moved data is deleted from its previous owner.
     let rows = |node: usize| {
         let data = engine::open(folder.path().join(format!("data-n{node}"))).unwrap();
         let of_users = (Bound::Included(Bytes::from_static(&[0, 0, 0, 1])), Bound::Unbounded);
@@ -339,7 +339,7 @@ fn a_new_node_takes_the_place_of_a_dead_one() {
     let replace = format!("cluster replace n3 n4 {} --timeout 30s", nodes.address(4));
     refused(&nodes.ask(&replace.replace("n3", "n9")), 2, "n9 is not a member");
     let replaced = nodes.ask(&replace);
-    assert!(replaced.code == 0 && replaced.out.contains("n4 holds what n3 held"), "{replaced:?}");
+    assert!(replaced.code == 0 && replaced.out.contains("replaced n3 with n4"), "{replaced:?}");
     assert!(nodes.document("member/n3").is_null());
     for key in 0..30 {
         let read = stormglass(&["get", &format!("k{key}"), "--consistency", "all", "--node", &nodes.address(4)]);
@@ -351,7 +351,7 @@ fn a_new_node_takes_the_place_of_a_dead_one() {
 }
 
 #[test]
-fn nodes_say_in_which_zone_they_are_and_a_data_centre_answers_alone() {
+fn zones_decide_placement_and_local_quorum_needs_one_data_centre() {
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 4);
     let mut servers: Vec<Server> = (1..=4).map(|node| nodes.serve(node)).collect();
@@ -360,8 +360,8 @@ fn nodes_say_in_which_zone_they_are_and_a_data_centre_answers_alone() {
         let words = format!("cluster init {} {zones}", members.join(" "));
         stormglass(&words.split(' ').collect::<Vec<_>>())
     };
-    refused(&found("--zone n1=eu/a/b"), 2, "`eu/a/b` is no zone");
-    refused(&found("--zone n4=eu"), 2, "n4 has a zone and no address");
+    refused(&found("--zone n1=eu/a/b"), 2, "invalid zone `eu/a/b`");
+    refused(&found("--zone n4=eu"), 2, "--zone names n4, which is not among the members");
     done(&found("--zone n1=eu/a --zone n2=eu/b --zone n3=us"));
     refused(&nodes.ask("cluster zone n2 us"), 2, "n2 holds 64 partitions, and its zone decides where they are");
     done(&nodes.ask(&format!("cluster add n4 {} --zone us", nodes.address(4))));
@@ -373,7 +373,7 @@ fn nodes_say_in_which_zone_they_are_and_a_data_centre_answers_alone() {
     let moved = nodes.ask("cluster rebalance");
     assert!(moved.out.contains("n1 64, n2 64, n3 32, n4 32"), "{moved:?}");
 
-    // With us away the two of eu are enough, and for all three they are not.
+    // With `us` down, the two replicas in `eu` satisfy local_quorum but not all.
     servers.truncate(2);
     done(&nodes.ask("put a b --consistency local_quorum"));
     assert_eq!(nodes.ask("get a --consistency local_quorum").out, "b");

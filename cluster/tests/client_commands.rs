@@ -1,5 +1,4 @@
-//! Values in and out of a node and of a directory, byte for byte; keys of any bytes; what a scan says when it was cut; which node
-//! is asked.
+//! The data commands on a node and on a directory: exact bytes, binary keys, resuming scans, and the choice of node.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
@@ -12,7 +11,7 @@ use std::process::{Command, Output};
 use serde_json::{Value, json};
 use support::{ClusterFiles, Printed, STORMGLASS, stormglass};
 
-/// A node and a directory: what holds for one must hold for the other.
+/// A node and a directory, which must behave the same.
 struct Places {
     folder: tempfile::TempDir,
     cluster: ClusterFiles,
@@ -66,7 +65,7 @@ fn a_value_comes_back_byte_for_byte() {
 }
 
 #[test]
-fn json_tells_text_from_bytes_and_takes_its_own_keys_back() {
+fn json_distinguishes_text_from_bytes_and_its_keys_round_trip() {
     let places = Places::new();
     let file = places.folder.path().join("value");
     fs::write(&file, b"\xff").unwrap();
@@ -99,12 +98,12 @@ fn values_may_begin_with_a_hyphen_and_flags_behind_them_still_count() {
         done(place, &["put", "-7", "negative key"]);
         assert_eq!(rows(&done(place, &["get", "-7", "--json"]))[0]["value"], "negative key");
         let mistyped = run(place, &["put", "temp", "5", "--reprot"]);
-        assert_eq!(mistyped.status.code(), Some(2), "behind the value nothing unknown is taken");
+        assert_eq!(mistyped.status.code(), Some(2), "an unknown flag after the value is rejected");
     }
 }
 
 #[test]
-fn a_scan_that_was_cut_says_where_it_goes_on() {
+fn a_truncated_scan_prints_its_resume_key() {
     let places = Places::new();
     for place in &places.flags() {
         for number in 0..102 {
@@ -117,14 +116,14 @@ fn a_scan_that_was_cut_says_where_it_goes_on() {
         assert_eq!((rest.stdout.as_slice(), rest.stderr.as_slice()), (&b"k100\tv\nk101\tv\n"[..], &b""[..]));
         let all = run(place, &["scan", "--all"]);
         assert_eq!((all.stdout.split(|byte| *byte == b'\n').count() - 1, all.stderr.len()), (102, 0));
-        // Behind the limit there are only deletions.
+        // Only tombstones follow the limit.
         done(place, &["delete", "k101"]);
         assert!(run(place, &["scan", "--from", "k099", "--limit", "2"]).stderr.is_empty());
     }
 }
 
 #[test]
-fn an_answer_that_a_full_disk_did_not_take_is_a_failure() {
+fn output_lost_to_a_full_disk_is_a_failure() {
     let places = Places::new();
     let Ok(full) = File::options().write(true).open("/dev/full") else { return };
     for place in &places.flags() {
@@ -191,7 +190,7 @@ fn a_placement_is_explained_by_the_configuration_or_by_the_node() {
 }
 
 #[test]
-fn files_are_read_as_people_write_them_and_a_node_that_is_not_there_leaves_the_token() {
+fn ring_explain_accepts_bom_and_crlf_and_prints_the_token_without_a_node() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("n1.yaml");
     let explained = |text: &str| {
@@ -200,7 +199,7 @@ fn files_are_read_as_people_write_them_and_a_node_that_is_not_there_leaves_the_t
     };
     let alone = explained("node: n1\ndata: n1\nlisten: 127.0.0.1:1\nmemory_bytes: 256MiB\n");
     assert_eq!(alone.code, 0, "{alone:?}");
-    assert!(alone.out.contains("token") && alone.out.contains("only the cluster knows"), "{alone:?}");
+    assert!(alone.out.contains("token") && alone.out.contains("replicas   unknown"), "{alone:?}");
     let fixed = "node: n1\ndata: n1\nnodes:\n  n1: 127.0.0.1:1\n  n2: 127.0.0.1:2\n";
     assert_eq!(explained(&format!("\u{feff}{}", fixed.replace('\n', "\r\n"))).code, 0);
     let twice = explained(&format!("{fixed}  n2: 127.0.0.1:3\n"));

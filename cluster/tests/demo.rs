@@ -15,7 +15,7 @@ use support::{STORMGLASS, signal, stormglass, wait_until};
 /// The program, with three nodes.
 struct Demo {
     child: Child,
-    /// What it printed: where the page is, and where the nodes are.
+    /// Its startup output: the addresses of the page and the nodes.
     addresses: Value,
 }
 
@@ -36,7 +36,7 @@ impl Demo {
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut line = String::new();
         BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
-        // Dropped when this is no JSON, too.
+        // Also dropped if the output is not JSON.
         let mut demo = Self { child, addresses: Value::Null };
         demo.addresses = serde_json::from_str(&line).unwrap();
         demo
@@ -99,10 +99,10 @@ fn one_returns_an_old_value_and_quorum_refuses_until_the_links_are_healed() {
     assert!(demo.get("/api/scenario").contains("isolate: { node: n1 }"));
     assert!(demo.get("/").contains("/page.js"));
 
-    // What the page cannot send, and what other pages may not.
+    // Invalid actions and cross-site requests.
     for (action, fields, wanted) in [
         ("kill", json!({ "node": "n7" }), "no node n7"),
-        ("fly", json!({}), "no action `fly`"),
+        ("fly", json!({}), "unknown action `fly`"),
         ("read", json!({ "node": "n1", "key": "", "level": "one" }), "key is empty"),
         ("slow", json!({ "between": ["n1", "n2"], "delay_ms": -1 }), "-1"),
     ] {
@@ -137,7 +137,7 @@ fn nodes_are_killed_paused_and_added_and_their_data_is_kept_where_it_was_asked_f
     assert_eq!(demo.condition(2), "killed");
     demo.does("write", &json!({ "node": "n1", "key": "milk", "value": "two bottles", "level": "quorum" }));
     assert_eq!(read("n2").0, "unreachable");
-    assert_eq!(demo.act("add", &json!({})).0, 400, "a node joins only a cluster that is whole");
+    assert_eq!(demo.act("add", &json!({})).0, 400, "a node joins only a healthy cluster");
     demo.does("restart", &json!({ "node": "n2" }));
     wait_until("n2 serves again", || read("n2") == ("done".to_string(), json!("two bottles")));
 

@@ -10,8 +10,7 @@
 //!              synced: a flip refuses       ┃ cut anywhere here, it opens and keeps the tail aside
 //! ```
 //!
-//! A kill leaves the page cache, so it takes nothing at any durability. What a power loss takes is the laboratory's to
-//! show: no process can pull its own plug.
+//! A kill preserves the page cache, so it loses nothing at any durability setting. Power loss is tested in the simulator.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
@@ -29,7 +28,7 @@ use support::{ClusterFiles, Printed, STORMGLASS, stormglass, wait_until};
 /// Acknowledged writes to wait for before the kill.
 const ACKNOWLEDGED_LEAST: usize = 10_000;
 
-/// A load that goes on until it is killed; killed when dropped.
+/// A load generator that runs until it is dropped.
 struct Load {
     child: Child,
     ledger: PathBuf,
@@ -67,7 +66,7 @@ impl Drop for Load {
     }
 }
 
-/// A node that was killed while it was written to, and what its clients know.
+/// A node killed under write load, with its clients' ledger.
 struct Killed {
     cluster: ClusterFiles,
     ledger: PathBuf,
@@ -143,17 +142,17 @@ fn a_tail_cut_behind_the_proven_offset_is_set_aside_and_takes_nothing_that_was_p
     let content = fs::read(&log.segment).unwrap();
     fs::write(&log.segment, &content[..cut as usize]).unwrap();
     let looked_at = inspect(&log.segment);
-    assert_eq!(looked_at.code, 0, "a torn tail is no corruption");
+    assert_eq!(looked_at.code, 0, "a torn tail is not corruption");
     assert!(looked_at.out.contains(&format!("torn tail in {} at offset {}", log.segment.display(), torn.offset)));
 
     let server = killed.cluster.serve(1);
-    let told = format!("a torn tail of {} bytes was cut from {}", cut - torn.offset, log.segment.display());
+    let told = format!("a torn tail of {} bytes was truncated from {}", cut - torn.offset, log.segment.display());
     assert!(server.greeting.contains(&told), "{}", server.greeting);
     let tail = format!("{}.tail-{}", log.segment.display(), torn.offset);
     assert_eq!(fs::read(tail).unwrap(), content[torn.offset as usize..cut as usize], "the tail was kept");
     assert_eq!(fs::read(&log.segment).unwrap(), content[..torn.offset as usize]);
 
-    // What lies behind the cut was taken by this test, not by the database: it is no longer asked for.
+    // The test removed the data after the cut, so it is no longer expected.
     let taken: BTreeSet<&str> =
         log.rows.iter().filter(|row| row.offset >= torn.offset).filter_map(|row| row.bench_key()).collect();
     let promised = killed.ledger.with_file_name("promised.tsv");
@@ -169,7 +168,7 @@ fn a_tail_cut_behind_the_proven_offset_is_set_aside_and_takes_nothing_that_was_p
 }
 
 #[test]
-fn a_verification_finds_what_is_lost_what_changed_and_what_nobody_sent() {
+fn verification_finds_lost_changed_and_unsent_keys() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "durability: none\n");
     let _server = cluster.serve(1);
@@ -192,9 +191,9 @@ fn a_verification_finds_what_is_lost_what_changed_and_what_nobody_sent() {
     fs::write(&edited, format!("{text}sent\tbench-ghost\tv\nacked\tbench-ghost\tv\n")).unwrap();
     assert_eq!(violation_of("lost"), "bench-ghost was acknowledged and is lost");
     edit_ledger(&ledger, &edited, |line| (!about_victim(line)).then(|| line.to_string()));
-    assert_eq!(violation_of("never sent"), format!("{victim} is there and was never sent"));
+    assert_eq!(violation_of("never sent"), format!("{victim} exists but was never sent"));
     edit_ledger(&ledger, &edited, |line| Some(if about_victim(line) { format!("{line}y") } else { line.to_string() }));
-    assert!(violation_of("changed").starts_with(&format!("{victim} holds v")), "the value differs");
+    assert!(violation_of("changed").starts_with(&format!("{victim} has v")), "the value differs");
 }
 
 /// Copies a ledger line by line through `edit`.
@@ -220,7 +219,7 @@ struct Row {
 }
 
 impl Row {
-    /// The key that the load gave it: `data/23/bench-1-2` without what the node put in front.
+    /// The workload's key: `data/23/bench-1-2` without the node's prefix.
     fn bench_key(&self) -> Option<&str> {
         self.key.rsplit('/').next().filter(|key| self.key.starts_with("data/") && key.starts_with("bench-"))
     }
@@ -254,7 +253,7 @@ impl Log {
         Self { segment: PathBuf::from(segments[0]["file"].as_str().unwrap()), rows, proven }
     }
 
-    /// Bytes of every kind that are proven synced: of the file's beginning, of a record in the middle, the last one.
+    /// Offsets that are proven synced: in the file header, in a middle record, and the last byte.
     fn telling_offsets(&self) -> Vec<u64> {
         let middle = &self.rows[self.rows.len() / 2];
         let in_header = [0, 4, 8, 12, 16, 24].map(|field| middle.offset + field);
@@ -263,7 +262,7 @@ impl Log {
         [&[0, 9, 13, 16, 50], &in_header[..], &in_payload, &[last.offset, self.proven - 1]].concat()
     }
 
-    /// Flips a byte, finds the node and `inspect` pointing at its record and everything on the disk as it was; puts it back.
+    /// Flips a byte, checks that the node and `inspect` report its record and change nothing, then restores it.
     fn refuses_a_flip_at(&self, offset: u64, cluster: &ClusterFiles) {
         let mut content = fs::read(&self.segment).unwrap();
         content[offset as usize] ^= 0x10;
@@ -271,9 +270,9 @@ impl Log {
         let before = everything(&cluster.data(1));
 
         let refused = cluster.refuse(1);
-        // 3, the environment failed: the disk did not keep what it had been given.
+        // Exit code 3: the disk corrupted synced data.
         assert_eq!(refused.code, 3, "a flip at {offset}: {refused:?}");
-        // In front of the first record there is only the file's own beginning.
+        // Only the file header precedes the first record.
         let record = self.rows.iter().map(|row| row.offset).rfind(|start| *start <= offset).unwrap_or(0);
         let place = format!("{}: corrupt at offset {record}, ", self.segment.display());
         assert!(refused.err.contains(&place), "a flip at {offset} of the record at {record}: {refused:?}");

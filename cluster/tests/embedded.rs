@@ -43,7 +43,7 @@ fn values_outlive_the_commands_that_wrote_them_and_scans_are_in_order() {
     assert_eq!(done(&data, &["scan", "--from", "b", "--until", "zebra"]), "melon\tround\n");
     let cut = on(&data, &["scan", "--limit", "2"]);
     assert_eq!((cut.code, cut.out.as_str()), (0, "apple\tyellow\nmelon\tround\n"));
-    assert!(cut.err.contains("--from 'zebra' goes on"), "{cut:?}");
+    assert!(cut.err.contains("continue with --from 'zebra'"), "{cut:?}");
     assert_eq!(done(&data, &["scan", "--limit", "3"]).lines().count(), 3, "the limit has cut nothing");
 }
 
@@ -57,7 +57,7 @@ fn a_command_that_is_killed_leaves_the_directory_free_and_all_it_held() {
         let put = ["put", &key, &value, "--data", data.to_str().unwrap()];
         let mut command =
             Command::new(STORMGLASS).args(put).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        // Wherever it has got to by now: not yet begun, in the middle, or at its end.
+        // The command may not have started, be midway, or have finished.
         command.kill().unwrap();
         command.wait().unwrap();
         let read = on(&data, &["get", &key]);
@@ -95,14 +95,14 @@ fn a_load_notes_each_write_before_it_is_made_and_its_sequence_when_it_was_acknow
 }
 
 #[test]
-fn a_directory_that_is_none_is_bad_input_and_nothing_is_made() {
+fn an_invalid_directory_is_bad_input_and_nothing_is_created() {
     let folder = tempfile::tempdir().unwrap();
     let (missing, file) = (folder.path().join("missing"), folder.path().join("file"));
     std::fs::write(&file, "a file").unwrap();
     for command in [&["get", "k"][..], &["delete", "k"], &["scan"]] {
         let refused = on(&missing, command);
         assert_eq!(refused.code, 2, "{refused:?}");
-        assert!(refused.err.contains("missing: there is no data directory here"), "{refused:?}");
+        assert!(refused.err.contains("missing: data directory not found"), "{refused:?}");
         let refused = on(&file, command);
         assert_eq!(refused.code, 2, "{refused:?}");
         assert!(refused.err.contains("file"), "{refused:?}");

@@ -1,5 +1,4 @@
-//! Every experiment, at a size that takes moments, through the real program: what it claims holds, and what it prints
-//! can be read by people and programs.
+//! Runs every experiment at a small size through the real program, and checks its claim and its text and JSON output.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -46,7 +45,7 @@ fn a_scan_empties_an_lru_cache_and_neither_of_the_mitigations() {
 }
 
 #[test]
-fn a_snapshot_stands_still_and_what_it_kept_goes_with_it() {
+fn a_snapshot_is_stable_and_releasing_it_frees_old_versions() {
     let rows = rows_of("snapshots --seconds 2 --keys 5000 --memtable 512KiB");
     let (first, last) = (&rows[0], rows.last().unwrap());
     assert_eq!((number(first, "versions"), number(last, "versions")), (5_000.0, 5_000.0));
@@ -98,7 +97,7 @@ fn a_claim_that_does_not_hold_is_exit_code_1() {
 }
 
 #[test]
-fn nonsense_is_refused_with_a_remedy() {
+fn invalid_options_are_rejected_with_a_remedy() {
     for (words, remedy) in [
         ("filters --keys 0", "1"),
         ("filters --cache 5parsecs", "MiB"),
@@ -106,7 +105,7 @@ fn nonsense_is_refused_with_a_remedy() {
         ("memory --gib nan", "more than 0"),
         ("memory --memory 1MiB --memtable 2MiB --gib 0.001", "memtable"),
         ("cache --data 1MiB --hot 2MiB", "--hot"),
-        ("cache --data 99999999GiB", "the most is 1024GiB"),
+        ("cache --data 99999999GiB", "the maximum is 1024GiB"),
     ] {
         let words: Vec<&str> = "experiment".split(' ').chain(words.split(' ')).collect();
         let printed = stormglass(&words);
@@ -116,21 +115,21 @@ fn nonsense_is_refused_with_a_remedy() {
 }
 
 #[test]
-fn what_a_long_life_leaves_behind_costs_no_more_than_its_share() {
+fn the_cost_of_accumulated_state_stays_within_its_limits() {
     let rows = rows_of("growth --scale 0.1");
     assert_eq!(rows.len(), 8, "{rows:?}");
     assert!(rows.chunks(2).all(|pair| number(&pair[0], "count") * 10.0 == number(&pair[1], "count")), "{rows:?}");
 }
 
 #[test]
-fn many_changes_by_many_clients_leave_no_more_than_a_few_and_who_missed_them_catches_up() {
+fn metadata_stays_bounded_under_many_changes_and_a_lagging_node_catches_up() {
     let rows = rows_of("changes --changes 2000 --at-once 16");
     assert_eq!(rows.len(), 10, "{rows:?}");
     assert!(rows.iter().all(|row| number(row, "resident_bytes") > 1e6 && number(row, "disk_bytes") > 1e3), "{rows:?}");
 }
 
 #[test]
-fn a_cluster_goes_on_when_its_leader_is_killed_and_forgets_nothing() {
+fn leader_failover_loses_no_acknowledged_change() {
     let rows = rows_of("failover --kills 3 --nodes 5 --writers 2");
     assert_eq!(rows.len(), 3, "{rows:?}");
     assert!(rows.windows(2).all(|pair| number(&pair[0], "epoch") < number(&pair[1], "epoch")), "{rows:?}");
@@ -144,7 +143,7 @@ fn data_moves_to_nodes_that_join_and_from_those_that_leave_or_die() {
     assert!(rows[1..].iter().all(|row| number(row, "copied") > 50.0 && number(row, "requests") > 10.0), "{rows:?}");
 }
 
-/// Times this short say nothing, so the claim itself is not demanded.
+/// Timings this short are noise, so the claim itself is not checked.
 #[test]
 fn a_rebuild_copies_every_row_with_one_keyspace_or_many() {
     let printed = stormglass(&["experiment", "--json", "rebuild", "--keyspaces", "20", "--keys", "300"]);

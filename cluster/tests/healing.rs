@@ -1,4 +1,4 @@
-//! Real nodes whose replicas come apart, and what operators are told of it and of hot keys.
+//! Anti-entropy repair, hinted handoff and hot key reports on real nodes.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -17,7 +17,7 @@ fn told(words: &str, address: &str) -> Value {
     serde_json::from_str(printed.out.lines().next().unwrap_or_default()).unwrap_or_else(|_| panic!("{printed:?}"))
 }
 
-/// The rows of users on a disk whose node does not run.
+/// The user rows in a stopped node's directory.
 fn rows(data: &BlockingDb<RealWorld>) -> Vec<(Bytes, Entry)> {
     let of_users = (Bound::Included(Bytes::from_static(&[0, 0, 0, 1])), Bound::Unbounded);
     data.scan(of_users, ScanLimits { entries: 1_000, bytes: 1 << 20 }, &data.snapshot()).unwrap().entries
@@ -54,7 +54,7 @@ fn rows_that_a_disk_has_lost_come_back_without_being_read() {
 }
 
 #[test]
-fn a_key_that_everybody_asks_for_is_named_with_what_helps() {
+fn a_hot_key_is_reported_with_advice() {
     let folder = tempfile::tempdir().unwrap();
     let files = ClusterFiles::new(folder.path(), 1, "");
     let _server = files.serve(1);
@@ -73,7 +73,7 @@ fn a_key_that_everybody_asks_for_is_named_with_what_helps() {
 }
 
 #[test]
-fn a_node_gets_what_was_written_while_it_was_away_and_nobody_waits_for_nodes_that_are_gone() {
+fn hints_are_replayed_and_requests_do_not_wait_for_down_nodes() {
     let folder = tempfile::tempdir().unwrap();
     let files = ClusterFiles::new(folder.path(), 3, "");
     let mut servers: Vec<Server> = (1..=3).map(|node| files.serve(node)).collect();
@@ -83,7 +83,7 @@ fn a_node_gets_what_was_written_while_it_was_away_and_nobody_waits_for_nodes_tha
     let written = stormglass(&["bench", "--node", &address, "--operations", "200", "--clients", "8", "--keys", "0"]);
     assert_eq!(written.code, 0, "{written:?}");
     let hints = || told("status", &address)["hints_for"].clone();
-    wait_until("it is remembered who missed something", || hints().as_str().is_some_and(|of| of.starts_with("n3 (")));
+    wait_until("a hint is stored", || hints().as_str().is_some_and(|of| of.starts_with("n3 (")));
     servers.push(files.serve(3));
     wait_until("everything was given", || hints().is_null());
     assert!(told("status", &address)["hints_given"].as_str().unwrap().parse::<u64>().unwrap() >= 200);

@@ -1,4 +1,4 @@
-//! The door for HTTP: every example of the manual, and what goes wrong.
+//! The HTTP API: every example in the manual, and error responses.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
@@ -15,7 +15,7 @@ use support::{ClusterFiles, STORMGLASS, Server, free_ports, stormglass};
 
 const MANUAL: &str = concat!(include_str!("../docs/http.md"), include_str!("../docs/documents.md"));
 
-/// A node of its own, with its door.
+/// A single node that serves HTTP.
 struct Served {
     folder: tempfile::TempDir,
     node: String,
@@ -62,7 +62,7 @@ impl Served {
     }
 }
 
-/// Versions are others each time.
+/// Masks versions, which differ between runs.
 fn without_versions(text: &str) -> String {
     let is_of_version = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '+' | '@');
     let mut shown = String::new();
@@ -138,7 +138,7 @@ fn pages_lead_to_the_next_one_until_the_end() {
 }
 
 #[test]
-fn what_cannot_be_is_refused_and_says_that_nothing_was_applied() {
+fn invalid_requests_are_rejected_as_not_applied() {
     let served = Served::new();
     served.keyspace("users", "linearizable");
     let large = vec![b'x'; (4 << 20) + 1];
@@ -239,14 +239,14 @@ fn a_document_from_standard_input_is_stored_whole() {
 }
 
 #[test]
-fn a_new_document_gets_an_identity_and_the_door_closes_with_the_node() {
+fn a_posted_document_gets_an_id_and_http_stops_with_the_node() {
     let served = Served::new();
     served.keyspace("users", "linearizable");
     let (status, head, _) = served.ask("POST /v1/documents/users", b"{\"name\": \"Ada\"}");
     let place = head.lines().find_map(|line| line.strip_prefix("location: ")).unwrap();
     assert_eq!(status, 201);
     assert_eq!(served.ask(&format!("GET {place}"), b"").2, b"{\"name\": \"Ada\"}");
-    // A connection that says nothing keeps no node from ending.
+    // An idle connection does not block shutdown.
     let _idle = TcpStream::connect(("127.0.0.1", served.port)).unwrap();
     assert!(served.server.stop().success());
 }

@@ -1,4 +1,4 @@
-//! Real processes that lose their disks: what a quorum has acknowledged stays readable, whoever comes back empty.
+//! Real processes that lose their disks: writes acknowledged by a quorum stay readable, whichever node returns empty.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -10,7 +10,7 @@ fn status(address: &str) -> String {
 }
 
 #[test]
-fn an_empty_disk_beside_a_node_that_missed_an_hour_hides_nothing() {
+fn an_empty_disk_and_a_stale_replica_hide_no_acknowledged_write() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 3, "");
     let mut servers = [1, 2, 3].map(|node| Some(cluster.serve(node)));
@@ -21,7 +21,7 @@ fn an_empty_disk_beside_a_node_that_missed_an_hour_hides_nothing() {
         stormglass(&["put", "k", "v", "--node", &n1, "--consistency", "all"]).code == 0
     });
 
-    // n3 misses what the others acknowledge; then n1 is back without what it had.
+    // n3 misses the acknowledged writes; then n1 returns with an empty disk.
     servers[2].take().into_iter().for_each(Server::kill);
     let load = ["bench", "--node", &n1, "--operations", "200", "--clients", "4", "--timeout", "30s", "--acked", acked];
     assert_eq!(stormglass(&load).code, 0);
@@ -33,26 +33,28 @@ fn an_empty_disk_beside_a_node_that_missed_an_hour_hides_nothing() {
     let verify = |node: &str| stormglass(&["bench", "--node", node, "--timeout", "30s", "--verify", acked]);
     let while_it_fills = verify(&n3);
     assert!(while_it_fills.code == 0 && while_it_fills.out.contains("0 violations"), "{while_it_fills:?}");
-    wait_until("n1 is filled", || {
+    wait_until("n1 is rebuilt", || {
         let history = stormglass(&["metadata", "history", "--node", &n3]).out;
         history.contains("the disk of n1 is filled")
     });
     wait_until("all three serve", || status(&n3).matches("well").count() == 3);
 
-    // It has what it had: with n2 gone, a quorum is n1 and the one that had missed everything.
+    // n1 was fully rebuilt: with n2 down, the quorum is n1 and the node that missed every write.
     servers[1].take().into_iter().for_each(Server::kill);
     let afterwards = verify(&n1);
     assert!(afterwards.code == 0 && afterwards.out.contains("0 violations"), "{afterwards:?}");
 }
 
 #[test]
-fn whoever_is_left_of_two_nodes_goes_on_and_fills_the_other() {
+fn the_survivor_of_two_nodes_recovers_and_rebuilds_the_other() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 2, "");
     let mut servers = [1, 2].map(|node| Some(cluster.serve(node)));
     let (n1, n2) = (cluster.address(1), cluster.address(2));
     wait_until("there is a cluster", || stormglass(&["put", "k", "v", "--node", &n1]).code == 0);
-    wait_until("it is led", || stormglass(&["cluster", "recover", "--node", &n1]).err.contains("needs no recovery"));
+    wait_until("a leader is elected", || {
+        stormglass(&["cluster", "recover", "--node", &n1]).err.contains("needs no recovery")
+    });
 
     // The first one has the only vote.
     servers[0].take().into_iter().for_each(Server::kill);
@@ -60,8 +62,8 @@ fn whoever_is_left_of_two_nodes_goes_on_and_fills_the_other() {
     servers[0] = Some(cluster.serve(1));
     let alone = stormglass(&["get", "k", "--node", &n1, "--timeout", "2s"]);
     assert!(alone.code == 3 && alone.err.contains("`stormglass cluster recover` at n2"), "{alone:?}");
-    wait_until("n2 goes on", || stormglass(&["cluster", "recover", "--node", &n2]).code == 0);
-    wait_until("n1 is filled", || {
+    wait_until("n2 resumed", || stormglass(&["cluster", "recover", "--node", &n2]).code == 0);
+    wait_until("n1 is rebuilt", || {
         let read = stormglass(&["get", "k", "--node", &n1, "--consistency", "all"]);
         (read.code, read.out.as_str()) == (0, "v")
     });

@@ -1,4 +1,4 @@
-//! What an operator does with a data directory: look, verify, copy, restore, tidy up, measure. Real processes, real files.
+//! Commands on a data directory: inspect, verify, copy, restore, compact and benchmark, with real processes and files.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -11,7 +11,7 @@ fn text(path: &Path) -> &str {
     path.to_str().unwrap()
 }
 
-/// Runs a command that must succeed without a word on the error output; returns what it printed.
+/// Runs a command that must succeed with empty standard error; returns its output.
 fn done(arguments: &[&str]) -> String {
     let printed = stormglass(arguments);
     assert_eq!((printed.code, printed.err.as_str()), (0, ""), "{arguments:?}: {printed:?}");
@@ -83,9 +83,9 @@ fn tables_manifest_and_tree_are_shown_to_people_and_to_programs() {
     let manifest = done(&["inspect", "manifest", text(&sample.data())]);
     assert!(manifest.contains("+ table ") && manifest.contains("2 tables of"), "{manifest}");
     let tree = done(&["inspect", "tree", "--tables", "--count", text(&sample.data())]);
-    assert!(tree.contains("level 0, run 0, table") && tree.contains("beside them 1 old versions"), "{tree}");
+    assert!(tree.contains("level 0, run 0, table") && tree.contains("also 1 old versions"), "{tree}");
     let tree = json(&["inspect", "tree", "--count", text(&sample.data())]);
-    // The owner's mark, apple and pear; zebra is in the log alone.
+    // The owner record, apple and pear; zebra is only in the WAL.
     assert_eq!(tree["living"]["keys"], 3);
     assert_eq!(tree["living"]["old_versions"], 1);
     assert_eq!(tree["levels"][0]["runs"], 2);
@@ -122,7 +122,7 @@ fn scans_go_backwards_and_by_prefix_and_values_expire() {
     assert_eq!(on(&["scan", "--reverse"]), "zebra\tstriped\npear\tgreen\npea\tsmall\napple\tyellow\n");
     let last = stormglass(&["scan", "--reverse", "--limit", "1", "--until", "pear", "--data", text(&data)]);
     assert_eq!(last.out, "pea\tsmall\n");
-    assert!(last.err.contains("--until 'pea' goes on"), "{last:?}");
+    assert!(last.err.contains("continue with --until 'pea'"), "{last:?}");
     assert_eq!(on(&["scan", "--prefix", "pea"]), "pea\tsmall\npear\tgreen\n");
     assert_eq!(on(&["scan", "--prefix", "pea", "--from", "peb"]), "");
     on(&["put", "gone", "soon", "--ttl", "1us"]);
@@ -199,7 +199,7 @@ fn a_running_nodes_directory_is_looked_at_and_not_touched() {
     done(&["compact", "--data", text(&data)]);
 }
 
-/// Whatever a file's bytes are: no panic, an exit code of the contract, and where it is damage, the file's name.
+/// Asserts that a command did not panic and returned a documented exit code.
 fn survives(printed: &Printed, what: &str) {
     assert!((0..=3).contains(&printed.code), "{what}: {printed:?}");
     assert!(!printed.err.contains("panicked") && !printed.out.contains("panicked"), "{what}: {printed:?}");
@@ -247,7 +247,7 @@ fn damaged_files_of_every_kind_are_named_with_their_offset_and_nothing_panics() 
         }
         std::fs::write(path, &content).unwrap();
     }
-    assert_eq!(sample.scan("data"), ROWS, "whole again");
+    assert_eq!(sample.scan("data"), ROWS, "intact again");
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn a_damaged_backup_is_refused_with_file_and_offset() {
         for (what, bytes) in spoiled(&content) {
             std::fs::write(&path, &bytes).unwrap();
             let refused = stormglass(&["restore", text(&backups), text(&new)]);
-            // A flipped version number says that a newer program wrote the file only where its checksum agrees: never here.
+            // A flipped version number fails its checksum, so it is reported as corruption and not as a newer format.
             assert_eq!(refused.code, 1, "{what}: {refused:?}");
             assert!(refused.err.contains(text(&path)) && refused.err.contains("offset"), "{what}: {refused:?}");
             assert_eq!(std::fs::read_dir(&new).map_or(0, Iterator::count), 0, "{what}");
@@ -309,7 +309,7 @@ fn foreign_and_missing_paths_are_bad_input() {
     }
     let printed = stormglass(&["put", "k", "v", "--data", text(&missing), "--memory", "1MiB", "--memtable", "2MiB"]);
     assert_eq!(printed.code, 2, "{printed:?}");
-    assert!(printed.err.contains("less than a memtable"), "{printed:?}");
+    assert!(printed.err.contains("expected at least the memtable size"), "{printed:?}");
 }
 
 #[test]
@@ -348,7 +348,7 @@ fn every_workload_runs_and_says_what_was_measured() {
     }
     let text_report =
         done(&[&["bench", "--data", text(&data), "--batch", "10", "--value-bytes", "1000"][..], &engine].concat());
-    assert!(text_report.starts_with("fill-random, 1 at once: 2000 operations in"), "{text_report}");
+    assert!(text_report.starts_with("fill-random, concurrency 1: 2000 operations in"), "{text_report}");
     assert!(text_report.contains("space:"), "{text_report}");
 }
 

@@ -1,4 +1,4 @@
-//! Wide columns as the manual and the recipes show them: every example of these pages, one after the other, prints what stands there.
+//! Runs every example in the wide-column manual and the recipes in order, and compares the output.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
@@ -46,6 +46,6 @@ fn a_time_series_has_buckets_roll_ups_and_expiry() {
 }
 
 #[test]
-fn a_graph_tells_neighbours_and_their_neighbours() {
+fn the_graph_recipe_finds_neighbours_and_their_neighbours() {
     shows_what_happens(include_str!("../docs/recipes/graph.md"), 6);
 }

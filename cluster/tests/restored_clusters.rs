@@ -1,5 +1,4 @@
-//! Real processes whose data directories come out of backups: a whole cluster goes on as one, and a single node among others that
-//! live is an old copy, which serves nothing old.
+//! Real processes restored from backups: a whole cluster resumes, and a single restored node is rebuilt without serving stale data.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -83,7 +82,7 @@ impl Cluster {
         assert!(made.code == 0 && made.out.contains("with the cluster's metadata"), "{made:?}");
     }
 
-    /// Puts the latest backup in the place of a node's data.
+    /// Replaces a node's data with its latest backup.
     fn restore(&self, node: usize) {
         std::fs::remove_dir_all(self.files.data(node)).unwrap();
         let restored = stormglass(&["restore", text(&self.backups(node)), text(&self.files.data(node))]);
@@ -122,7 +121,7 @@ fn nodes_that_were_backed_up_at_different_moments_go_on_as_one_cluster() {
     let mut cluster = Cluster::new();
     cluster.does(1, "keyspace create users");
     cluster.does(1, "put ada 1815 --keyspace users --consistency all");
-    // Each backup knows more than the one before: a keyspace, and what is in it.
+    // Each backup has one more keyspace, with its rows, than the previous one.
     for (node, keyspace) in [(1, "orders"), (2, "places")] {
         cluster.stop(&[node]);
         cluster.backup(node);
@@ -173,7 +172,7 @@ fn a_cluster_is_backed_up_while_it_serves_and_restored_as_a_whole() {
     assert!(made["number"] == 2 && made["nodes"]["n3"]["folder"] == text(&cluster.backups(3)), "{made}");
     cluster.does(1, "put plain 3");
 
-    // What only some have is no backup of all.
+    // A backup that only some nodes have is not a cluster backup.
     cluster.stop(&[3]);
     let refused = cluster.ask(1, "cluster backup");
     assert!(refused.code == 3 && refused.err.contains("--without n3"), "{refused:?}");
@@ -192,7 +191,7 @@ fn a_cluster_is_backed_up_while_it_serves_and_restored_as_a_whole() {
     cluster.stop(&[1, 2]);
     (1..=3).for_each(|node| std::fs::remove_dir_all(cluster.files.data(node)).unwrap());
     let restored = restore();
-    assert!(restored.code == 0 && restored.out.matches("is backup 2, ").count() == 3, "{restored:?}");
+    assert!(restored.code == 0 && restored.out.matches("from backup 2, ").count() == 3, "{restored:?}");
     cluster.start(&[1, 2, 3]);
     wait_until("all three serve", || cluster.ask(1, "get plain --consistency all").out == "2");
     assert_eq!(cluster.does(3, "get ada --keyspace users"), "1815");
@@ -204,7 +203,7 @@ fn a_cluster_is_backed_up_while_it_serves_and_restored_as_a_whole() {
 }
 
 #[test]
-fn a_single_restored_node_answers_nothing_old_and_is_filled() {
+fn a_single_restored_node_serves_no_stale_data_and_is_rebuilt() {
     let mut cluster = Cluster::new();
     cluster.stop(&[3]);
     cluster.backup(3);
@@ -213,7 +212,7 @@ fn a_single_restored_node_answers_nothing_old_and_is_filled() {
     cluster.stop(&[3]);
     cluster.restore(3);
     cluster.start(&[3]);
-    wait_until("n3 is filled", || {
+    wait_until("n3 is rebuilt", || {
         let read = cluster.ask(3, "get plain --consistency one --timeout 300ms");
         assert!(read.code != 0 || read.out == "2", "it has served what its backup had: {read:?}");
         cluster.ask(1, "metadata history").out.contains("the disk of n3 is filled")
@@ -223,22 +222,22 @@ fn a_single_restored_node_answers_nothing_old_and_is_filled() {
 }
 
 #[test]
-fn a_node_without_a_backup_is_filled_by_those_that_were_restored() {
+fn a_node_without_a_backup_is_rebuilt_from_the_restored_nodes() {
     let mut cluster = Cluster::new();
     let before = cluster.number(1);
     cluster.stop(&[1, 2, 3]);
     [2, 3].into_iter().for_each(|node| cluster.backup(node));
     [2, 3].into_iter().for_each(|node| cluster.restore(node));
-    // By its file it would be the one to found a cluster.
+    // By its configuration file, this node would bootstrap a new cluster.
     std::fs::remove_dir_all(cluster.files.data(1)).unwrap();
     cluster.start(&[1, 2, 3]);
-    wait_until("n1 is filled", || cluster.ask(1, "metadata history").out.contains("the disk of n1 is filled"));
+    wait_until("n1 is rebuilt", || cluster.ask(1, "metadata history").out.contains("the disk of n1 is filled"));
     wait_until("all three serve", || cluster.ask(1, "get plain --consistency all").out == "1");
     assert_ne!(cluster.number(1), before);
 }
 
 #[test]
-fn those_that_were_restored_go_on_without_a_lost_member_when_an_operator_says_so() {
+fn restored_nodes_resume_without_a_lost_member_after_cluster_recover() {
     let mut cluster = Cluster::new();
     cluster.stop(&[1, 2, 3]);
     [1, 2].into_iter().for_each(|node| cluster.backup(node));
@@ -246,11 +245,11 @@ fn those_that_were_restored_go_on_without_a_lost_member_when_an_operator_says_so
     cluster.start(&[1, 2]);
     let waiting = cluster.ask(1, "get plain --timeout 1s");
     assert!(waiting.code == 3 && waiting.err.contains("`stormglass cluster recover`"), "{waiting:?}");
-    // Only the one that knows most may.
+    // Only the node with the latest metadata may recover.
     wait_until("one goes on", || [1, 2].into_iter().any(|node| cluster.ask(node, "cluster recover").code == 0));
     wait_until("both serve", || cluster.ask(1, "get plain").out == "1" && cluster.ask(2, "put plain 2").code == 0);
 
-    // The third comes back after all, and with more than a backup has.
+    // The third node returns after all, with newer data than the backups.
     cluster.start(&[3]);
     wait_until("n3 serves with them", || cluster.ask(3, "get plain --consistency all").out == "2");
 }
@@ -264,7 +263,7 @@ fn rows_and_metadata_are_listed_checked_and_removed_together() {
     let (folder, new) = (text(&backups), text(&new));
     let metadata = |number: u32| backups.join(format!("metadata/backup-{number:020}.log"));
 
-    // Damage of either part is damage, and leaves nothing behind.
+    // Corruption of either part fails the restore, and leaves nothing behind.
     let whole = std::fs::read(metadata(2)).unwrap();
     std::fs::write(metadata(2), &whole[..whole.len() - 9]).unwrap();
     let refused = stormglass(&["restore", folder, new]);
@@ -276,7 +275,7 @@ fn rows_and_metadata_are_listed_checked_and_removed_together() {
     assert!(!metadata(2).exists() && metadata(1).exists());
     assert_eq!(stormglass(&["backups", folder, "--verify"]).code, 0);
 
-    // As earlier versions made it.
+    // A backup in the format of earlier versions.
     std::fs::remove_dir_all(backups.join("metadata")).unwrap();
     let listed = stormglass(&["backups", folder, "--verify"]);
     assert!(listed.code == 0 && listed.out.contains("none"), "{listed:?}");
@@ -322,7 +321,7 @@ fn data_that_moves_while_a_backup_is_copied_is_restored() {
     });
     assert!(made.code == 0 && is_drained, "{made:?}");
     cluster.stop(&[1, 2, 3]);
-    assert_eq!(cluster.restore_together(&[1, 2, 3], &[]).out.matches("is backup 2").count(), 3);
+    assert_eq!(cluster.restore_together(&[1, 2, 3], &[]).out.matches("from backup 2").count(), 3);
     cluster.start(&[1, 2, 3]);
     wait_until("every row is back", || cluster.ask(1, "scan --all").out == rows);
 }
@@ -343,8 +342,8 @@ fn a_backup_that_fails_on_one_node_is_incomplete_on_all() {
     assert!(refused.code == 1 && refused.err.contains("INCOMPLETE") && !new.exists(), "{refused:?}");
     assert_eq!(cluster.restore_together(&[1], &["--backup", "2"]).code, 1);
     let earlier = cluster.restore_together(&[1], &[]);
-    assert!(earlier.out.contains("is backup 1") && earlier.err.contains("skipping backup 2"), "{earlier:?}");
-    assert!(cluster.restore_together(&[1], &["--allow-incomplete"]).out.contains("is backup 2"));
+    assert!(earlier.out.contains("from backup 1") && earlier.err.contains("skipping backup 2"), "{earlier:?}");
+    assert!(cluster.restore_together(&[1], &["--allow-incomplete"]).out.contains("from backup 2"));
 
     assert_eq!(stormglass(&["backups", text(&backups), "--remove", "2"]).code, 0);
     assert_eq!(stormglass(&["backups", text(&backups), "--verify"]).code, 0);
@@ -368,8 +367,8 @@ fn a_restore_does_not_silently_pass_over_a_newer_backup_that_left_a_node_out() {
     cluster.does(1, "cluster backup --without n3");
     cluster.stop(&[1, 2, 3]);
     let older = cluster.restore_together(&[1, 2, 3], &[]);
-    assert!(older.out.contains("is backup 1") && older.err.contains("backup 2 was taken without n3"), "{older:?}");
-    assert!(cluster.restore_together(&[1, 2], &[]).out.contains("is backup 2"));
+    assert!(older.out.contains("from backup 1") && older.err.contains("backup 2 was taken without n3"), "{older:?}");
+    assert!(cluster.restore_together(&[1, 2], &[]).out.contains("from backup 2"));
 }
 
 #[test]

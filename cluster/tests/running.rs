@@ -1,4 +1,4 @@
-//! A node from its operator's chair: whether it can write, what its log says, and what signals and broken outputs do to it.
+//! Operating a node: health checks, the log, signals and broken output streams.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
@@ -72,7 +72,7 @@ fn an_engine_that_stops_writing_says_so_once_with_what_to_do() {
     let cluster = ClusterFiles::new(folder.path(), 1, "memtable_bytes: 4096\n");
     let (server, node, value) = (cluster.serve(1), cluster.address(1), "v".repeat(10_000));
     wait_until("it writes", || stormglass(&["put", "k", &value, "--node", &node]).code == 0);
-    // The log cannot go on in a new file.
+    // The WAL cannot create its next segment.
     fs::rename(cluster.data(1), folder.path().join("moved")).unwrap();
     wait_until("a write has failed", || stormglass(&["put", "k2", &value, "--node", &node]).code != 0);
     for _ in 0..3 {
@@ -85,17 +85,17 @@ fn an_engine_that_stops_writing_says_so_once_with_what_to_do() {
     wait_until("the log says so", || server.log().contains("restart the node"));
     let log = server.log();
     assert_eq!(levels(&log).iter().filter(|level| **level == "ERROR").count(), 1, "{log}");
-    assert!(log.contains("takes no more writes") && log.contains("No such file"), "{log}");
+    assert!(log.contains("is now read-only") && log.contains("No such file"), "{log}");
 }
 
-/// Letters that no compression makes shorter, so that each value fills a block of its own.
+/// Incompressible text, so that each value fills its own block.
 fn incompressible(seed: u64) -> String {
     let mut random = engine::world::Rng::from_seed(seed);
     (0..6_000).map(|_| char::from(b'A' + random.below(58) as u8)).collect()
 }
 
 #[test]
-fn rows_that_cannot_be_read_are_told_in_the_log() {
+fn unreadable_rows_are_logged() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "memtable_bytes: 32768\n");
     let (server, node) = (cluster.serve(1), cluster.address(1));
@@ -126,7 +126,7 @@ fn rows_that_cannot_be_read_are_told_in_the_log() {
 }
 
 #[test]
-fn the_log_tells_time_level_and_reason_also_of_what_keeps_a_node_from_starting() {
+fn log_lines_have_time_level_and_message_including_startup_errors() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let server = cluster.serve(1);
@@ -144,7 +144,7 @@ fn a_hangup_changes_nothing() {
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let server = cluster.serve(1);
     server.signal("HUP");
-    wait_until("the log tells of it", || server.log().contains("SIGHUP changes nothing"));
+    wait_until("the log reports it", || server.log().contains("ignoring SIGHUP"));
     assert_eq!(stormglass(&["put", "k", "v", "--node", &cluster.address(1)]).code, 0);
     assert!(server.stop().success());
 }
@@ -159,7 +159,7 @@ impl Drop for Running {
     }
 }
 
-/// The node serves, has more to say, serves on, and ends cleanly.
+/// Asserts that the node keeps serving after it logs again, and shuts down cleanly.
 fn lives_on(mut node: Running, address: &str) {
     wait_until("it serves", || stormglass(&["put", "k", "v", "--node", address]).code == 0);
     for _ in 0..3 {
@@ -171,7 +171,7 @@ fn lives_on(mut node: Running, address: &str) {
 }
 
 #[test]
-fn a_log_that_nobody_reads_or_no_disk_takes_ends_no_node() {
+fn a_closed_or_full_log_does_not_stop_the_node() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let serve = || {
@@ -190,7 +190,7 @@ fn a_log_that_nobody_reads_or_no_disk_takes_ends_no_node() {
     lives_on(Running(child), &cluster.address(1));
 }
 
-/// Two nodes that both must answer, of which one is held still while a write waits for it.
+/// Two replicas that must both respond; one is paused while a write waits for it.
 struct Waiting {
     cluster: ClusterFiles,
     first: Server,
@@ -218,7 +218,7 @@ impl Waiting {
 }
 
 #[test]
-fn a_node_that_is_told_to_stop_answers_what_it_has_begun() {
+fn shutdown_finishes_in_flight_requests() {
     let folder = tempfile::tempdir().unwrap();
     let Waiting { cluster, first, second, mut write } = Waiting::new(folder.path(), "50s");
     wait_until("nothing new is begun", || {
@@ -230,24 +230,24 @@ fn a_node_that_is_told_to_stop_answers_what_it_has_begun() {
     assert!(ended.success(), "{ended:?}");
     assert!(first.wait().success());
     let again = cluster.serve(1);
-    assert!(again.greeting.contains("it had been closed cleanly"), "{}", again.greeting);
+    assert!(again.greeting.contains("the last shutdown was clean"), "{}", again.greeting);
 }
 
 #[test]
 fn a_request_that_does_not_end_holds_up_a_stop_no_longer_than_the_request_timeout() {
     let folder = tempfile::tempdir().unwrap();
     let Waiting { cluster, first, second, write } = Waiting::new(folder.path(), "100ms");
-    wait_until("the log tells of it", || first.log().contains("1 requests were not answered within request_timeout"));
+    wait_until("the log reports it", || first.log().contains("1 requests were not answered within request_timeout"));
     assert!(first.wait().success());
     drop((write, second));
-    assert!(cluster.serve(1).greeting.contains("it had been closed cleanly"));
+    assert!(cluster.serve(1).greeting.contains("the last shutdown was clean"));
 }
 
 #[test]
 fn a_second_signal_stops_at_once() {
     let folder = tempfile::tempdir().unwrap();
     let Waiting { first, second, write, .. } = Waiting::new(folder.path(), "50s");
-    wait_until("the first is heard", || first.log().contains("SIGTERM"));
+    wait_until("the first signal is logged", || first.log().contains("SIGTERM"));
     first.signal("INT");
     assert_eq!(first.wait().code(), Some(4));
     drop((write, second));

@@ -1,5 +1,5 @@
-//! Messages that are framed well and make no sense, sent to a real node: each is refused or ignored, and the node goes on.
-//! What a network may do to frames themselves is tested beside `world::real`.
+//! Well-framed but invalid messages sent to a real node: each is rejected or ignored, and the node keeps serving.
+//! Corrupt frames are tested next to `world::real`.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -39,7 +39,7 @@ async fn messages_with_odd_fields_are_refused_for_certain_and_the_node_goes_on_s
     let (world, node) = dial(&cluster.address(1)).await;
     let send = |frame: Bytes| world.network().send(Peer::Node(node), frame);
 
-    // Nothing answers these: they are no messages.
+    // These do not decode, so they get no reply.
     send(Bytes::new());
     send(Bytes::from_static(b"\xff\xff not a message"));
 
@@ -78,7 +78,7 @@ async fn messages_with_odd_fields_are_refused_for_certain_and_the_node_goes_on_s
 }
 
 #[tokio::test]
-async fn a_backup_takes_the_place_of_none_that_there_is() {
+async fn a_backup_never_replaces_an_existing_one() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "");
     let _server = cluster.serve(1);
@@ -86,7 +86,7 @@ async fn a_backup_takes_the_place_of_none_that_there_is() {
     let mut client = Client::new(world, node);
     let begun = client.backup(3, TIMEOUT).await.unwrap();
     assert_eq!((begun.last, begun.making), (0, 3), "{begun:?}");
-    // Its very first backup makes the folder; whoever asks meanwhile is answered all the same.
+    // The first backup creates the folder; concurrent status requests are still answered.
     let made = loop {
         let state = client.backup(0, TIMEOUT).await.unwrap();
         if state.making == 0 {

@@ -1,4 +1,4 @@
-//! Three real processes on loopback: what a quorum survives, what `all` does not, and how a node that was away catches up.
+//! Three real processes on loopback: quorum and `all` with a node down, and how that node catches up.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -11,7 +11,7 @@ fn json(printed: &Printed) -> Value {
 }
 
 #[test]
-fn quorums_go_on_without_one_node_and_a_read_repairs_it_when_it_is_back() {
+fn quorums_survive_one_down_node_and_read_repair_updates_it() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 3, "durability: always\n");
     let (first, second, third) = (cluster.serve(1), cluster.serve(2), cluster.serve(3));
@@ -21,8 +21,8 @@ fn quorums_go_on_without_one_node_and_a_read_repairs_it_when_it_is_back() {
     assert_eq!(written.code, 0, "{written:?}");
 
     third.kill();
-    // By then n1 knows that n3 is gone: what it had sent before might be sent again, and arrive when n3 is back.
-    assert_eq!(stormglass(&["get", "key", "--node", &n1, "--consistency", "all"]).code, 4, "all cannot be had");
+    // Wait until n1 knows that n3 is down; otherwise it might resend the write after n3 restarts.
+    assert_eq!(stormglass(&["get", "key", "--node", &n1, "--consistency", "all"]).code, 4, "level all is unavailable");
     let written = stormglass(&["put", "key", "new", "--node", &n1, "--consistency", "quorum"]);
     assert_eq!(written.code, 0, "a quorum of two is there: {written:?}");
     let read = stormglass(&["get", "key", "--node", &n2, "--consistency", "quorum"]);
@@ -30,13 +30,13 @@ fn quorums_go_on_without_one_node_and_a_read_repairs_it_when_it_is_back() {
 
     // Two seconds, in which n2 gives up waiting for n3 to repair it.
     let refused = stormglass(&["get", "key", "--node", &n1, "--consistency", "all", "--report"]);
-    assert_eq!(refused.code, 4, "all cannot be had: {refused:?}");
+    assert_eq!(refused.code, 4, "level all is unavailable: {refused:?}");
     assert!(refused.err.contains("n3  did not answer"), "{refused:?}");
     let refused = stormglass(&["put", "other", "x", "--node", &n1, "--consistency", "all", "--json", "--report"]);
-    assert_eq!(refused.code, 4, "all cannot be had: {refused:?}");
+    assert_eq!(refused.code, 4, "level all is unavailable: {refused:?}");
 
     let third = cluster.serve(3);
-    // Until n1 has found the way to n3 again, n3 does not hear of the read; then it answers with the old value, and the read
+    // Until n1 reconnects to n3, n3 does not receive the read; then it answers with the old value, and the read
     // brings it up to date: before the reply when it was one of the two waited for, right after it otherwise. Only quorum
     // reads are made here, so nothing else can have repaired it.
     let repairs = || -> u64 {
@@ -107,7 +107,7 @@ fn an_explained_key_lives_on_the_nodes_that_answer_for_it() {
 }
 
 #[test]
-fn of_two_that_want_a_lock_one_gets_it_also_while_a_node_is_away() {
+fn only_one_of_two_clients_gets_a_lock_even_with_a_node_down() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 3, "");
     let (_first, _second, third) = (cluster.serve(1), cluster.serve(2), cluster.serve(3));
@@ -133,7 +133,7 @@ fn of_two_that_want_a_lock_one_gets_it_also_while_a_node_is_away() {
     let taken = ask(&format!("put leader n2 --if-version {version} --json"), &n2);
     assert_eq!(taken.code, 0, "two of three are enough: {taken:?}");
     let late = ask(&format!("put leader n1 --if-version {version}"), &n1);
-    assert!(late.code == 1 && late.err.contains("not changed: leader has the version"), "{late:?}");
+    assert!(late.code == 1 && late.err.contains("not changed: leader has version"), "{late:?}");
 
     let _third = cluster.serve(3);
     wait_until("n3 serves", || ask("get leader", &n3).out == "n2");

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Answer, Command, Request};
+use stormglass_node::metadata::{Answer, Command, MigrationStep, Request};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
@@ -45,33 +45,76 @@ pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> 
         Answer::Documents { mut documents, .. } => {
             let found = documents.remove(name).map(serde_json::from_value).transpose();
             found.map_err(|error| {
-                Failed::new(ErrorCode::UpgradeRequired, format!("{name}: {error}: upgrade this build"))
+                Failed::new(
+                    ErrorCode::UpgradeRequired,
+                    format!("cannot decode metadata {name}: {error}; upgrade this build"),
+                )
             })
         }
-        other => Err(strange(&other)),
+        other => Err(unexpected_reply(&other)),
     }
 }
 
 /// Commits a metadata change and prints its Raft log index.
 pub(crate) async fn change(command: Command, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
-    Ok(print_entry(commit(command, asked).await?, json))
+    let summary = summary(&command);
+    Ok(print_entry(&summary, commit(command, asked).await?, json))
 }
 
 /// Commits a metadata change and returns its Raft log index.
 pub(crate) async fn commit(command: Command, asked: &Asked) -> Result<u64, Failed> {
     match connect(&asked.address).await?.metadata(&Request::Change(command), asked.timeout).await? {
         Answer::Changed { index } => Ok(index),
-        other => Err(strange(&other)),
+        other => Err(unexpected_reply(&other)),
     }
 }
 
-pub(crate) fn print_entry(index: u64, json: bool) -> ExitCode {
-    print(&if json { json!({ "entry": index }).to_string() } else { format!("done, by entry {index}") });
+/// What a command has done, once it is committed.
+fn summary(command: &Command) -> String {
+    match command {
+        Command::CreateKeyspace { name, .. } | Command::CreateKeyspaceOfKind { name, .. } => {
+            format!("created keyspace `{name}`")
+        }
+        Command::DropKeyspace { name } => format!("dropped keyspace `{name}`"),
+        Command::CreateIndex { keyspace, name, .. } => format!("created index `{name}` on keyspace `{keyspace}`"),
+        Command::DropIndex { keyspace, name } => format!("dropped index `{name}` of keyspace `{keyspace}`"),
+        Command::SetSchema { keyspace, schema: Some(_) } => format!("set the schema of keyspace `{keyspace}`"),
+        Command::SetSchema { keyspace, schema: None } => format!("removed the schema of keyspace `{keyspace}`"),
+        Command::Migrate { keyspace, step } => {
+            let verb = match step {
+                MigrationStep::Begin { .. } => "started",
+                MigrationStep::Pause => "paused",
+                MigrationStep::Resume => "resumed",
+                MigrationStep::Undo => "reversed",
+                MigrationStep::Close => "closed",
+            };
+            format!("{verb} the migration of keyspace `{keyspace}`")
+        }
+        Command::Set { name, value: Some(_), .. } => format!("set `{name}`"),
+        Command::Set { name, value: None, .. } => format!("removed setting `{name}`"),
+        Command::AddNode { node, address } | Command::AddNodeInZone { node, address, .. } => {
+            format!("added {node} at {address}")
+        }
+        Command::MoveNode { node, address, .. } => format!("changed the address of {node} to {address}"),
+        Command::SetZone { node, zone } if zone.is_empty() => format!("put {node} in a zone of its own"),
+        Command::SetZone { node, zone } => format!("set the zone of {node} to {zone}"),
+        Command::Weigh { node, percent } => format!("set the weight of {node} to {percent}%"),
+        Command::DrainNode { node } => format!("started draining {node}"),
+        Command::ResumeNode { node } => format!("cancelled the drain of {node}"),
+        Command::Balance(balance) if balance.is_paused => "paused data movement".to_string(),
+        Command::Balance(_) => "started rebalancing".to_string(),
+        _ => "changed the metadata".to_string(),
+    }
+}
+
+/// Prints what a metadata change has done, and its Raft log index.
+pub(crate) fn print_entry(summary: &str, index: u64, json: bool) -> ExitCode {
+    print(&if json { json!({ "entry": index }).to_string() } else { format!("{summary} (metadata index {index})") });
     ExitCode::SUCCESS
 }
 
-pub(crate) fn strange(answer: &Answer) -> Failed {
-    Failed::new(ErrorCode::Internal, format!("the node's answer makes no sense here: {answer:?}"))
+pub(crate) fn unexpected_reply(answer: &Answer) -> Failed {
+    Failed::new(ErrorCode::Internal, format!("unexpected reply from the node: {answer:?}"))
 }
 
 /// Polls until `look` returns a value or the timeout expires.

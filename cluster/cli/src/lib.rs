@@ -55,7 +55,7 @@ pub fn main() -> ExitCode {
     let json = arguments.json;
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => return Failed::environment(format!("no threads to run on: {error}")).report(json),
+        Err(error) => return Failed::environment(format!("cannot start the async runtime: {error}")).report(json),
     };
     let done = runtime.block_on(run(arguments));
     // A blocked I/O thread must not keep a finished program alive.

@@ -66,12 +66,12 @@ pub(crate) fn report_text(report: &ConsistencyReport) -> String {
 
 pub(crate) fn said_text(said: &Said, decided: bool) -> String {
     match said {
-        Said::Nothing if decided => "was not waited for".to_string(),
+        Said::Nothing if decided => "not awaited".to_string(),
         Said::Nothing => "did not answer".to_string(),
-        Said::Holds(None) => "holds nothing".to_string(),
-        Said::Holds(Some(version)) => format!("holds {version}"),
-        Said::Applied => "stored it".to_string(),
-        Said::Superseded(version) => format!("holds the newer {version}: this write has lost"),
+        Said::Holds(None) => "has no value".to_string(),
+        Said::Holds(Some(version)) => format!("has version {version}"),
+        Said::Applied => "applied".to_string(),
+        Said::Superseded(version) => format!("has the newer version {version}, which supersedes this write"),
         Said::Refused(reason) => format!("refused: {reason}"),
     }
 }
@@ -103,7 +103,7 @@ pub(crate) fn wrapped(text: &str) -> Vec<String> {
 pub(crate) fn wrapped_at(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {
-        let last = lines.last_mut().expect("there is always a line");
+        let last = lines.last_mut().expect("`lines` is never empty");
         if last.len() + word.len() >= width {
             lines.push(word.to_string());
         } else {

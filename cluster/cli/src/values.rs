@@ -31,7 +31,7 @@ pub(crate) fn typed_key(text: &str, is_base64: bool) -> Result<Bytes, Failed> {
     }
     base64(text).map_err(|error| {
         Failed::usage(format!(
-            "--key-base64: `{text}` is not base64 ({error}): take it from key_base64 in --json output"
+            "--key-base64: `{text}` is not base64 ({error}): copy it from key_base64 in --json output"
         ))
     })
 }
@@ -41,9 +41,9 @@ pub(crate) fn write_value(value: &[u8]) -> Result<(), Failed> {
     let mut out = io::stdout().lock();
     let written = if out.is_terminal() { out.write_all(&for_terminal(value)) } else { out.write_all(value) };
     match written.and_then(|()| out.flush()) {
-        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(Failed::environment(format!(
-            "the value was read, and could not be written to standard output: {error}"
-        ))),
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+            Err(Failed::environment(format!("cannot write the value to standard output: {error}")))
+        }
         _ => Ok(()),
     }
 }

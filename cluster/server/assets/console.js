@@ -1,6 +1,6 @@
 "use strict";
 // The dashboard: /v1/overview every two seconds, an hour of samples once, other tables when they are opened.
-// Users' data reaches the page through textContent alone.
+// User data is inserted only through textContent.
 
 const colours = ["#3b82f6", "#e8833a", "#2ea06a", "#b65fcf", "#d6455d", "#15a3b0", "#9a7b1f", "#7480f0"];
 const byId = (id) => document.getElementById(id);
@@ -28,14 +28,14 @@ function bytes(value) {
   }
   return value + " B";
 }
-// Latencies are right to within a fifth: two digits say all there is.
+// Latencies are accurate to 20%, so two digits are enough.
 function time(micros) {
   if (!isNumber(micros)) return "–";
   const [value, unit] = micros < 1e3 ? [micros, "µs"] : micros < 1e6 ? [micros / 1e3, "ms"] : [micros / 1e6, "s"];
   return Number(value.toPrecision(2)).toLocaleString("en") + " " + unit;
 }
 const percent = (value) => (isNumber(value) ? Math.round(value) + " %" : "–");
-// The date only where it is another one than today's.
+// Shows the date only if it is not today.
 function clockTime(micros) {
   const at = new Date(micros / 1000);
   return at.toDateString() === new Date().toDateString() ? at.toLocaleTimeString() : at.toLocaleString();
@@ -66,8 +66,8 @@ function show(seen) {
   byId("verdict").className = "verdict " + seen.level;
   byId("headline").textContent = seen.headline;
   document.title = (seen.level === "good" ? "" : "● ") + "Stormglass";
-  const parts = [seen.nodes.length + " nodes", "each key on " + (seen.replication ?? "–"), "metadata led by " + (seen.leader ?? "nobody"),
-    "epoch " + (seen.epoch ?? "–"), "seen at " + new Date().toLocaleTimeString()];
+  const parts = [seen.nodes.length + " nodes", "replication factor " + (seen.replication ?? "–"), "metadata leader " + (seen.leader ?? "none"),
+    "epoch " + (seen.epoch ?? "–"), "updated " + new Date().toLocaleTimeString()];
   byId("about").textContent = parts.join(" · ");
   fill("troubles", seen.troubles.map((trouble) => {
     const line = element("li", undefined, trouble.level);
@@ -101,7 +101,7 @@ function row(node) {
   cell("node", label, node.level === "good" ? "" : node.level);
   const summary = node.summary;
   if (!summary) {
-    cell("", "does not answer", "bad");
+    cell("", "unreachable", "bad");
     line.lastChild.colSpan = 8;
     return line;
   }
@@ -120,25 +120,25 @@ function row(node) {
   cell("write pressure", shown);
   cell("data", bytes(summary.data_bytes));
   cell("cache hits", isNumber(now.cache_hit_ratio) ? percent(100 * now.cache_hit_ratio) : "–");
-  cell("hints kept", bytes(summary.hints.reduce((sum, hint) => sum + hint.bytes, 0)));
+  cell("hints", bytes(summary.hints.reduce((sum, hint) => sum + hint.bytes, 0)));
   return line;
 }
 
 // ---- charts
 
 const charts = [
-  ["Reads a second", "reads_per_second", whole],
-  ["Writes a second", "writes_per_second", whole],
-  ["Reads, 99 of 100 faster than", "read_micros_p99", time],
-  ["Writes, 99 of 100 faster than", "write_micros_p99", time],
-  ["Write pressure (100 %: writers wait)", "pressure_percent", percent, 100],
-  ["Bytes waiting to be compacted", "debt_bytes", bytes],
+  ["Reads per second", "reads_per_second", whole],
+  ["Writes per second", "writes_per_second", whole],
+  ["Read latency, p99", "read_micros_p99", time],
+  ["Write latency, p99", "write_micros_p99", time],
+  ["Write pressure (throttling starts at 100 %)", "pressure_percent", percent, 100],
+  ["Compaction debt", "debt_bytes", bytes],
 ];
 
 function drawCharts() {
   const now = Math.max(...[...samples.values()].map((known) => (known.length ? known[known.length - 1].at_micros : 0)), 0);
   const first = Math.min(...[...samples.values()].map((known) => (known.length ? known[0].at_micros : Infinity)));
-  // Short histories fill the width; an hour is the most.
+  // Short histories fill the width; the maximum is an hour.
   const span = Math.min(3600e6, Math.max(60e6, now - first));
   byId("charts").replaceChildren(...charts.map((chart) => draw(chart, now, span)));
   byId("legend").replaceChildren(...[...samples.keys()].map((node) => {
@@ -155,7 +155,7 @@ function draw([title, field, format, mark], now, span) {
   const most = Math.max(...values, mark || 0, 1);
   const box = element("div", undefined, "chart");
   const head = element("h3", title);
-  head.append(element("span", "up to " + format(Math.max(...values, 0))));
+  head.append(element("span", "max " + format(Math.max(...values, 0))));
   const picture = svg("svg", { viewBox: "0 0 300 96", preserveAspectRatio: "none", role: "img" });
   const place = (sample) => [300 * (1 - (now - sample.at_micros) / span), 92 - 88 * (sample[field] / most)];
   if (mark) picture.append(svg("line", { x1: 0, x2: 300, y1: 92 - (88 * mark) / most, y2: 92 - (88 * mark) / most, stroke: "currentColor", "stroke-dasharray": "4 4", opacity: 0.4, "vector-effect": "non-scaling-stroke" }));
@@ -165,7 +165,7 @@ function draw([title, field, format, mark], now, span) {
     for (const sample of known) {
       if (now - sample.at_micros > span || !isNumber(sample[field])) { before = null; continue; }
       const [x, y] = place(sample);
-      // A gap of more than three samples is a gap.
+      // Break the line where more than three samples are missing.
       path += (before && sample.at_micros - before.at_micros < 20e6 ? "L" : "M") + x.toFixed(1) + " " + y.toFixed(1);
       before = sample;
     }
@@ -206,7 +206,7 @@ function drawRing(partitions) {
   byId("ring").replaceChildren(picture);
   const owned = [...shares].sort().map(([node, share]) => node + " " + share).join(", ");
   byId("ring-about").textContent = count
-    ? `${count} partitions; the outermost replica of each is asked first: ${owned}. ` + (moving ? moving + " are moving." : "None is moving.")
+    ? `${count} partitions; primary replicas (outer ring): ${owned}. ` + (moving ? moving + " are moving." : "None is moving.")
     : "No partitions yet.";
 }
 
@@ -216,7 +216,7 @@ const tabs = [
   ["requests", "Slow requests"], ["hot", "Hot keys"], ["levels", "Levels"], ["compactions", "Compactions"],
   ["pressure", "Write pressure"], ["repair", "Repair"], ["hints", "Hints"], ["history", "History"], ["counters", "Counters"],
 ];
-// What the nodes agree on is the same on each of them.
+// Replicated tables are the same on every node.
 const shared = ["history"];
 let opened = "requests";
 
@@ -256,9 +256,9 @@ async function open(table) {
       });
       return line;
     }));
-    byId("table-about").textContent = rows.length ? "" : table === "requests" ? "No request took 100 ms or longer." : "Nothing.";
+    byId("table-about").textContent = rows.length ? "" : table === "requests" ? "No request took 100 ms or longer." : "No rows.";
   } catch (error) {
-    byId("table-about").textContent = "Not read: " + error.message;
+    byId("table-about").textContent = "Cannot load the table: " + error.message;
   }
 }
 
@@ -268,14 +268,14 @@ byId("why").onsubmit = async (event) => {
   event.preventDefault();
   const form = new FormData(event.target);
   const answer = byId("why-answer");
-  answer.replaceChildren(element("p", "Reading it …", "quiet"));
+  answer.replaceChildren(element("p", "Reading …", "quiet"));
   try {
     const keyspace = form.get("keyspace") ? "?keyspace=" + encodeURIComponent(form.get("keyspace")) : "";
     const said = await ask("v1/why/" + encodeURIComponent(form.get("key")) + keyspace);
     const list = element("ol");
     said.reasons.forEach((reason) => {
       const line = element("li");
-      line.append(element("b", time(reason.micros)), reason.what + ". ", element("span", reason.remedy ? "Would help: " + reason.remedy : ""));
+      line.append(element("b", time(reason.micros)), reason.what + ". ", element("span", reason.remedy ? "Remedy: " + reason.remedy : ""));
       list.append(line);
     });
     const parts = [element("p", `${said.outcome}: read at ${said.level} through ${said.coordinator} in ${time(said.took_micros)}`), list];
@@ -287,17 +287,17 @@ byId("why").onsubmit = async (event) => {
   }
 };
 
-// ---- beginning
+// ---- startup
 
 async function refresh() {
   try {
     show(await ask("v1/overview"));
   } catch (error) {
     byId("verdict").className = "verdict bad";
-    byId("headline").textContent = "This node does not answer.";
-    byId("about").textContent = (latest ? "The figures below are old. " : "") + error.message;
+    byId("headline").textContent = "This node is unreachable.";
+    byId("about").textContent = (latest ? "The data below is stale. " : "") + error.message;
   }
-  // A page that nobody looks at asks for nothing.
+  // Do not poll while the page is hidden.
   if (document.hidden) await new Promise((visible) => document.addEventListener("visibilitychange", visible, { once: true }));
   setTimeout(refresh, 2000);
 }
@@ -305,7 +305,7 @@ async function refresh() {
 (async () => {
   try {
     for (const sample of await ask("v1/system/samples?node=all")) if (!sample.error) note(sample.node, sample);
-  } catch { /* The overview says what is wrong. */ }
+  } catch { /* The overview reports the error. */ }
   refresh();
   open(opened);
   setInterval(() => { if (!document.hidden) open(opened); }, 10000);

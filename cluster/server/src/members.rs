@@ -84,7 +84,7 @@ pub trait Dial: ClusterWorld {
 impl Dial for RealClusterWorld {
     async fn dial(address: &str) -> Result<(Self, NodeId), Error> {
         if !address.contains(':') {
-            let reason = format!("`{address}` is not the address of a node: write HOST:PORT, as in 127.0.0.1:7101");
+            let reason = format!("invalid node address `{address}`: expected HOST:PORT, such as 127.0.0.1:7101");
             return Err(Error::Invalid(reason));
         }
         let world = RealWorld::new();
@@ -94,7 +94,7 @@ impl Dial for RealClusterWorld {
         let node = network
             .dial(address)
             .await
-            .map_err(|error| Error::Unavailable(format!("no node answers at {address}: {error}")))?;
+            .map_err(|error| Error::Unavailable(format!("cannot connect to a node at {address}: {error}")))?;
         Ok((RealClusterWorld::new(world, network), node))
     }
 }

@@ -264,7 +264,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let folder = tempfile::tempdir().unwrap();
         let metrics = of(&node(folder.path()).await);
         let names: BTreeSet<String> = metrics.iter().map(exported_name).collect();
-        assert_eq!(names.len(), metrics.len(), "two metrics have one name");
+        assert_eq!(names.len(), metrics.len(), "duplicate metric name");
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         let (file, expected) = (root.join("METRICS.md"), page(&metrics));
         if std::env::var_os("UPDATE_TESTDATA").is_some() {
@@ -274,7 +274,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let rules = std::fs::read_to_string(root.join("alerts.yaml")).unwrap();
         let asked = rules.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         for name in asked.filter(|word| word.starts_with("stormglass_")) {
-            assert!(names.contains(name), "an alert asks for {name}, which no node has");
+            assert!(names.contains(name), "an alert uses the unknown metric {name}");
         }
         for alert in rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")) {
             assert!(expected.contains(alert), "{alert} is not explained");

@@ -26,7 +26,9 @@ pub fn column(text: &str) -> Result<Column, String> {
 pub fn column_of_cell(text: &str) -> Result<Column, String> {
     column(text).and_then(|column| match column.qualifier {
         Some(_) => Ok(column),
-        None => Err(format!("`{text}` is a family: write {text}:QUALIFIER, or {text}: for an empty one")),
+        None => {
+            Err(format!("column `{text}` has no qualifier: expected {text}:QUALIFIER, or {text}: for an empty one"))
+        }
     })
 }
 
@@ -39,7 +41,9 @@ pub fn moment(text: &str) -> Result<u64, String> {
     let time = match parse_duration(text) {
         Ok(age) => since_1970(SystemTime::now()).saturating_sub(age),
         Err(_) => since_1970(humantime::parse_rfc3339_weak(text).map_err(|_| {
-            format!("`{text}` is no time: write 2026-12-22T12:00:00Z, an age such as 5m, or microseconds since 1970")
+            format!(
+                "invalid time `{text}`: expected 2026-12-22T12:00:00Z, an age such as 5m, or microseconds since 1970"
+            )
         })?),
     };
     Ok(time.as_micros() as u64)
@@ -48,7 +52,7 @@ pub fn moment(text: &str) -> Result<u64, String> {
 /// Parses the position at which a read of cells resumes.
 pub fn place(text: &str) -> Result<Resume, String> {
     let place = context(text).ok().and_then(|bytes| Resume::of_bytes(&bytes));
-    place.ok_or_else(|| format!("`{text}` is no place at which a read has ended"))
+    place.ok_or_else(|| format!("invalid resume position `{text}`: use the one that the previous read returned"))
 }
 
 /// Converts an argument to JSON. Anything that is not valid JSON becomes a string.
@@ -80,7 +84,7 @@ fn end_of_prefix(prefix: &[u8]) -> Bytes {
 
 /// Decodes a causal context printed by `get`.
 pub fn context(text: &str) -> Result<Bytes, String> {
-    base64(text).map_err(|error| format!("it is not what `get` shows as context ({error})"))
+    base64(text).map_err(|error| format!("invalid context ({error}): pass it exactly as it was returned"))
 }
 
 /// Decodes base64, with or without padding.
@@ -101,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_is_text() {
+    fn invalid_json_becomes_a_string() {
         let typed =
             [("36", "36"), ("London", "\"London\""), ("\"36\"", "\"36\""), ("null", "null"), ("a\"b", "\"a\\\"b\"")];
         for (text, value) in typed {

@@ -194,11 +194,11 @@ mod tests {
     }
 
     #[test]
-    fn text_that_looks_like_an_escape_is_told_from_bytes() {
+    fn text_that_looks_like_an_escape_is_distinguished_from_bytes() {
         let (mut text, mut bytes) = (Map::new(), Map::new());
         add_bytes(&mut text, "value", b"\\xff");
         add_bytes(&mut bytes, "value", b"\xff");
-        assert_eq!(text["value"], bytes["value"], "programs that read the first field go on");
+        assert_eq!(text["value"], bytes["value"], "programs that read only `value` keep working");
         assert_eq!((text.get("value_base64"), &bytes["value_base64"]), (None, &Value::from("/w==")));
     }
 }

@@ -1,5 +1,4 @@
-//! No acknowledgement leaves before its write is on the disk, and nothing depends on a name that is not: seen from outside, by the
-//! system calls of a real node.
+//! Checks a real node's system calls: no write is acknowledged before it is synced, and nothing depends on an unsynced directory entry.
 //!
 //! ```text
 //!   strace -f ─▶ trace.txt ─▶ trace: calls with beginning and end ─▶ order: rules over them ─▶ violations, none
@@ -9,9 +8,8 @@
 //!                                  after its last segment never began     (recovery renames it)
 //! ```
 //!
-//! Needs strace (on Debian: apt-get install strace) and the right to trace. Without them it says so and passes, unless the
-//! variable CI is set. Durability after a power loss itself is the laboratory's to show; here it is the promise to
-//! the kernel that is checked, which the simulated disk takes for granted.
+//! Needs strace (on Debian: apt-get install strace) and permission to trace. Without them the test is skipped, unless the
+//! variable CI is set. The simulator tests power loss itself; this test checks the sync calls that the simulated disk assumes.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
@@ -30,14 +28,14 @@ use order::Seen;
 use serde_json::Value;
 use support::{ClusterFiles, STORMGLASS, Server, stormglass, wait_until};
 
-/// Calls that make names, write, sync, or talk to clients; those that a system does not know are skipped by strace.
+/// System calls that create directory entries, write, sync or talk to clients. strace skips those that the system lacks.
 const TRACED: &str = "trace=open,openat,creat,mkdir,mkdirat,rename,renameat,renameat2,link,linkat,read,readv,write,writev,pwrite64,\
                       pwritev,pwritev2,fsync,fdatasync,ftruncate,recvfrom,recvmsg,sendto,sendmsg";
 
 /// Puts in one run.
 const OPERATIONS: usize = 400;
 
-/// Files that the engine of the metadata replaces when it is opened again: nothing is wrong with its own log.
+/// Files that the metadata engine replaces when it reopens, even though its WAL is intact.
 const METADATA_RENAMES: usize = 3;
 
 /// Why this machine cannot trace; `None` when it can.
@@ -45,11 +43,13 @@ fn cannot_trace() -> Option<String> {
     match Command::new("strace").args(["-f", "-o", "/dev/null", "-e", TRACED, "true"]).output() {
         Err(error) => Some(format!("strace does not run ({error}): install it (on Debian: apt-get install strace)")),
         Ok(probe) if probe.status.success() => None,
-        Ok(probe) => Some(format!("strace may not trace here: {}", String::from_utf8_lossy(&probe.stderr).trim())),
+        Ok(probe) => {
+            Some(format!("strace is not permitted to trace here: {}", String::from_utf8_lossy(&probe.stderr).trim()))
+        }
     }
 }
 
-/// One life of a traced node: it starts, serves so many puts by several clients, and is stopped. Returns what was seen of it.
+/// Starts a traced node, sends it puts from several clients, and stops it. Returns what the trace shows.
 fn traced_run(cluster: &ClusterFiles, name: &str) -> Seen {
     let existing = files(&cluster.data(1));
     let trace = cluster.folder.join(format!("{name}.trace"));
@@ -113,7 +113,7 @@ fn no_acknowledgement_leaves_before_its_sync_and_nothing_depends_on_a_name_that_
     );
 }
 
-/// Cuts the last segment as a crash could have.
+/// Truncates the last segment, as a crash could.
 fn cut_last_segment(data: &Path, length: impl FnOnce(u64) -> u64) {
     let last = files(data).into_iter().rfind(|file| file.ends_with(".log")).map(PathBuf::from).unwrap();
     let file = fs::OpenOptions::new().write(true).open(last).unwrap();

@@ -1,25 +1,25 @@
-//! What must have happened before what, judged over the calls of a node: a pure function.
+//! Ordering rules over a node's system calls, as a pure function.
 //!
 //! ```text
 //!   reply to a put                    its key was appended to the log, and a sync of that file which began after the
 //!                                     append had ended has returned
 //!   append of data to a segment       every name made so far is durable: its folder was synced after it was made
-//!   creation of a segment             the same: a segment in a folder without a marker makes it nobody's
+//!   creation of a segment             the same: a segment in a folder without a marker has no owner
 //!   cutting a file                    the same: what is cut off must be found under its other name
 //!   renaming or linking a file        its content is synced: a durable name must not lead to bytes that are lost
 //!   end of the trace                  no name is left that was never made durable
 //! ```
 //!
 //! Names are made by create, rename, link and mkdir. A client has one put in flight and every put has its own key, so the
-//! reply on a socket belongs to the key that came in on it. Reads, scans and deletes are not for this test, and replies to nothing
-//! (greetings) are nobody's acknowledgement. The engine's reserve holds nothing, so nothing waits for its name either. The
+//! reply on a socket belongs to the key that arrived on it. Reads, scans and deletes are not checked, and handshakes
+//! are not acknowledgements. The engine's reserve file holds no data, so nothing depends on its name. The
 //! rules are ALICE's (Pillai et al., OSDI 2014), cut down to a log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::trace::Call;
 
-/// What begins every key of the load.
+/// The prefix of every key in the workload.
 const KEY: &str = "bench-";
 
 /// A rule that was broken, and where.
@@ -27,11 +27,11 @@ const KEY: &str = "bench-";
 pub(crate) struct Violation {
     /// The line of the trace.
     pub(crate) line: usize,
-    /// What was done too early, and before what.
+    /// The operation that came too early, and what it should have waited for.
     pub(crate) what: String,
 }
 
-/// What was looked at; a check that saw nothing proves nothing.
+/// Counts of the checked calls, to detect a vacuous pass.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Seen {
     pub(crate) acknowledgements: usize,
@@ -56,8 +56,7 @@ enum Action {
     Cut { file: String },
 }
 
-/// Judges the calls of a node. `existing` are the files that were there before; other files than those under `root` are nobody's
-/// business.
+/// Checks a node's calls. `existing` lists the files that existed before. Files outside `root` are ignored.
 pub(crate) fn check(calls: &[Call], root: &str, existing: &BTreeSet<String>) -> (Seen, Vec<Violation>) {
     let mut known = existing.clone();
     let mut actions = Vec::new();
@@ -68,7 +67,7 @@ pub(crate) fn check(calls: &[Call], root: &str, existing: &BTreeSet<String>) -> 
         }
         actions.push(action);
     }
-    // Beginnings and ends in the order of the trace; of a call on one line, the beginning first.
+    // Call entries and exits in trace order; for a call on one line, the entry comes first.
     let mut moments = Vec::new();
     for (index, (call, action)) in calls.iter().zip(&actions).enumerate() {
         if action.is_some() {
@@ -124,7 +123,7 @@ fn action(call: &Call, root: &str, known: &BTreeSet<String>) -> Option<Action> {
     }
 }
 
-/// The keys of the load in what was read or written: `bench-RUN-0000000042`, whatever stands around it.
+/// The workload's keys in a buffer, such as `bench-RUN-0000000042`.
 fn keys(buffers: &[&str]) -> BTreeSet<String> {
     let mut keys = BTreeSet::new();
     for buffer in buffers {
@@ -173,7 +172,7 @@ impl Judge {
                 if is_segment(file) && !begins_it {
                     self.names_must_be_durable(line, &format!("data is appended to {file}"));
                 }
-                // In the kernel's hands from here on: a sync that begins before it has ended need not cover it.
+                // The append has started, but a sync that starts before it returns need not cover it.
                 let appends = self.unsynced.entry(file.clone()).or_default();
                 appends.insert(call, keys.clone());
             }

@@ -1,4 +1,4 @@
-//! What `strace -f -y` wrote, as calls with a beginning and an end.
+//! Parses the output of `strace -f -y` into calls with an entry and an exit.
 //!
 //! ```text
 //!   8830  fdatasync(12</d/wal-1.log> <unfinished ...>      begun on line 1
@@ -21,9 +21,9 @@ pub(crate) struct Call {
     pub(crate) ended: Option<usize>,
     /// Its name.
     pub(crate) name: String,
-    /// What stands between its brackets.
+    /// Its arguments.
     pub(crate) arguments: String,
-    /// What stands behind the equals sign.
+    /// Its return value.
     pub(crate) result: String,
 }
 
@@ -33,7 +33,7 @@ impl Call {
         annotated(&self.arguments)
     }
 
-    /// What the descriptor it returned stands for.
+    /// The path or socket of the returned descriptor.
     pub(crate) fn opened(&self) -> Option<&str> {
         annotated(&self.result)
     }
@@ -49,7 +49,7 @@ impl Call {
         found
     }
 
-    /// What it returned, when that is a number and no error.
+    /// The return value, if it is a number and not an error.
     pub(crate) fn returned(&self) -> Option<u64> {
         self.result.split_whitespace().next()?.parse().ok()
     }
@@ -111,7 +111,7 @@ pub(crate) fn parse(text: &str) -> Vec<Call> {
     calls
 }
 
-/// `12, 0)     = 0` is arguments and result. A buffer may hold the same signs, so the last ones count.
+/// Splits `12, 0)     = 0` into arguments and result, at the last separator because a buffer may contain one too.
 fn split_result(text: &str) -> (&str, &str) {
     let Some((arguments, result)) = text.rsplit_once(" = ") else { return (text, "") };
     let arguments = arguments.trim_end();
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn names_descriptors_and_errors_are_told_apart() {
+    fn paths_descriptors_and_errors_are_distinguished() {
         let text = "7 openat(AT_FDCWD</d>, \"x\\\"y\", O_RDWR|O_CREAT, 0666) = 11</d/x>\n\
                     7 rename(\"/d/a\", \"/d/b\") = -1 ENOENT (No such file or directory)\n";
         let calls = parse(text);

@@ -1,12 +1,12 @@
-//! A headless Chromium and one page in it: clicks where a user would, and reads what the page then shows.
+//! Drives one page in headless Chromium: clicks as a user would, and reads what the page shows.
 //!
 //! ```text
 //!   {"id":7,"method":"Runtime.evaluate",…} NUL ─▶ descriptor 3 ┐
 //!   {"id":7,"result":…} NUL  {"method":"Log.entryAdded",…} NUL ◀─ descriptor 4 ┴─ chromium --remote-debugging-pipe
 //! ```
 //!
-//! The protocol is described at chromedevtools.github.io/devtools-protocol. Six of its methods do for these tests, so it needs neither a
-//! websocket nor the crates that have all of them as types. The browser ends when the pipes are closed.
+//! The protocol is described at chromedevtools.github.io/devtools-protocol. These tests use six of its methods, so they need neither a
+//! websocket nor a protocol crate. The browser exits when the pipes are closed.
 
 use std::fmt::Write as _;
 use std::io::{BufRead, BufReader, Write};
@@ -25,10 +25,10 @@ use crate::support::PATIENCE;
 /// Names a browser that is not on the PATH.
 const VARIABLE: &str = "CHROMIUM";
 
-/// What it is called.
+/// The browser's executable names.
 const NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
-/// Nothing but the pages of the test is asked for anything.
+/// Flags that stop the browser from fetching anything but the test's pages.
 const FLAGS: [&str; 8] = [
     "--headless",
     "--remote-debugging-pipe",
@@ -40,7 +40,7 @@ const FLAGS: [&str; 8] = [
     "--disable-sync",
 ];
 
-/// What is found in the page by the text that a user sees, or a screen reader says.
+/// Helpers that find elements by their visible text or accessible name.
 const FINDERS: &str = r#"
   const nameOf = (element) => (element.getAttribute("aria-label") || element.innerText || element.textContent).trim();
   const isSeen = (element) => element.getClientRects().length > 0 && getComputedStyle(element).visibility !== "hidden";
@@ -48,7 +48,7 @@ const FINDERS: &str = r#"
     [...document.querySelectorAll(selector)].find((element) => isSeen(element) && nameOf(element).startsWith(name));
 "#;
 
-/// Where a browser is on this machine, or what to do so that there is one.
+/// The path of a browser, or instructions for installing one.
 pub(crate) fn find() -> Result<PathBuf, String> {
     if let Some(named) = std::env::var_os(VARIABLE) {
         return Ok(PathBuf::from(named));
@@ -66,10 +66,10 @@ pub(crate) struct Chromium {
     process: Child,
     requests: Option<ChildStdin>,
     messages: Receiver<Value>,
-    /// The page's, once there is one.
+    /// The page's session, once attached.
     session: Option<String>,
     requests_sent: u64,
-    /// Errors of scripts and of what the page asked for.
+    /// Script errors and failed requests.
     errors: Vec<String>,
     /// Its profile, and what it downloads.
     folder: TempDir,
@@ -77,7 +77,7 @@ pub(crate) struct Chromium {
 
 impl Drop for Chromium {
     fn drop(&mut self) {
-        // It ends by itself then, with all its processes.
+        // The browser and its child processes then exit.
         self.requests = None;
         let began = Instant::now();
         while began.elapsed() < Duration::from_secs(5) && matches!(self.process.try_wait(), Ok(None)) {
@@ -94,7 +94,7 @@ impl Chromium {
         let mut command = Command::new("sh");
         command.args(["-c", r#"exec "$0" "$@" 3<&0 4>&1 0</dev/null 1>&2"#]).arg(program).args(FLAGS);
         command.arg(format!("--user-data-dir={}", folder.path().join("profile").display()));
-        // It refuses to start as root otherwise; everybody else keeps its protection.
+        // Chromium does not start as root otherwise; other users keep the sandbox.
         if rustix::process::geteuid().is_root() {
             command.arg("--no-sandbox");
         }
@@ -122,7 +122,7 @@ impl Chromium {
         browser
     }
 
-    /// Where files that were saved are.
+    /// The download folder.
     pub(crate) fn downloads(&self) -> PathBuf {
         self.folder.path().join("downloads")
     }
@@ -147,7 +147,7 @@ impl Chromium {
         }
     }
 
-    /// Keeps what a developer would see in red.
+    /// Records console errors.
     fn note(&mut self, message: &Value) {
         let said = &message["params"];
         match message["method"].as_str() {
@@ -158,7 +158,7 @@ impl Chromium {
         }
     }
 
-    /// What an expression of JavaScript gives in the page; it can use the `FINDERS`.
+    /// Evaluates a JavaScript expression in the page; it can use the `FINDERS`.
     #[track_caller]
     pub(crate) fn evaluate(&mut self, expression: &str) -> Value {
         let code = format!("(() => {{ {FINDERS} return {expression}; }})()");
@@ -204,7 +204,7 @@ impl Chromium {
         self.wait_for(&format!("`{wanted}` in {selector}"), &expression);
     }
 
-    /// Presses the mouse on the element of this name, when it is there, enabled, and not behind something else.
+    /// Clicks the element with this name once it exists, is enabled and is not covered.
     #[track_caller]
     pub(crate) fn click(&mut self, selector: &str, name: &str) {
         let expression = format!(
@@ -226,7 +226,7 @@ impl Chromium {
         }
     }
 
-    /// Fills in the field with this label; of a list, the entry of this text is chosen.
+    /// Fills in the field with this label; in a list, selects the option with this text.
     #[track_caller]
     pub(crate) fn fill_in(&mut self, label: &str, wanted: &str) {
         let expression = format!(
@@ -245,7 +245,7 @@ impl Chromium {
         self.wait_for(&format!("a field `{label}` that takes `{wanted}`"), &expression);
     }
 
-    /// Nothing went wrong in the page, and it is no wider than its window.
+    /// Asserts that the page had no errors and is no wider than its window.
     #[track_caller]
     pub(crate) fn is_well(&mut self) {
         let widths = self.evaluate("[document.scrollingElement.scrollWidth, document.scrollingElement.clientWidth]");
@@ -257,7 +257,7 @@ impl Chromium {
         assert!(errors.is_empty(), "the page has errors:{errors}");
     }
 
-    /// Keeps a picture of the whole page in the folder that $PICTURES names, if it names one.
+    /// Saves a screenshot in the folder $PICTURES, if that is set.
     pub(crate) fn picture(&mut self, name: &str) {
         let Some(folder) = std::env::var_os("PICTURES") else { return };
         self.evaluate("scrollTo(0, 0)");
@@ -269,7 +269,7 @@ impl Chromium {
     }
 }
 
-/// As JavaScript writes it.
+/// The text as a JavaScript literal.
 fn text(text: &str) -> String {
     Value::from(text).to_string()
 }

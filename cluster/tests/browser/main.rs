@@ -23,7 +23,7 @@ use support::{STORMGLASS, signal, wait_until};
 const DESK: (u32, u32) = (1280, 900);
 const PHONE: (u32, u32) = (390, 844);
 
-/// The program, ended with the test.
+/// The demo process, stopped when the test ends.
 struct Demo(Child);
 
 impl Drop for Demo {
@@ -86,7 +86,7 @@ fn a_new_user_breaks_and_heals_a_cluster_with_the_mouse() {
     }
 }
 
-/// What belongs to a node on the page of the demo.
+/// The selector of a node's card on the demo page.
 fn card(node: &str) -> String {
     format!("[aria-label={node}]")
 }
@@ -105,7 +105,7 @@ fn break_links(browser: &mut Chromium) {
     browser.says("#map", "+300 ms");
     browser.click("[role=button]", "Cut the link n2 – n3");
     browser.says("[role=status]", "n2 and n3 are cut off from each other");
-    browser.click("[role=button]", "Mend the link n2 – n3");
+    browser.click("[role=button]", "Heal the link n2 – n3");
     browser.says("[role=status]", "n2 and n3 are connected");
     browser.click("button", "Heal all links");
     browser.says("[role=status]", "all links are healed");
@@ -144,7 +144,7 @@ fn nodes_die_and_join(browser: &mut Chromium) {
     browser.click(&button("n2"), "Pause");
     browser.says(&card("n2"), "paused");
     browser.click(&button("n2"), "Resume");
-    browser.says("[role=status]", "n2 goes on");
+    browser.says("[role=status]", "n2 resumed");
     browser.click("button", "Add a node");
     browser.says("[role=status]", "n4 has joined");
     browser.says(&card("n4"), "up");

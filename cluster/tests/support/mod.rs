@@ -84,7 +84,7 @@ impl ClusterFiles {
         Server::start(Command::new(STORMGLASS).args(["serve", "--config"]).arg(self.config(node)))
     }
 
-    /// Starts a node that must refuse to; waits for its end.
+    /// Starts a node that must fail to start, and waits for it to exit.
     pub(crate) fn refuse(&self, node: usize) -> Printed {
         printed(Command::new(STORMGLASS).args(["serve", "--config"]).arg(self.config(node)).output().unwrap())
     }
@@ -93,9 +93,9 @@ impl ClusterFiles {
 /// A running node.
 pub(crate) struct Server {
     child: Child,
-    /// What it said when it was ready.
+    /// Its log up to the moment that it was ready.
     pub(crate) greeting: String,
-    /// What it has said since.
+    /// Its log after that.
     log: Arc<Mutex<String>>,
 }
 
@@ -111,7 +111,7 @@ impl Server {
             }
             greeting.push_str(&line);
         }
-        // Whatever it says later must not fill the pipe.
+        // Keep draining the log, so that the pipe never fills.
         let log = Arc::new(Mutex::new(String::new()));
         let rest = log.clone();
         thread::spawn(move || {
@@ -122,7 +122,7 @@ impl Server {
         Self { child, greeting, log }
     }
 
-    /// What it has said since it was ready.
+    /// Its log since it was ready.
     pub(crate) fn log(&self) -> String {
         self.log.lock().unwrap().clone()
     }
@@ -132,7 +132,7 @@ impl Server {
         signal(self.child.id(), name);
     }
 
-    /// Waits for its end.
+    /// Waits for it to exit.
     pub(crate) fn wait(mut self) -> ExitStatus {
         self.child.wait().unwrap()
     }
@@ -147,7 +147,7 @@ impl Server {
         self.child.wait().unwrap();
     }
 
-    /// SIGTERM, and wait for a clean end.
+    /// Sends SIGTERM and waits for a clean exit.
     pub(crate) fn stop(self) -> ExitStatus {
         self.signal("TERM");
         self.wait()
@@ -170,7 +170,7 @@ pub(crate) fn signal(process: u32, name: &str) {
     assert!(Command::new("kill").args([&format!("-{name}"), &process.to_string()]).status().unwrap().success());
 }
 
-/// Looks again and again until `look` says yes; panics with `what` when it never does.
+/// Polls until `look` returns true; panics with `what` on timeout.
 pub(crate) fn wait_until(what: &str, mut look: impl FnMut() -> bool) {
     let started = Instant::now();
     while !look() {

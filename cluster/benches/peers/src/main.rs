@@ -7,7 +7,7 @@
 //!
 //! All six processes are on loopback, each of a group with a folder on the same disk; both sync before they acknowledge. Each
 //! client has a connection and one request in flight, to the leader's group through one of the three nodes. Only one of the two
-//! groups has load at a time; the other one beats its heart.
+//! groups has load at a time; the other only sends heartbeats.
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a program that measures the real world")]
 
@@ -38,13 +38,13 @@ struct Arguments {
     /// The peer (on Debian: apt-get install etcd-server).
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     etcd: PathBuf,
-    /// Clients at a time.
+    /// Concurrent clients.
     #[arg(long, value_name = "N,...", value_delimiter = ',', default_value = "1,16,64")]
     clients: Vec<u64>,
     /// Seconds of each measurement.
     #[arg(long, value_name = "N", default_value_t = 3)]
     seconds: u64,
-    /// Measurements of each kind; the median is told.
+    /// Measurements of each kind; the median is reported.
     #[arg(long, value_name = "N", default_value_t = 3)]
     rounds: usize,
     /// Work in this folder, on the disk to measure.
@@ -88,7 +88,7 @@ fn start_stormglass(program: &Path, folder: &Path) -> Result<(Processes, Vec<Str
     }
     std::thread::sleep(Duration::from_secs(1));
     if !Command::new(program).args(&init).stdout(Stdio::null()).stderr(Stdio::null()).status()?.success() {
-        return Err("stormglass could not be founded".into());
+        return Err("cannot initialize the stormglass cluster".into());
     }
     Ok((processes, addresses))
 }
@@ -117,7 +117,7 @@ fn start_etcd(program: &Path, folder: &Path) -> Result<(Processes, Vec<String>),
     Ok((processes, clients))
 }
 
-/// One client of either.
+/// A client of either system.
 enum Session {
     Stormglass(Box<Client<RealClusterWorld>>),
     Etcd(Box<etcd_client::Client>),
@@ -159,7 +159,7 @@ impl Session {
     }
 }
 
-/// Operations a second, and the latency of one in two and of 99 in 100, in microseconds.
+/// Operations per second, and p50 and p99 latency in microseconds.
 #[derive(Debug, Clone, Copy, PartialEq, PartialOrd)]
 struct Measured {
     per_second: f64,

@@ -99,7 +99,7 @@ pub(crate) fn parse_strategy(text: &str) -> Result<Strategy, String> {
     let mut parts = text.split(',').map(str::trim);
     let kind = parts.next().unwrap_or_default().replace('-', "_");
     if !["leveled", "tiered", "lazy_leveled", "fifo"].contains(&kind.as_str()) {
-        return Err(format!("`{kind}` is no strategy: use leveled, tiered, lazy-leveled or fifo"));
+        return Err(format!("unknown strategy `{kind}`: expected leveled, tiered, lazy-leveled or fifo"));
     }
     let mut fields = serde_json::Map::from_iter([("kind".to_string(), serde_json::Value::from(kind))]);
     for part in parts {
@@ -114,7 +114,7 @@ pub(crate) fn parse_strategy(text: &str) -> Result<Strategy, String> {
 
 /// Reads a number of bytes such as `4096`, `64KiB`, `256MiB`, `1GB`.
 pub(crate) fn parse_bytes(text: &str) -> Result<usize, String> {
-    usize::try_from(engine::quantity::bytes(text)?).map_err(|_| format!("`{text}` is more than there can be"))
+    usize::try_from(engine::quantity::bytes(text)?).map_err(|_| format!("size `{text}` is too large"))
 }
 
 /// Parses bits per key into thousandths of a bit.
@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn a_strategy_takes_fields_and_refuses_others_by_name() {
         let Ok(Strategy::Tiered(tiered)) = parse_strategy("tiered,runs=6,table_bytes=1MiB") else {
-            panic!("no tiered")
+            panic!("expected a tiered strategy")
         };
         assert_eq!((tiered.runs, tiered.table_bytes, tiered.levels), (6, 1 << 20, 7));
         assert!(matches!(parse_strategy("lazy-leveled"), Ok(Strategy::LazyLeveled(_))));

@@ -153,7 +153,7 @@ async fn run(db: &Db<RealWorld>, load: Arc<Load>, threads: u64, random: &Rng) ->
         .collect();
     let mut total = Tally::new();
     for task in tasks {
-        let tally = task.await.map_err(|error| Failed::environment(format!("a task ended early: {error}")))?;
+        let tally = task.await.map_err(|error| Failed::environment(format!("a task failed: {error}")))?;
         total.add(&tally?);
     }
     let took = started.elapsed();
@@ -321,7 +321,8 @@ impl Values {
 
 impl Tally {
     fn new() -> Self {
-        let latency_nanos = Histogram::new_with_max(LONGEST_NANOS, 3).expect("three significant digits are allowed");
+        let latency_nanos =
+            Histogram::new_with_max(LONGEST_NANOS, 3).expect("three significant digits is a valid precision");
         Self { latency_nanos, operations: 0, reads: 0, found: 0, rows: 0 }
     }
 

@@ -40,7 +40,7 @@ impl Ledger {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = file.write_all(line.as_bytes()) {
             // Missing entries would be blamed on the database, so stop.
-            panic!("the ledger cannot be written: {error}");
+            panic!("cannot write the ledger: {error}");
         }
     }
 }
@@ -56,14 +56,14 @@ pub(super) fn read(path: &Path) -> Result<BTreeMap<String, Sent>, Failed> {
         let Some(line) = line.strip_suffix('\n') else { break };
         let fields: Vec<&str> = line.split('\t').collect();
         let [what, key, value] = fields.as_slice() else {
-            return Err(refuse(number, "a ledger's line has three fields: sent or acked, key, value"));
+            return Err(refuse(number, "expected three fields: sent or acked, key, value"));
         };
         match (*what, keys.get_mut(*key)) {
             ("sent", None) => {
                 keys.insert((*key).to_string(), Sent { value: (*value).to_string(), acknowledged: false });
             }
             ("acked", Some(sent)) if sent.value == *value => sent.acknowledged = true,
-            ("sent", Some(_)) => return Err(refuse(number, "this key was sent before")),
+            ("sent", Some(_)) => return Err(refuse(number, "duplicate sent key")),
             _ => return Err(refuse(number, "acknowledged without having been sent")),
         }
     }

@@ -90,7 +90,7 @@ impl Measured {
         let Tally { operations, reads, found, rows, latency_nanos } = &self.tally;
         let seconds = self.took.as_secs_f64();
         print(&format!(
-            "{}, {} at once: {operations} operations in {seconds:.2} s: {:.0} a second",
+            "{}, concurrency {}: {operations} operations in {seconds:.2} s: {:.0} per second",
             self.workload.name(),
             self.threads,
             self.rate()
@@ -106,7 +106,7 @@ impl Measured {
         ));
         if *reads > 0 {
             let scanned = if *rows > 0 { format!(", {rows} keys in all") } else { String::new() };
-            print(&format!("reads: {reads}, {found} found something{scanned}"));
+            print(&format!("reads: {reads}, {found} found{scanned}"));
             self.show_reads();
         }
         self.show_writes();
@@ -118,7 +118,7 @@ impl Measured {
         let reads = statistics.gets + statistics.scans;
         let each = |total| ratio(total, reads).unwrap_or_default();
         print(&format!(
-            "a read: {} tables, {} blocks ({} cached), {} calls to the disk for {} bytes",
+            "per read: {} tables, {} blocks ({} cached), {} disk reads of {} bytes",
             each(cost.tables),
             each(cost.blocks),
             each(cost.blocks_cached),
@@ -126,7 +126,7 @@ impl Measured {
             cost.bytes_read / reads.max(1)
         ));
         let (asked, no, wrong) = (cost.filters_asked, cost.filters_negative, cost.filters_false_positive);
-        print(&format!("filters: {asked} asked, {no} said no, {wrong} said perhaps in vain"));
+        print(&format!("filters: {asked} lookups, {no} negative, {wrong} false positives"));
     }
 
     fn show_writes(&self) {
@@ -143,7 +143,7 @@ impl Measured {
         if let Some(amplification) = self.write_amplification() {
             let (syncs, waited) = (statistics.wal_syncs, statistics.delayed_writes);
             print(&format!(
-                "write amplification {amplification:.2}; {syncs} syncs of the log; {waited} writes waited, {:.1} ms in all",
+                "write amplification {amplification:.2}; {syncs} WAL syncs; {waited} writes stalled, {:.1} ms in total",
                 statistics.delayed_micros as f64 / 1_000.0
             ));
         }
@@ -166,7 +166,7 @@ impl Measured {
         let tables = self.statistics.table_bytes();
         let space = self.space_amplification().map(|space| format!("{space:.2}")).unwrap_or("none".to_string());
         print(&format!(
-            "space: {} in tables, {} alive: amplification {space}; settled in {:.2} s",
+            "space: {} in tables, {} live: amplification {space}; settled in {:.2} s",
             format_bytes(tables),
             format_bytes(self.live_bytes),
             self.settled.as_secs_f64()

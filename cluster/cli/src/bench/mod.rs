@@ -80,13 +80,13 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
         return verify::verify(file, bench, json).await;
     }
     if bench.reads > 0 && bench.keys == 0 {
-        return Err(Failed::usage("--reads needs --keys: with a key for each write there is nothing to read again"));
+        return Err(Failed::usage("--reads needs --keys: otherwise every write has a new key and no key is read"));
     }
     if bench.acked.is_some() && bench.keys > 0 {
-        return Err(Failed::usage("--acked on nodes needs --keys 0: a key that is written twice has two right values"));
+        return Err(Failed::usage("--acked on nodes needs --keys 0: an overwritten key has more than one valid value"));
     }
     if bench.clients == 0 {
-        return Err(Failed::usage("--clients 0: nobody would send anything"));
+        return Err(Failed::usage("invalid --clients 0: the minimum is 1"));
     }
     let (mut clients, nodes) = (Vec::new(), nodes(bench));
     for number in 0..bench.clients {
@@ -124,7 +124,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
         .collect();
     let mut total = Tally::new();
     for task in tasks {
-        total.add(&task.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))?);
+        total.add(&task.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?);
     }
     let seconds = clock.now().saturating_since(started).as_secs_f64();
     shared.progress.finish_and_clear();
@@ -222,7 +222,8 @@ fn progress(operations: u64, json: bool) -> indicatif::ProgressBar {
 
 impl Tally {
     fn new() -> Self {
-        let latency_micros = Histogram::new_with_max(HOUR_MICROS, 3).expect("three significant digits are allowed");
+        let latency_micros =
+            Histogram::new_with_max(HOUR_MICROS, 3).expect("three significant digits is a valid precision");
         Self { latency_micros, ok: 0, not_applied: 0, unknown: 0 }
     }
 
@@ -246,7 +247,7 @@ impl Tally {
             return print(&facts.to_string());
         }
         let ms = |micros: u64| format!("{:.2} ms", micros as f64 / 1_000.0);
-        print(&format!("{operations} operations in {seconds:.2} s: {rate:.0} a second"));
+        print(&format!("{operations} operations in {seconds:.2} s: {rate:.0} per second"));
         print(&format!("ok {}, not applied {}, unknown {}", self.ok, self.not_applied, self.unknown));
         print(&format!(
             "latency p50 {}  p90 {}  p99 {}  p99.9 {}  max {}",

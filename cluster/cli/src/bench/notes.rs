@@ -49,7 +49,7 @@ impl Notes {
         line.push(b'\n');
         if let Err(error) = (&self.file).write_all(&line) {
             // Missing entries would be blamed on the database, so stop.
-            panic!("the notes cannot be written: {error}");
+            panic!("cannot write the --acked file: {error}");
         }
     }
 }

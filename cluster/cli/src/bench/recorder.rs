@@ -69,7 +69,7 @@ impl Recorder {
         });
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         if let Err(error) = writeln!(file, "{line}") {
-            panic!("the history cannot be written: {error}");
+            panic!("cannot write the history: {error}");
         }
     }
 }

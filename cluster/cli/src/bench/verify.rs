@@ -33,7 +33,7 @@ pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<Exi
                 .await?;
         match (read.value, acknowledged) {
             (Some(found), _) if found != value.as_bytes() => {
-                violations.push(format!("{key} holds {} instead of {value}", readable(&found)));
+                violations.push(format!("{key} has {} instead of {value}", readable(&found)));
             }
             (Some(_), false) => found_unacknowledged += 1,
             (None, true) => violations.push(format!("{key} was acknowledged and is lost")),
@@ -49,7 +49,7 @@ pub(super) async fn verify(file: &Path, bench: &Bench, json: bool) -> Result<Exi
         print(&facts.to_string());
     } else {
         print(&format!("{} keys sent, {acknowledged} acknowledged, {scanned} found by scanning", sent.len()));
-        print(&format!("{found_unacknowledged} are there although their outcome was unknown, which is allowed"));
+        print(&format!("{found_unacknowledged} writes with an unknown outcome were applied, which is allowed"));
         for violation in violations.iter().take(NAMED_MAX) {
             print(&format!("violation: {violation}"));
         }
@@ -77,7 +77,7 @@ async fn scan_for_strangers(
             for (key, _) in &page.rows {
                 scanned += 1;
                 if !sent.contains_key(&readable(key)) {
-                    violations.push(format!("{} is there and was never sent", readable(key)));
+                    violations.push(format!("{} exists but was never sent", readable(key)));
                 }
             }
             match page.next {

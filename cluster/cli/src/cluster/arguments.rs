@@ -174,13 +174,16 @@ pub(crate) struct Init {
 }
 
 fn parse_member(text: &str) -> Result<(NodeId, String), String> {
-    let (node, address) =
-        text.split_once('=').ok_or_else(|| format!("`{text}` is no member: write n1=127.0.0.1:7101"))?;
+    let (node, address) = text
+        .split_once('=')
+        .ok_or_else(|| format!("invalid member `{text}`: expected NODE=HOST:PORT, such as n1=127.0.0.1:7101"))?;
     Ok((node.parse().map_err(|error| format!("{error}"))?, address.to_string()))
 }
 
 fn parse_zone(text: &str) -> Result<(NodeId, String), String> {
-    let (node, zone) = text.split_once('=').ok_or_else(|| format!("`{text}` names no zone: write n1=eu/a"))?;
+    let (node, zone) = text
+        .split_once('=')
+        .ok_or_else(|| format!("invalid zone assignment `{text}`: expected NODE=ZONE, such as n1=eu/a"))?;
     Ok((node.parse().map_err(|error| format!("{error}"))?, parse_zone_name(zone)?))
 }
 
@@ -189,7 +192,7 @@ fn parse_zone_name(name: &str) -> Result<String, String> {
     if name.is_empty() || stormglass_node::ring::is_zone_name(name) {
         return Ok(name.to_string());
     }
-    Err(format!("`{name}` is no zone: write eu/a for the zone a of the data centre eu, or one name for both"))
+    Err(format!("invalid zone `{name}`: expected DATACENTRE/ZONE, such as eu/a, or one name for both"))
 }
 
 #[derive(Debug, Args)]

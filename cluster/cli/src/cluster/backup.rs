@@ -43,7 +43,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
             Failed::new(
                 failed.code(),
                 format!(
-                    "{}: no backup was begun. Start {node}, or leave it out with `--without {node}`",
+                    "backup not started: {}; start {node}, or exclude it with `--without {node}`",
                     failed.message()
                 ),
             )
@@ -51,7 +51,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
         clients.insert(*node, client);
     }
     if clients.is_empty() {
-        return Err(Failed::usage("no node is left to back up: see `stormglass cluster status`"));
+        return Err(Failed::usage("no nodes to back up; see `stormglass cluster status`"));
     }
     let bar = if json || !std::io::stderr().is_terminal() { ProgressBar::hidden() } else { ProgressBar::new(0) };
     let progress = |done, total| {
@@ -63,7 +63,7 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     let made = made.map_err(|failure| {
         Failed::new(
             failure.code(),
-            format!("no backup was begun: {}. `--without NODE` leaves a node out", failure.message()),
+            format!("backup not started: {}; to exclude a node, use `--without NODE`", failure.message()),
         )
     })?;
     if json {
@@ -76,8 +76,8 @@ pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCod
     say(&format!("stormglass: backup {number} is INCOMPLETE: {defect}"));
     for (node, BackupState { folder, .. }) in made.nodes.iter().filter(|(node, _)| made.legacy.contains(node)) {
         say(&format!(
-            "stormglass: {node} runs an earlier version and cannot mark it: remove backup {number} from {folder} with \
-             `stormglass backups --remove`"
+            "stormglass: {node} runs an earlier version and cannot mark it as incomplete; remove backup {number} \
+             from {folder} with `stormglass backups --remove`"
         ));
     }
     Ok(ExitCode::from(1))
@@ -106,7 +106,7 @@ fn show(ClusterBackup { manifest, nodes, .. }: &ClusterBackup) {
     for (node, BackupState { folder, bytes_total, bytes_copied, failure, .. }) in nodes {
         if manifest.is_committed {
             let (number, all, new) = (manifest.number, format_bytes(*bytes_total), format_bytes(*bytes_copied));
-            print(&format!("{node}: backup {number}, {all}, of which {new} are new, in {folder}"));
+            print(&format!("{node}: backup {number}, {all} ({new} new), in {folder}"));
         } else if !failure.is_empty() {
             print(&format!("{node}: NO BACKUP: {failure}"));
         }
@@ -140,13 +140,13 @@ pub(crate) async fn restore(restore: &RestoreCluster, json: bool) -> Result<Exit
             json!({ "node": node, "directory": data, "backup": backup }).to_string()
         } else {
             format!(
-                "{node}: {} is backup {number}, {}, every byte checked",
+                "{node}: restored {} from backup {number}, {}, checksums verified",
                 data.display(),
                 format_bytes(backup.rows.bytes)
             )
         });
     }
-    say("start the nodes: they go on together as soon as all are there");
+    say("start the nodes; the cluster resumes once all of them are up");
     Ok(ExitCode::SUCCESS)
 }
 
@@ -157,7 +157,7 @@ async fn found(file: &Path, restore: &RestoreCluster) -> Result<Restored, Failed
         let (node, data) = (config.node, config.data.display());
         return Err(Failed::new(
             ErrorCode::InvalidState,
-            format!("{data} is not empty: stop {node} and move it away. Nothing was restored"),
+            format!("{data} is not empty: stop {node} and move the directory away; nothing was restored"),
         ));
     }
     let backups = restore.backups.clone().unwrap_or_else(|| usual_backups_folder(&config.data));
@@ -241,10 +241,10 @@ fn choose(nodes: &[Restored], wanted: Option<u32>) -> Result<u32, Failed> {
             format!("{} in {}: {numbers}", node.config.node, node.backups.display())
         };
         let lists: Vec<String> = nodes.iter().map(list).collect();
-        let wanted = wanted.map_or("no sound backup".to_string(), |number| format!("no sound backup {number}"));
+        let wanted = wanted.map_or("no intact backup".to_string(), |number| format!("no intact backup {number}"));
         Failed::negative(
             ErrorCode::NotFound,
-            format!("there is {wanted} that all of these nodes have. {}", lists.join("; ")),
+            format!("{wanted} is common to all of these nodes; found {}", lists.join("; ")),
         )
     })
 }

@@ -6,7 +6,7 @@ use stormglass_server::members::{members, status_of};
 
 use super::durability::require_upgrade;
 use crate::arguments::Asked;
-use crate::connection::{commit, connect, document, strange, wait_for};
+use crate::connection::{commit, connect, document, unexpected_reply, wait_for};
 use crate::error::Failed;
 
 /// Frees the name of a dropped keyspace, if it is one.
@@ -23,7 +23,7 @@ pub(crate) async fn wait_for_all_nodes(asked: &Asked, consequence: &str) -> Resu
     let read = Request::Read { prefix: "cluster".to_string(), after: String::new(), stale: false };
     let applied = match client.metadata(&read, asked.timeout).await? {
         Answer::Documents { applied, .. } => applied,
-        other => return Err(strange(&other)),
+        other => return Err(unexpected_reply(&other)),
     };
     let cluster = status_of(&mut client, asked.timeout).await?.cluster;
     for (node, member) in members(&mut client, asked.timeout).await? {

@@ -122,7 +122,7 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
 /// index.
 pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Asked) -> Result<u64, Failed> {
     if replication == 0 {
-        return Err(Failed::usage("each key needs at least one replica"));
+        return Err(Failed::usage("invalid replication factor 0: the minimum is 1"));
     }
     let entry = commit(Command::set_replication(name, replication), asked).await?;
     let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
@@ -139,7 +139,7 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
             if metadata.replication_changes().get(name).is_none_or(|(_, target)| *target != replication) {
                 return Err(Failed::negative(
                     ErrorCode::Conflict,
-                    "the keyspace was dropped, or given another replication factor, meanwhile",
+                    "the keyspace was dropped or its replication factor was changed concurrently",
                 ));
             }
             if metadata.balance().is_paused && metadata.placement().is_some_and(|placement| !placement.is_moving()) {
@@ -157,7 +157,7 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
 pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
     let is_upgraded = is_upgraded(asked).await?;
     let entry = commit(Command::AcceptLoss { node }, asked).await?;
-    say(&format!("writes that only the old disk of {node} had are given up"));
+    say(&format!("discarding writes held only by the old disk of {node}"));
     if !is_upgraded {
         say(&format!(
             "below cluster version {CLUSTER_VERSION} it serves without a rebuild: run `stormglass repair` now"
@@ -168,7 +168,7 @@ pub(crate) async fn accept_loss(node: NodeId, asked: &Asked) -> Result<u64, Fail
         && placement.is_filling(node, placement.disk(node).number)
     {
         if ticker.changed_at.elapsed() > asked.timeout {
-            say(&format!("{node} serves once it has copied what survives: see `stormglass cluster status`"));
+            say(&format!("{node} will serve once it has copied the surviving data; see `stormglass cluster status`"));
             break;
         }
         ticker.tick(filling(&mut client, asked).await?).await;

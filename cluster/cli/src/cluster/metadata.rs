@@ -77,8 +77,7 @@ pub(crate) async fn metadata(command: &Metadata, json: bool) -> Result<ExitCode,
     match command {
         Metadata::Get(get) => match documents(get, json).await? {
             0 if !get.prefix.is_empty() => {
-                let reason =
-                    format!("no name begins with `{}`; what `metadata set` sets is under setting/", get.prefix);
+                let reason = format!("no metadata with prefix `{}`; settings are under setting/", get.prefix);
                 Err(Failed::negative(ErrorCode::NotFound, reason))
             }
             _ => Ok(ExitCode::SUCCESS),
@@ -112,7 +111,7 @@ pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Fa
     loop {
         let read = Request::Read { prefix: get.prefix.clone(), after, stale: get.stale };
         let Answer::Documents { applied, documents } = client.metadata(&read, get.asked.timeout).await? else {
-            return Err(Failed::new(ErrorCode::Internal, "the node's answer makes no sense here"));
+            return Err(Failed::new(ErrorCode::Internal, "unexpected reply from the node"));
         };
         let Some(last) = documents.keys().next_back().cloned() else { return Ok(printed) };
         for (name, document) in documents {

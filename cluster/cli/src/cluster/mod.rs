@@ -44,12 +44,18 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Rebalance(rebalance) => rebalance::rebalance(rebalance, json).await,
         Cluster::Replace(replace) => rebalance::replace(replace, json).await,
         Cluster::Readmit(OfNode { member, asked }) => readmit(*member, asked, json).await,
-        Cluster::AcceptLoss(OfNode { member, asked }) => {
-            Ok(print_entry(durability::accept_loss(*member, asked).await?, json))
-        }
+        Cluster::AcceptLoss(OfNode { member, asked }) => Ok(print_entry(
+            &format!("accepted the loss of the disk of {member}"),
+            durability::accept_loss(*member, asked).await?,
+            json,
+        )),
         Cluster::Replication(Replication { replication, asked }) => {
             durability::require_upgrade(asked).await?;
-            Ok(print_entry(durability::set_replication("", *replication, asked).await?, json))
+            Ok(print_entry(
+                &format!("set the replication factor to {replication}"),
+                durability::set_replication("", *replication, asked).await?,
+                json,
+            ))
         }
         Cluster::Upgrade(asked) => durability::upgrade(asked, json).await,
         Cluster::Recover(asked) => {
@@ -57,7 +63,8 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             client.metadata(&Request::Recover, asked.timeout).await?;
             let own = status_of(&mut client, asked.timeout).await?;
             let (cluster, node) = (format!("{:016x}", own.cluster), own.node);
-            let text = format!("{node} goes on as cluster {cluster}: see `stormglass cluster status`");
+            let text =
+                format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
             print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
             Ok(ExitCode::SUCCESS)
         }
@@ -82,7 +89,9 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
         Cluster::Weigh(Weigh { member, percent, asked }) => {
             change(Command::Weigh { node: *member, percent: *percent }, asked, json).await
         }
-        Cluster::Remove(OfNode { member, asked }) => Ok(print_entry(durability::remove(*member, asked).await?, json)),
+        Cluster::Remove(OfNode { member, asked }) => {
+            Ok(print_entry(&format!("removed {member}"), durability::remove(*member, asked).await?, json))
+        }
         Cluster::TransferLeader(OfNode { member, asked }) => transfer(*member, asked, json).await,
         Cluster::Backup(backup) => backup::backup(backup, json).await,
         Cluster::Restore(restore) => crate::cluster::restore::restore(restore, json).await,
@@ -90,7 +99,7 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
 }
 
 async fn found(init: &Init, json: bool) -> Result<ExitCode, Failed> {
-    say("founding; a leader follows within seconds");
+    say("initializing the cluster; waiting for a leader election");
     let (cluster, leader) = found_cluster(init).await?;
     let members: Vec<String> = init.members.iter().map(|(node, _)| node.to_string()).collect();
     print(&if json {
@@ -111,16 +120,19 @@ pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> 
             return Err(Failed::usage(format!("{address} is {}, not {node}", status.node)));
         }
         if status.cluster != 0 {
-            let reason = format!("{node} belongs to cluster {:016x} already: nothing was founded", status.cluster);
+            let reason =
+                format!("{node} belongs to cluster {:016x} already; no cluster was initialized", status.cluster);
             return Err(Failed::new(ErrorCode::InvalidState, reason));
         }
         let member = Member { address: address.clone(), disk: status.disk, speaks: status.speaks, ..Member::default() };
         if members.insert(*node, member).is_some() {
-            return Err(Failed::usage(format!("{node} is named twice")));
+            return Err(Failed::usage(format!("{node} is listed twice")));
         }
     }
     for (node, zone) in &init.zones {
-        let member = members.get_mut(node).ok_or_else(|| Failed::usage(format!("{node} has a zone and no address")))?;
+        let member = members
+            .get_mut(node)
+            .ok_or_else(|| Failed::usage(format!("--zone names {node}, which is not among the members")))?;
         member.zone.clone_from(zone);
     }
     let founding = Founding {
@@ -140,12 +152,12 @@ pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> 
         match asked.await {
             Ok(_) => accepted.push(node.to_string()),
             Err(failed) => {
-                let so_far = if accepted.is_empty() { "nobody else".to_string() } else { accepted.join(" ") };
+                let so_far = if accepted.is_empty() { "none".to_string() } else { accepted.join(" ") };
                 return Err(Failed::new(
                     failed.code(),
                     format!(
-                        "{node} did not accept ({}); {so_far} did. If they are no majority, stop them, remove their data and \
-                     begin again; else start {node} and see `stormglass cluster status`",
+                        "cannot initialize {node}: {}; initialized so far: {so_far}. If those are not a majority, stop them, \
+                         remove their data and start over; otherwise start {node} and see `stormglass cluster status`",
                         failed.message()
                     ),
                 ));
@@ -156,7 +168,7 @@ pub(crate) async fn found_cluster(init: &Init) -> Result<(u64, NodeId), Failed> 
     let mut client = connect(&address).await?;
     let leader = wait_for(init.timeout, async || status_of(&mut client, STATUS).await.ok()?.leader).await;
     let leader =
-        leader.ok_or_else(|| Failed::environment("there is no leader yet: see `stormglass cluster status`"))?;
+        leader.ok_or_else(|| Failed::environment("no leader was elected yet; see `stormglass cluster status`"))?;
     Ok((founding.cluster, leader))
 }
 
@@ -190,8 +202,7 @@ pub(crate) async fn check_newcomer(
     let own_cluster = status_of(client, *timeout).await?.cluster;
     let (world, found) = dial(address).await.map_err(|failed| {
         Failed::new(failed.code(), format!(
-            "{}: start {node} there, then add it. Nothing was changed. (If only the cluster can reach it, and not this machine: \
-             --unchecked)",
+            "{}; nothing was changed. Start {node} there first, or use --unchecked if the cluster can reach it but this machine cannot",
             failed.message()
         ))
     })?;
@@ -229,18 +240,20 @@ async fn readmit(node: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fa
     if new.node != node || (new.disk == member.disk && !has_new_disk) || (new.disk != member.disk && new.cluster != 0) {
         return Err(Failed::new(
             ErrorCode::InvalidState,
-            format!("{node} has not lost its disk: there is nothing to take back"),
+            format!("{node} has not lost its disk: there is nothing to readmit"),
         ));
     }
-    say("waiting until the others have gone on without the old disk");
+    say("waiting for a majority to commit without the old disk");
     let is_back = wait_for(asked.timeout, async || {
         let found = self::members(&mut client, asked.timeout).await.ok()?;
         found.get(&node).filter(|found| found.disk == new.disk).map(|_| ())
     });
     is_back.await.ok_or_else(|| {
-        Failed::environment(format!("{node} is not back yet: see `stormglass cluster status` for who answers"))
+        Failed::environment(format!(
+            "{node} has not been readmitted yet; see `stormglass cluster status` for which nodes are up"
+        ))
     })?;
-    let text = format!("{node} is back; its disk is filled before it answers reads: see `stormglass cluster status`");
+    let text = format!("readmitted {node}; it serves reads after its rebuild: see `stormglass cluster status`");
     print(&if json { json!({ "node": node, "disk": new.disk }).to_string() } else { text });
     Ok(ExitCode::SUCCESS)
 }
@@ -254,8 +267,14 @@ async fn transfer(to: NodeId, asked: &Asked, json: bool) -> Result<ExitCode, Fai
     let led = wait_for(asked.timeout, async || {
         status_of(&mut client, STATUS).await.ok().filter(|status| status.leader == Some(to))
     });
-    let status = led.await.ok_or_else(|| Failed::environment(format!("{to} does not lead yet: ask again")))?;
+    let status = led
+        .await
+        .ok_or_else(|| Failed::environment(format!("{to} has not become the leader yet; retry the command")))?;
     let term = status.term;
-    print(&if json { json!({ "leader": to, "term": term }).to_string() } else { format!("{to} leads in term {term}") });
+    print(&if json {
+        json!({ "leader": to, "term": term }).to_string()
+    } else {
+        format!("{to} is the leader in term {term}")
+    });
     Ok(ExitCode::SUCCESS)
 }

@@ -76,13 +76,13 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         // The new node joins the old node's zone.
         let add = added(*new, listens, &before[old].zone);
         client.metadata(&Request::Change(add), asked.timeout).await?;
-        say(&format!("{new} is a member, and is waited for"));
+        say(&format!("added {new}; waiting for it to join"));
         let is_met = wait_for(MEETING, async || {
             members(&mut client, asked.timeout).await.ok()?.get(new).filter(|member| member.disk != 0).map(drop)
         });
-        is_met
-            .await
-            .ok_or_else(|| Failed::environment(format!("{new} was not met yet: is it running? Then ask again")))?;
+        is_met.await.ok_or_else(|| {
+            Failed::environment(format!("{new} has not joined yet; check that it is running, then retry"))
+        })?;
     }
     if !before[old].is_draining {
         client.metadata(&Request::Change(Command::DrainNode { node: *old }), asked.timeout).await?;
@@ -90,14 +90,17 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     let mut ticker = Ticker::new();
     loop {
         let metadata = client.topology(asked.timeout, false).await?;
-        let placement = metadata.placement().ok_or_else(|| Failed::new(ErrorCode::NoCluster, "there is no cluster"))?;
+        let placement = metadata
+            .placement()
+            .ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node belongs to no cluster yet"))?;
         let held = placement.all().filter(|partition| placement.concerned(*partition).contains(old)).count();
         if held == 0 {
             break;
         }
         if metadata.balance().is_paused && !placement.is_moving() {
-            let reason =
-                format!("{old} holds {held} partitions, and nothing moves: `stormglass cluster rebalance` goes on");
+            let reason = format!(
+                "{old} holds {held} partitions, but data movement is paused; resume it with `stormglass cluster rebalance`"
+            );
             return Err(Failed::negative(ErrorCode::InvalidState, reason));
         }
         let filling = filling(&mut client, asked).await?;
@@ -111,7 +114,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
     print(&if json {
         json!({ "left": old, "joined": new }).to_string()
     } else {
-        format!("{new} holds what {old} held, and {old} is no member any more")
+        format!("replaced {old} with {new}; {old} was removed")
     });
     Ok(ExitCode::SUCCESS)
 }
@@ -169,10 +172,10 @@ async fn show(
         return Ok(ExitCode::SUCCESS);
     }
     if copied == 0 {
-        print("nothing would move: every node holds its share");
+        print("nothing to move: every node holds its share");
         return Ok(ExitCode::SUCCESS);
     }
-    print(&format!("{:<6}{:>10}{:>10}{:>10}{:>10}", "node", "replicas", "arrive", "leave", "then"));
+    print(&format!("{:<6}{:>10}{:>10}{:>10}{:>10}", "node", "replicas", "incoming", "outgoing", "after"));
     for (node, planned) in &planned.nodes {
         let then = planned.held + planned.arrive - planned.leave;
         let node = node.to_string();
@@ -180,15 +183,15 @@ async fn show(
     }
     let partitions = planned.partitions;
     print(&format!(
-        "\n{copied} replicas would be copied, about {} in {rows} rows; {partitions} partitions get another owner",
+        "\n{copied} replicas would be copied, about {} in {rows} rows; {partitions} partitions would change owner",
         format_bytes(bytes)
     ));
     print(&match seconds {
         Some(seconds) => {
             let time = humantime::format_duration(Duration::from_secs(seconds.max(1)));
-            format!("about {time}, as fast as data has moved before")
+            format!("about {time}, at the last measured streaming rate")
         }
-        None => "how long it takes is known when something has moved".to_string(),
+        None => "no time estimate: no streaming rate has been measured yet".to_string(),
     });
     Ok(ExitCode::SUCCESS)
 }
@@ -199,7 +202,7 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
     let bar = if is_shown { ProgressBar::new(0) } else { ProgressBar::hidden() };
     bar.set_style(
         ProgressStyle::with_template("{bar:24} {pos}/{len} replicas, {eta} left  {wide_msg}")
-            .expect("it is a template"),
+            .expect("the template is valid"),
     );
     let (mut most, mut told) = (0, usize::MAX);
     loop {
@@ -238,7 +241,7 @@ async fn follow(client: &mut Client<RealClusterWorld>, asked: &Asked, json: bool
 pub(crate) async fn warn_if_paused(asked: &Asked) {
     let Ok(mut client) = connect(&asked.address).await else { return };
     if client.topology(asked.timeout, true).await.is_ok_and(|metadata| metadata.balance().is_paused) {
-        say("nothing moves: that was paused, and `stormglass cluster rebalance` goes on");
+        say("data movement is paused; resume it with `stormglass cluster rebalance`");
     }
 }
 
@@ -247,7 +250,7 @@ pub(crate) async fn filling(client: &mut Client<RealClusterWorld>, asked: &Asked
     let mut all = Vec::new();
     for (node, member) in members(client, asked.timeout).await? {
         let Ok(mut client) = connect(&member.address).await else {
-            all.push(format!("{node} does not answer"));
+            all.push(format!("{node} is unreachable"));
             continue;
         };
         let facts = client.status(asked.timeout).await.unwrap_or_default();

@@ -111,13 +111,13 @@ async fn compare_now(asked: &Asked, json: bool) -> Result<Seen, Failed> {
     while !awaited.is_empty() {
         tokio::time::sleep(LOOK).await;
         for (node, begun) in awaited.clone() {
-            let client = nodes.get_mut(&node).expect("it was asked before");
+            let client = nodes.get_mut(&node).expect("the node was connected above");
             match client.repair(false, asked.timeout).await {
                 // A node that restarted has reset its counters and lost the request.
                 Ok(state) if state.ended >= begun || state.begun < begun => drop(awaited.remove(&node)),
                 Ok(state) => drop(progress.insert(node, (state.done, state.partitions))),
                 Err(failure) => {
-                    say(&format!("{node}: {}; what it found is not known", failure.message()));
+                    say(&format!("{node}: {}; its repair result is unknown", failure.message()));
                     awaited.remove(&node);
                 }
             }
@@ -180,13 +180,16 @@ fn show(seen: &Seen, lists_all: bool, json: bool) -> ExitCode {
     }
     let since = oldest.map_or(String::new(), |oldest| format!(", within the last {}", ago(oldest)));
     print(&format!("equal      {equal} of {partitions} partitions{since}"));
-    print(&format!("healed     {healed} rows that a replica lacked, of {rows}"));
-    let share = naive.checked_div(sent).map_or(String::new(), |times| format!(" (1/{times})"));
-    print(&format!("sent       {}; copying all would have been {}{share}", format_bytes(sent), format_bytes(naive)));
-    away.iter().for_each(|node| print(&format!("away       {node} does not answer")));
+    print(&format!("healed     {healed} of {rows} rows"));
+    let share = naive
+        .checked_div(sent)
+        .filter(|times| *times > 1)
+        .map_or(String::new(), |times| format!(" ({times} times as much)"));
+    print(&format!("sent       {}; a full copy would be {}{share}", format_bytes(sent), format_bytes(naive)));
+    away.iter().for_each(|node| print(&format!("down       {node} is unreachable")));
     let never = partitions.saturating_sub(passes.len());
     if never > 0 {
-        print(&format!("waiting    {never} partitions were not compared yet: `stormglass repair` does it now"));
+        print(&format!("waiting    {never} partitions not compared yet; run `stormglass repair`"));
     }
     let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
     unproven.for_each(|pass| *reasons.entry(&pass.obstacle).or_default() += 1);

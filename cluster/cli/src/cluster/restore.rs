@@ -70,7 +70,7 @@ pub(crate) struct Online {
     /// Allow a keyspace that has rows, and keep or overwrite its values. Deleted keys return; keys that are not in the backup stay.
     #[arg(long, value_name = "POLICY")]
     existing: Option<Policy>,
-    /// A folder with room for a temporary copy of the backup. Default: $TMPDIR or /tmp.
+    /// A folder with space for a temporary copy of the backup. Default: $TMPDIR or /tmp.
     #[arg(long, value_name = "DIR")]
     scratch: Option<PathBuf>,
     /// Requests in flight, 1 to 256.

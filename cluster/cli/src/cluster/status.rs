@@ -51,11 +51,11 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         return Ok(ExitCode::SUCCESS);
     }
     if own.cluster == 0 {
-        print(&format!("{} belongs to no cluster yet: found one with `stormglass cluster init`", own.node));
+        print(&format!("{} belongs to no cluster yet; initialize one with `stormglass cluster init`", own.node));
         return Ok(ExitCode::SUCCESS);
     }
     let seen = leader.as_ref().unwrap_or(&own);
-    let leads = leader.as_ref().map_or("nobody leads".to_string(), |leader| format!("{} leads", leader.node));
+    let leads = leader.as_ref().map_or("no leader".to_string(), |leader| format!("{} leads", leader.node));
     print(&format!("cluster {:016x}, epoch {}, term {}: {leads}", seen.cluster, seen.epoch, seen.term));
     seen.elected.iter().for_each(|elected| print(&format!("last election: {elected}")));
     // Omit the zone column if no member has a zone.
@@ -67,7 +67,7 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         "node",
         "address",
         zone("zone"),
-        "part",
+        "role",
         "log",
         "applied",
         "behind"
@@ -84,8 +84,8 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
         let text = |number: Option<u64>| number.map_or("?".to_string(), |number| number.to_string());
         let behind = held.map(|held| seen.last.saturating_sub(held));
         let state = match filling.get(node) {
-            _ if own.is_some_and(|own| !topology.admits_build(own.speaks)) => "runs too old a build".to_string(),
-            Some(progress) => format!("is being filled: {progress}"),
+            _ if own.is_some_and(|own| !topology.admits_build(own.speaks)) => "build is too old".to_string(),
+            Some(progress) => format!("is rebuilding: {progress}"),
             None if corruption.contains_key(node) => format!("has {}", corruption[node]),
             None => state((*node, seen.cluster), member, own, seen.strangers.get(node)),
         };
@@ -112,17 +112,17 @@ fn state(
             format!("belongs to cluster {:016x}", stranger.cluster)
         }
         (_, Some(_)) => {
-            format!("{node} has a new disk, and is taken back when a majority has gone on without the old one")
+            format!("{node} has a new disk; it is readmitted once a majority commits without the old one")
         }
-        (None, _) if member.is_draining => "is leaving, and does not answer".to_string(),
-        (None, _) => "does not answer".to_string(),
-        (Some(own), _) if own.cluster == 0 => "has an empty disk, and is about to be taken back".to_string(),
+        (None, _) if member.is_draining => "draining, unreachable".to_string(),
+        (None, _) => "unreachable".to_string(),
+        (Some(own), _) if own.cluster == 0 => "has an empty disk; waiting for a leader to readmit it".to_string(),
         (Some(own), _) if own.stopped.is_some() => own.stopped.clone().unwrap_or_default(),
-        _ if member.disk == 0 => "not met yet".to_string(),
+        _ if member.disk == 0 => "has not joined yet".to_string(),
         (Some(own), _) if own.disk != member.disk => {
-            "was restored, or has another disk, and waits until the cluster takes it in".to_string()
+            "was restored or has a different disk; waiting to be readmitted".to_string()
         }
-        _ if member.is_draining => "is leaving".to_string(),
+        _ if member.is_draining => "draining".to_string(),
         _ => "well".to_string(),
     }
 }

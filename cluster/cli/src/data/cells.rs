@@ -167,11 +167,14 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
         CellCommand::Scan(ScanCells { target, .. }) | CellCommand::Delete(DeleteCells { target, .. }) => target,
     };
     if target.data.is_some() {
-        return Err(Failed::new(ErrorCode::UnsupportedOperation, "cells are kept by a cluster: leave --data out"));
+        return Err(Failed::new(
+            ErrorCode::UnsupportedOperation,
+            "cell commands need a running node and cannot be used with --data",
+        ));
     }
     if target.keyspace.is_empty() {
         return Err(Failed::usage(
-            "name a wide keyspace with --keyspace; `stormglass keyspace create --kind wide` makes one",
+            "--keyspace is required; create a wide keyspace with `stormglass keyspace create --kind wide`",
         ));
     }
     match command {
@@ -206,7 +209,7 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
             let selection = Selection::of(&Rows::One(row), &get.columns);
             let found = read(selection, &get.wanted, &get.target, false, json).await?;
             if found == 0 && !json {
-                return Err(Failed::negative(ErrorCode::NotFound, format!("{} has no such cells", get.row)));
+                return Err(Failed::negative(ErrorCode::NotFound, format!("no matching cells in row {}", get.row)));
             }
             Ok(if found == 0 { ExitCode::from(1) } else { ExitCode::SUCCESS })
         }
@@ -255,9 +258,7 @@ async fn read(
         if json {
             say(&json!({ "more": true, "after": place }).to_string());
         } else {
-            say(&format!(
-                "stormglass: the limit was reached and there may be more: --after {place} goes on, --all lists everything"
-            ));
+            say(&format!("stormglass: limit reached, there may be more: continue with --after {place}, or use --all"));
         }
     }
     if *explain {
@@ -277,8 +278,8 @@ fn tell(cost: &CellsCost, json: bool) {
     let CellsCost { node, looked_at, sent, skips, blocks, blocks_cached, bytes_read, tables } = cost;
     let node = NodeId(*node as u16);
     say(&format!(
-        "{node} looked at {looked_at} cells in {blocks} blocks of {tables} tables ({blocks_cached} blocks were in its cache, {bytes_read} bytes came \
-         from files), went on elsewhere {skips} times, and sent {sent}"
+        "{node} examined {looked_at} cells in {blocks} blocks of {tables} tables ({blocks_cached} blocks \
+         cached, {bytes_read} bytes read from disk), with {skips} seeks, and returned {sent}"
     ));
 }
 

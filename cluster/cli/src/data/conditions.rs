@@ -91,9 +91,9 @@ fn changed(completed: Completed<Changed>, key: &[u8], target: &Target, json: boo
         show_report(&Completed { result: Ok(()), report }, target, json);
         let key = readable(key);
         return Err(Failed::check(match (value, version) {
-            (Some(_), Some(version)) => format!("not changed: {key} has the version {version}"),
+            (Some(_), Some(version)) => format!("not changed: {key} has version {version}"),
             (None, Some(version)) => {
-                format!("not changed: {key} has no value; it was deleted with the version {version}")
+                format!("not changed: {key} has no value; it was deleted at version {version}")
             }
             _ => format!("not changed: {key} has no value"),
         }));

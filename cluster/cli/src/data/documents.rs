@@ -78,7 +78,10 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
         Document::Query(QueryDocuments { target, .. }) => target,
     };
     if target.data.is_some() {
-        return Err(Failed::new(ErrorCode::UnsupportedOperation, "documents are kept by a cluster: leave --data out"));
+        return Err(Failed::new(
+            ErrorCode::UnsupportedOperation,
+            "document commands need a running node and cannot be used with --data",
+        ));
     }
     match command {
         Document::Get(get) => keys::get(&get, json).await,
@@ -86,7 +89,7 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
             // Standard input can be read only once.
             let document = value_to_put(&put)?;
             check(&document)?;
-            let document = String::from_utf8(document.to_vec()).expect("what was checked is text");
+            let document = String::from_utf8(document.to_vec()).expect("a valid document is UTF-8");
             let put = Put { value: Some(document), file: None, ..put };
             match put.condition.condition() {
                 Some(_) => conditions::put(&put, json).await,
@@ -126,7 +129,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
                 print(&format!("ok {version}"));
                 if target.report {
                     say(&format!(
-                        "{} bytes asked for a change, and {} were written to each replica",
+                        "patch size: {} bytes; written to each replica: {} bytes",
                         patch.bytes(),
                         document.len()
                     ));
@@ -135,7 +138,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
             Ok(ExitCode::SUCCESS)
         }
         Patched::Differs(Versioned { version, .. }) => {
-            let there = version.map_or("was never written".to_string(), |version| format!("has the version {version}"));
+            let there = version.map_or("was never written".to_string(), |version| format!("has version {version}"));
             Err(Failed::check(format!("not changed: {} {there}", readable(&key))))
         }
         Patched::Refused(error @ DocumentError::Conflict(_)) => Err(Failed::check(format!("not changed: {error}"))),

@@ -43,8 +43,8 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     }
     if !read.context.is_empty() {
         let what = match count {
-            1 => "to put another value in its place".to_string(),
-            _ => format!("{count} values were written without knowing of each other; to put one in their place"),
+            1 => "to replace this value".to_string(),
+            _ => format!("{count} siblings were written concurrently; to replace them"),
         };
         say(&format!("{what}: --context {}", context_text(&read.context)));
     }

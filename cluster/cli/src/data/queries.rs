@@ -88,14 +88,12 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
         if wanted.explain {
             let QueryCost { index, path, nodes, sent, read_again } = cost;
             say(&format!(
-                "index {index} on {path}: {shown} documents in {pages} pages; {nodes} nodes have sent {sent}, and {read_again} were read \
-                 again because replicas differed"
+                "index {index} on {path}: {shown} documents in {pages} pages; {nodes} nodes returned {sent}, and \
+                 {read_again} were re-read because replicas differed"
             ));
         }
         if let Some(after) = after {
-            say(&format!(
-                "stormglass: the limit was reached and there may be more: --after {after} goes on, --all lists everything"
-            ));
+            say(&format!("stormglass: limit reached, there may be more: continue with --after {after}, or use --all"));
         }
     }
     Ok(ExitCode::SUCCESS)

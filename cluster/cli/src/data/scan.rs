@@ -173,5 +173,5 @@ fn tell(cut: Option<Cut>, json: bool) {
         Some(encoded) => format!("--key-base64 --{flag} {encoded}"),
         None => format!("--{flag} '{}'", harmless(&String::from_utf8_lossy(&key)).replace('\'', r"'\''")),
     };
-    say(&format!("stormglass: the limit was reached and there is more: {key} goes on, --all lists everything"));
+    say(&format!("stormglass: limit reached, more rows remain: continue with {key}, or use --all"));
 }

@@ -133,7 +133,7 @@ impl Cluster {
 
     /// Starts a node that belongs to no cluster yet, and returns its address for other nodes.
     async fn create(&self, node: NodeId) -> Result<String, Failed> {
-        let failed = |error: std::io::Error| Failed::environment(format!("{node} cannot be created: {error}"));
+        let failed = |error: std::io::Error| Failed::environment(format!("cannot create {node}: {error}"));
         let free = processes::free_addresses(2).map_err(failed)?;
         let (address, http) = (free[0].to_string(), free[1].to_string());
         let text = format!("node: {node}\ndata: data-{node}\nlisten: {address}\n");
@@ -147,10 +147,10 @@ impl Cluster {
     /// Starts the process of a node that has none.
     fn begin(&self, node: NodeId) -> Result<(), Failed> {
         use std::os::unix::process::CommandExt as _;
-        let failed = |error: std::io::Error| Failed::environment(format!("{node} does not start: {error}"));
+        let failed = |error: std::io::Error| Failed::environment(format!("cannot start {node}: {error}"));
         let mut processes = self.processes();
         if self.is_over.load(Ordering::Relaxed) {
-            return Err(Failed::environment("the demo is about to end"));
+            return Err(Failed::environment("the demo is shutting down"));
         }
         let process = processes.get_mut(&node).ok_or_else(|| unknown(node))?;
         let log = std::fs::File::options().create(true).append(true).open(self.log(node)).map_err(failed)?;
@@ -178,8 +178,8 @@ impl Cluster {
             }
         }
         let log = std::fs::read_to_string(self.log(node)).unwrap_or_default();
-        let last = log.lines().next_back().unwrap_or("it has said nothing");
-        Err(Failed::environment(format!("{node} does not serve: {last}")))
+        let last = log.lines().next_back().unwrap_or("its log is empty");
+        Err(Failed::environment(format!("{node} failed to start: {last}")))
     }
 
     fn processes(&self) -> MutexGuard<'_, BTreeMap<NodeId, Process>> {
@@ -343,7 +343,7 @@ impl Cluster {
             && let Some(child) = &process.child
         {
             processes::signal(child, signal)
-                .map_err(|error| Failed::environment(format!("{node} got no signal: {error}")))?;
+                .map_err(|error| Failed::environment(format!("cannot signal {node}: {error}")))?;
             process.is_paused = is_paused;
         }
         Ok(())
@@ -352,7 +352,7 @@ impl Cluster {
     /// Kills a process. Its unsynced writes survive in the page cache.
     pub(super) fn kill(&self, node: NodeId) -> Result<(), Failed> {
         if self.seen(node)?.condition == Condition::Killed {
-            return Err(Failed::usage(format!("{node} is killed already")));
+            return Err(Failed::usage(format!("{node} was already killed")));
         }
         self.processes().get_mut(&node).into_iter().for_each(end);
         self.note(|record, now| {
@@ -376,7 +376,7 @@ impl Cluster {
         let nodes = self.names();
         let node = NodeId(nodes.len() as u16 + 1);
         if node.0 > NODES_MOST {
-            return Err(Failed::usage(format!("{NODES_MOST} nodes are enough for one machine")));
+            return Err(Failed::usage(format!("the demo is limited to {NODES_MOST} nodes")));
         }
         if !self.is_whole() {
             return Err(Failed::usage("a node can join when all others are up and all links are healed"));
@@ -390,7 +390,7 @@ impl Cluster {
             let looks = Looks::within(PATIENCE);
             while members(&mut client, ATTEMPT).await?.get(&node).is_none_or(|member| member.disk == 0) {
                 if !looks.again().await {
-                    return Err(Failed::environment(format!("{node} was added, and the cluster has not met it yet")));
+                    return Err(Failed::environment(format!("{node} was added, but has not joined yet")));
                 }
             }
             let evenly = Command::Balance(Balance { evenly: true, is_paused: false });

@@ -77,7 +77,7 @@ mod tests {
     fn a_read_is_stale_when_something_newer_was_acknowledged() {
         let latest = written(2);
         assert_eq!(judge(Some(written(1).version), Some(&latest)), Verdict::Stale);
-        assert_eq!(judge(None, Some(&latest)), Verdict::Stale, "a replica that has nothing has missed it too");
+        assert_eq!(judge(None, Some(&latest)), Verdict::Stale, "a replica without a value is stale too");
         assert_eq!(judge(Some(latest.version), Some(&latest)), Verdict::Latest);
         assert_eq!(judge(Some(written(3).version), Some(&latest)), Verdict::Latest, "another write was faster");
         assert_eq!(judge(Some(latest.version), None), Verdict::Unjudged);

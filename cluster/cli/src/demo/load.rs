@@ -135,7 +135,7 @@ mod tests {
         assert_eq!(strip.text(at(3_000)), "o..o..");
         strip.note(false, at(1_900), at(3_100));
         strip.note(true, at(3_200), at(3_210));
-        assert_eq!(strip.text(at(3_300)), "o.xxxx", "what was waited for in vain is seen all the time");
+        assert_eq!(strip.text(at(3_300)), "o.xxxx", "a timeout marks the whole time that the request waited");
     }
 
     #[test]

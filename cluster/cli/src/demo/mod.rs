@@ -102,9 +102,8 @@ pub(crate) async fn run(arguments: &Arguments, json: bool) -> Result<ExitCode, F
     let stop = interrupted()?;
     tokio::pin!(stop);
     let address = format!("127.0.0.1:{}", arguments.port);
-    let taken = |error| {
-        Failed::environment(format!("the page cannot be served on {address}: {error}; --port 0 takes any free port"))
-    };
+    let taken =
+        |error| Failed::environment(format!("cannot listen on {address}: {error}; --port 0 takes any free port"));
     // Bind the port first, so that no node is started if it is taken.
     let listener = TcpListener::bind(&address).await.map_err(taken)?;
     let page = format!("http://{}/", listener.local_addr().map_err(taken)?);
@@ -147,14 +146,14 @@ pub(crate) async fn run(arguments: &Arguments, json: bool) -> Result<ExitCode, F
     }
     // Running tasks also hold the cluster, so stop the processes explicitly before their directory is removed.
     demo.cluster.end();
-    served.map_err(|error| Failed::environment(format!("the page is not served any more: {error}")))?;
+    served.map_err(|error| Failed::environment(format!("the page server stopped: {error}")))?;
     Ok(ExitCode::SUCCESS)
 }
 
 /// Completes on Ctrl-C, SIGTERM or SIGHUP.
 fn interrupted() -> Result<impl Future<Output = ()>, Failed> {
     let listen =
-        |kind| signal(kind).map_err(|error| Failed::environment(format!("signals cannot be received: {error}")));
+        |kind| signal(kind).map_err(|error| Failed::environment(format!("cannot install signal handlers: {error}")));
     let (mut interrupt, mut terminate) = (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
     let mut hangup = listen(SignalKind::hangup())?;
     Ok(async move {
@@ -182,7 +181,7 @@ impl Folder {
         // In a world-writable directory, an existing entry may belong to another user.
         std::fs::DirBuilder::new().mode(0o700).recursive(!is_temporary).create(&path).map_err(failed)?;
         if std::fs::read_dir(&path).map_err(failed)?.next().is_some() {
-            return Err(Failed::usage(format!("{}: the folder is not empty; name one that is", path.display())));
+            return Err(Failed::usage(format!("{}: the folder is not empty; choose an empty one", path.display())));
         }
         Ok(Self { path, is_temporary })
     }

@@ -1,5 +1,5 @@
-// The page of `stormglass demo`: draws GET /api/state twice a second, and sends what buttons say to POST /api/ACTION.
-// What users have written is only ever set as text.
+// The page of `stormglass demo`: draws GET /api/state twice a second, and sends button actions to POST /api/ACTION.
+// User input is inserted only as text.
 "use strict";
 
 const find = (id) => document.getElementById(id);
@@ -20,7 +20,7 @@ function fill(element, attributes, inside) {
   return element;
 }
 
-// Only a change is written: a reader's selection and focus stay.
+// Writes only changes, to preserve the user's selection and focus.
 function say(element, text, kind) {
   if (element.textContent !== text) element.textContent = text;
   if (kind !== undefined && element.getAttribute("class") !== kind) element.setAttribute("class", kind);
@@ -34,10 +34,10 @@ async function ask(action, fields) {
   return body;
 }
 
-// Does what a button says, and tells what came of it.
+// Performs a button's action and shows the result.
 async function act(button, action, fields) {
   if (button) button.disabled = true;
-  say(find("told"), action === "add" || action === "restart" ? "a moment …" : "", "");
+  say(find("told"), action === "add" || action === "restart" ? "working …" : "", "");
   try {
     const { done } = await ask(action, fields);
     say(find("told"), done || "", "");
@@ -88,9 +88,9 @@ function drawLink({ between, is_cut, delay_ms }, places) {
   const [[x1, y1], [x2, y2]] = between.map((node) => places.get(node));
   const is = is_cut ? "cut" : delay_ms ? `+${delay_ms} ms` : "";
   const what = is_cut ? "mend" : "cut";
-  // Links through the middle would have their labels in one place.
+  // Links through the middle would otherwise have overlapping labels.
   const [x, y] = [x1 + (x2 - x1) * 0.42, y1 + (y2 - y1) * 0.42];
-  const name = `${what === "cut" ? "Cut" : "Mend"} the link ${keyOf(between)}`;
+  const name = `${what === "cut" ? "Cut" : "Heal"} the link ${keyOf(between)}`;
   const attributes = { class: "link " + (is_cut ? "cut" : delay_ms ? "slow" : "whole"), role: "button", tabindex: 0, "aria-label": name, "data-link": keyOf(between) };
   const link = draw("g", attributes,
     draw("title", {}, name),
@@ -173,7 +173,7 @@ function drawNode({ node, condition, address, http, reads, writes }, links) {
 function resultOf({ outcome, is_write, value, is_stale }) {
   if (outcome === "refused") return ["refused", "warn"];
   if (outcome === "unknown") return ["unknown whether written", "warn"];
-  if (outcome === "unreachable") return ["the node does not answer", "lost"];
+  if (outcome === "unreachable") return ["node unreachable", "lost"];
   if (is_write) return ["acknowledged", "ok"];
   if (is_stale) return [value === null ? "no value: stale" : `${value}: stale`, "lost"];
   return [value === null ? "no value" : value, "ok"];
@@ -184,7 +184,7 @@ function replicasOf({ replicas, needed, outcome }) {
   if (!names.length) return "";
   const answered = names.filter(([, has]) => has).map(([name]) => name);
   const silent = names.filter(([, has]) => !has).map(([name]) => name);
-  const waited = outcome === "done" ? "not heard from" : "no answer";
+  const waited = outcome === "done" ? "not awaited" : "no answer";
   return `${needed} of ${names.length} replicas needed; answered: ${answered.join(", ") || "none"}` +
     (silent.length ? `; ${waited}: ${silent.join(", ")}` : "");
 }
@@ -223,7 +223,7 @@ async function request(button, action) {
   button.disabled = false;
 }
 
-// ---- all of it
+// ---- polling
 
 async function look() {
   try {
@@ -237,7 +237,7 @@ async function look() {
     if (find("told").dataset.away) { delete find("told").dataset.away; say(find("told"), "", ""); }
   } catch (error) {
     find("told").dataset.away = "yes";
-    say(find("told"), "The demo does not answer: it has ended, or this machine is busy.", "lost");
+    say(find("told"), "The demo is unreachable: it has exited, or this machine is busy.", "lost");
   }
 }
 

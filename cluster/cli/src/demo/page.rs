@@ -76,7 +76,7 @@ pub(super) async fn serve(listener: TcpListener, demo: Arc<Demo>) -> io::Result<
         .route("/api/state", get(state))
         .route("/api/scenario", get(scenario))
         .route("/api/{action}", post(act))
-        .fallback(async || refuse(StatusCode::NOT_FOUND, "there is nothing here: the page is at /"))
+        .fallback(async || refuse(StatusCode::NOT_FOUND, "unknown path: the page is at /"))
         .method_not_allowed_fallback(async || refuse(StatusCode::METHOD_NOT_ALLOWED, "actions are POST requests"))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .layer(from_fn(guard))
@@ -109,7 +109,7 @@ fn objection(method: &Method, path: &str, headers: &HeaderMap) -> Option<(Status
     }
     // Any site may link to the page itself.
     if path.starts_with("/api/") && matches!(text("sec-fetch-site"), "cross-site" | "same-site") {
-        return Some((StatusCode::FORBIDDEN, "a page of another site may not use this demo"));
+        return Some((StatusCode::FORBIDDEN, "cross-site requests are not allowed"));
     }
     let kind = text(CONTENT_TYPE.as_str()).split(';').next().unwrap_or_default().trim();
     if method == Method::POST && !kind.eq_ignore_ascii_case("application/json") {
@@ -156,12 +156,12 @@ async fn act(State(demo): State<Arc<Demo>>, Path(name): Path<String>, body: Resu
     };
     let fields: Value = match serde_json::from_slice(if body.is_empty() { b"{}" } else { &body }) {
         Ok(fields) => fields,
-        Err(error) => return refuse(StatusCode::BAD_REQUEST, &format!("this is not JSON: {error}")),
+        Err(error) => return refuse(StatusCode::BAD_REQUEST, &format!("invalid JSON: {error}")),
     };
     let action = match serde_json::from_value(json!({ name: fields })) {
         Ok(action) => action,
         Err(error) => {
-            let why = error.to_string().replace("unknown variant", "there is no action");
+            let why = error.to_string().replace("unknown variant", "unknown action");
             return refuse(StatusCode::BAD_REQUEST, &why);
         }
     };
@@ -207,7 +207,7 @@ async fn perform(demo: &Arc<Demo>, action: Action) -> Result<Value, Failed> {
             Ok("all links are healed".to_string())
         }
         Action::Pause { node } => cluster.pause(node).map(|()| format!("{node} is paused")),
-        Action::Resume { node } => cluster.resume(node).map(|()| format!("{node} goes on")),
+        Action::Resume { node } => cluster.resume(node).map(|()| format!("{node} resumed")),
         Action::Kill { node } => cluster.kill(node).map(|()| format!("{node} is killed")),
         Action::Restart { node } => cluster.restart(node).await.map(|()| format!("{node} is up again")),
         Action::Add {} => {

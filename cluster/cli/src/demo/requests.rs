@@ -87,7 +87,7 @@ pub(super) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, F
     match connected {
         Ok(Ok(client)) => Ok(client.without_session()),
         Ok(Err(failed)) => Err(refused(failed.message())),
-        Err(_) => Err(refused("the node accepts connections and says nothing")),
+        Err(_) => Err(refused("the node accepts connections but does not respond")),
     }
 }
 

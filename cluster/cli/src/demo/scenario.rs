@@ -86,20 +86,12 @@ impl Record {
         spans.sort_by_key(|span| (span.from, span.until, span.fault));
         let length = shorten(&mut spans);
         let mut text = format!(
-            "name: what was done in the demo\n\
-             about: >-\n  \
-               Faults that were made by hand in `stormglass demo`, at the times at which they were made; quiet times are shortened.\n  \
-               The workload is not the one of the demo. It reads and writes at quorum, for which the expectations must hold.\n\
-             seed: 1\n\
-             cluster: {{ nodes: {nodes}, replication: 3, partitions: 64 }}\n\
-             network: {{ latency: {{ median: 1ms, p99: 10ms }} }}\n\
-             workload:\n  \
-               clients: 10\n  \
-               duration: {}\n  \
-               rate: 100/s\n  \
-               keys: {{ count: 16, distribution: uniform }}\n  \
-               mix: {{ read: 50, write: 50 }}\n  \
-               consistency: {{ read: quorum, write: quorum }}\n",
+            "name: what was done in the demo\nabout: >-\n  Faults injected in `stormglass demo`, with their \
+             original timing; idle periods are shortened.\n  The workload is not the one of the demo. It reads \
+             and writes at quorum, for which the expectations must hold.\nseed: 1\ncluster: {{ nodes: {nodes}, \
+             replication: 3, partitions: 64 }}\nnetwork: {{ latency: {{ median: 1ms, p99: 10ms }} }}\nworkload:\n  \
+             clients: 10\n  duration: {}\n  rate: 100/s\n  keys: {{ count: 16, distribution: uniform }}\n  mix: \
+             {{ read: 50, write: 50 }}\n  consistency: {{ read: quorum, write: quorum }}\n",
             time(length),
             nodes = self.nodes
         );

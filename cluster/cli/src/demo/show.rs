@@ -90,29 +90,27 @@ async fn steps(demo: &Demo) -> Result<(), Failed> {
     demo.tell(|told| told.push(Step::of_links(format!("Cut {alone} off"), why)));
 
     let second = request(other, Some("v2"), Level::Quorum);
-    let why = format!("Two of three replicas are a majority. {alone} has not heard of v2.");
+    let why = format!("Two of three replicas are a majority. {alone} has not received v2.");
     if take(demo, &second, "Write v2", Expected::Acknowledged, &why).await?.is_none() {
         return Ok(());
     }
     let read = request(alone, None, Level::ONE);
-    let why = format!("ONE believes a single replica. {alone} asks itself, and returns what was replaced.");
+    let why = format!("ONE reads a single replica. {alone} reads its own copy and returns the stale value.");
     if take(demo, &read, "Read", Expected::Stale, &why).await?.is_none() {
         return Ok(());
     }
     let read = Asked::read(alone, key);
-    let why = format!(
-        "{alone} reaches one replica of three, and cannot know what the others have. It refuses rather than guess."
-    );
+    let why = format!("{alone} reaches one replica of three, which is not a quorum, so it rejects the read.");
     if take(demo, &read, "Read", Expected::Refused, &why).await?.is_none() {
         return Ok(());
     }
 
     demo.cluster.heal();
-    let why = "The nodes find each other again.".to_string();
+    let why = "The nodes reconnect.".to_string();
     demo.tell(|told| told.push(Step::of_links("Heal all links".to_string(), why)));
 
     settle(demo, &read).await?;
-    let why = format!("Every majority has a replica that knows v2, and {alone} is brought up to date.");
+    let why = format!("Every majority has a replica with v2, and read repair updates {alone}.");
     take(demo, &read, "Read", Expected::Read, &why).await.map(drop)
 }
 
@@ -132,8 +130,7 @@ async fn take(demo: &Demo, asked: &Asked, what: &str, expected: Expected, why: &
     let is_expected = expected.is_met(&answer);
     let explanation = match is_expected {
         true => why.to_string(),
-        false => "This is not what was to be shown, so the sequence ends here, and all links are healed. Try again."
-            .to_string(),
+        false => "Unexpected result: the sequence was stopped and all links were healed. Try again.".to_string(),
     };
     demo.tell(|told| told.push(Step { title, answer: Some(answer.clone()), is_expected, explanation }));
     Ok(is_expected.then_some(answer))

@@ -61,7 +61,10 @@ pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Faile
 async fn ask(asked: &Health) -> Result<Answer, Failed> {
     let mut client = connect(&asked.node).await?;
     let facts = client.health(asked.timeout).await.map_err(|failure| {
-        Failed::new(failure.code(), format!("the node at {} does not say how it is: {}", asked.node, failure.message()))
+        Failed::new(
+            failure.code(),
+            format!("cannot get the health of the node at {}: {}", asked.node, failure.message()),
+        )
     })?;
     Ok(Answer { facts })
 }
@@ -75,7 +78,7 @@ impl Answer {
     fn obstacle(&self) -> Option<&str> {
         match self.fact("can_write") {
             Some("yes") => None,
-            Some(_) => Some(self.fact("cannot_write_reason").unwrap_or("it does not say why")),
+            Some(_) => Some(self.fact("cannot_write_reason").unwrap_or("no reason reported")),
             None => self.fact("engine_state").filter(|state| *state != "healthy"),
         }
     }
@@ -99,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_says_nothing_of_writing_is_judged_by_its_engine() {
+    fn without_can_write_the_engine_state_decides() {
         assert_eq!(answer(&[("engine_state", "healthy")]).obstacle(), None);
         assert_eq!(
             answer(&[("engine_state", "sync: input/output error")]).obstacle(),

@@ -123,7 +123,7 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
         }
     }
     let placement = client.topology(asked.timeout, true).await?.placement();
-    let placement = placement.ok_or_else(|| Failed::new(ErrorCode::NoCluster, "there is no cluster"))?;
+    let placement = placement.ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node belongs to no cluster yet"))?;
     let replicas = |partition: u32| {
         let partition = PartitionId(partition as u16);
         let nodes = placement.replicas(partition).iter().map(NodeId::to_string);
@@ -150,8 +150,8 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
         let is_hot = most / all > PARTITION_SHARE_HOT.max(TIMES_EVEN_HOT / rates.len() as f64);
         if is_hot && !alone && !keyspace.is_empty() && seen.counted >= COUNTED_LEAST {
             advice.push(format!(
-                "{:.0}% of all requests for {keyspace} go to its partition {partition}, and no single row is to blame: where rows are in order, as \
-                 those that begin with a time, put something in front that spreads them, such as two digits of a hash",
+                "{:.0}% of all requests for {keyspace} go to its partition {partition}, spread over many rows; if \
+                 row keys are sequential, such as timestamps, salt them with a prefix such as two digits of a hash",
                 most / all * 100.0
             ));
         }
@@ -164,9 +164,9 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
             readable(key),
             share(*rate) * 100.0,
             if rate.reads > rate.writes {
-                "let clients keep its value for a moment, or keep copies under several keys"
+                "cache its value briefly in clients, or store copies under several keys"
             } else {
-                "spread what is written over several keys, and read them together"
+                "shard the writes over several keys, and read them together"
             }
         ));
     }
@@ -194,12 +194,12 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
         print(&facts.to_string());
         return Ok(ExitCode::SUCCESS);
     }
-    away.iter().for_each(|node| print(&format!("{node} does not answer: what it was asked is missing here")));
+    away.iter().for_each(|node| print(&format!("{node} is unreachable; its requests are not included")));
     if seen.counted < COUNTED_LEAST {
-        print("too few requests in the last minutes to say anything");
+        print("too few requests in the last two minutes for a report");
         return Ok(ExitCode::SUCCESS);
     }
-    print(&format!("{:.0} requests a second\n", seen.all));
+    print(&format!("{:.0} requests per second\n", seen.all));
     print(&format!("{:<32}{:>12}{:>8}{:>8}  {:<11}replicas", "key", "requests/s", "share", "reads", "partition"));
     let line = |name: &str, partition: u32, rate: Rate| {
         let (reads, nodes) = (rate.reads / rate.all().max(f64::MIN_POSITIVE) * 100.0, replicas(partition).join(" "));
@@ -213,15 +213,15 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
         line(&name, *partition, *rate);
     }
     if keys.is_empty() {
-        print(&format!("none has {}% of the requests", SHARE_LEAST * 100.0));
+        print(&format!("no key has {}% or more of the requests", SHARE_LEAST * 100.0));
     }
     print(&format!("\npartitions; an even share is {:.1}%", even * 100.0));
     for ((keyspace, partition), rate) in partitions.iter().take(SHOWN / 2) {
-        line(if keyspace.is_empty() { "keys without a keyspace" } else { keyspace }, *partition, *rate);
+        line(if keyspace.is_empty() { "default keyspace" } else { keyspace }, *partition, *rate);
     }
     for (keyspace, rates) in &strips {
-        let of = if keyspace.is_empty() { "keys without a keyspace" } else { keyspace };
-        print(&format!("\n{of}, its partitions in their order\n{}", strip(rates)));
+        let of = if keyspace.is_empty() { "default keyspace" } else { keyspace };
+        print(&format!("\n{of}, by partition\n{}", strip(rates)));
     }
     advice.iter().for_each(|advice| print(&format!("\n{}", wrapped(advice).join("\n"))));
     Ok(ExitCode::SUCCESS)
@@ -257,11 +257,11 @@ fn picture(strips: &BTreeMap<String, Vec<f64>>) -> String {
     for (place, (keyspace, rates)) in strips.iter().enumerate() {
         let (top, width) = (place as f64 * (HEIGHT + 2.0 * TEXT) + TEXT, WIDTH / rates.len() as f64);
         let (all, most) = (rates.iter().sum::<f64>(), rates.iter().copied().fold(f64::MIN_POSITIVE, f64::max));
-        let name = if keyspace.is_empty() { "keys without a keyspace" } else { keyspace };
+        let name = if keyspace.is_empty() { "default keyspace" } else { keyspace };
         let name = name.replace('&', "&amp;").replace('<', "&lt;");
         let share = most / all.max(f64::MIN_POSITIVE) * 100.0;
         bars += &format!(
-            "<text x=\"0\" y=\"{:.0}\">{name}: {all:.0} requests a second, {share:.0}% of them in one of {} partitions</text>\n",
+            "<text x=\"0\" y=\"{:.0}\">{name}: {all:.0} requests per second, {share:.0}% of them in one of {} partitions</text>\n",
             top - 6.0,
             rates.len()
         );
@@ -269,8 +269,8 @@ fn picture(strips: &BTreeMap<String, Vec<f64>>) -> String {
         for (number, rate) in rates.iter().enumerate().filter(|(_, rate)| **rate > 0.0) {
             let height = rate / most * HEIGHT;
             bars += &format!(
-                "<rect x=\"{:.2}\" y=\"{:.2}\" width=\"{:.2}\" height=\"{height:.2}\"><title>partition {number}: {rate:.0} requests a \
-                 second</title></rect>\n",
+                "<rect x=\"{:.2}\" y=\"{:.2}\" width=\"{:.2}\" height=\"{height:.2}\"><title>partition {number}: \
+                 {rate:.0} requests per second</title></rect>\n",
                 number as f64 * width,
                 top + HEIGHT - height,
                 width * 0.8
@@ -293,6 +293,6 @@ mod tests {
         assert_eq!(strip(&[0.0, 0.0, 100.0, 50.0]), "▁▁█▅");
         assert_eq!(strip(&vec![1.0; 128]).chars().count(), 64);
         let picture = picture(&BTreeMap::from([("a<b".to_string(), vec![0.0, 3.0])]));
-        assert!(picture.contains("a&lt;b: 3 requests a second, 100% of them in one of 2 partitions"), "{picture}");
+        assert!(picture.contains("a&lt;b: 3 requests per second, 100% of them in one of 2 partitions"), "{picture}");
     }
 }

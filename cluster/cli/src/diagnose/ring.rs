@@ -114,7 +114,7 @@ pub(crate) async fn explain(explain: &Explain, json: bool) -> Result<ExitCode, F
         print(&format!("{}  {node}{at}", if rank == 0 { "replicas " } else { "         " }));
     }
     for node in arriving {
-        print(&format!("           {node} is being filled, and is to hold it"));
+        print(&format!("           {node} is a pending replica (streaming)"));
     }
     for (rank, (node, said)) in held.iter().flatten().enumerate() {
         print(&format!("{}  {node} {}", if rank == 0 { "held     " } else { "         " }, said_text(said, false)));
@@ -169,9 +169,7 @@ fn token_alone(key: &[u8], why: &str, json: bool) -> ExitCode {
     } else {
         print(&format!("key        {}", readable(key)));
         print(&format!("token      {token}  (XXH3 of the key)"));
-        print(&format!(
-            "replicas   only the cluster knows, and {why}: start the node, or name another one with --node"
-        ));
+        print(&format!("replicas   unknown ({why}); start the node, or choose another one with --node"));
     }
     ExitCode::SUCCESS
 }
@@ -202,12 +200,12 @@ async fn ring_of(address: &str) -> Result<Topology, Failed> {
     let placement = told.or_else(|| placement(&facts)).ok_or_else(|| {
         Failed::new(
             ErrorCode::UpgradeRequired,
-            format!("the node at {address} does not say how it places keys: upgrade it"),
+            format!("the node at {address} does not report its placement; upgrade it"),
         )
     })?;
     if placement.epoch() == 0 {
         let reason =
-            format!("the node at {address} belongs to no cluster yet: found one with `stormglass cluster init`");
+            format!("the node at {address} belongs to no cluster yet; initialize one with `stormglass cluster init`");
         return Err(Failed::new(ErrorCode::NoCluster, reason));
     }
     // In a cluster with fixed members only the configuration knows the addresses.

@@ -81,7 +81,7 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
         return Ok(ExitCode::SUCCESS);
     };
     if table == "explain" && wanted.key.is_none() {
-        return Err(Failed::usage("`explain` is about a key: say --key KEY"));
+        return Err(Failed::usage("the `explain` table requires --key KEY"));
     }
     let key = wanted.key.as_deref().map(|key| typed_key(key, false)).transpose()?.unwrap_or_default();
     let mut client = connect(&wanted.asked.address).await?.in_keyspace(&wanted.keyspace);
@@ -92,7 +92,7 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
         for (node, answer) in Connections::<RealClusterWorld>::default().rows_of_all(&nodes, &ask).await {
             match answer {
                 Ok(of_node) => rows.extend(of_node.into_iter().map(|row| with_node(&node.to_string(), row))),
-                Err(error) => crate::output::say(&format!("stormglass: {node} says nothing: {error}")),
+                Err(error) => crate::output::say(&format!("stormglass: cannot query {node}: {error}")),
             }
         }
     } else {

@@ -77,7 +77,7 @@ fn lines(seen: &Value) -> Vec<String> {
     for node in seen["nodes"].as_array().into_iter().flatten() {
         let (summary, latest) = (&node["summary"], &node["summary"]["latest"]);
         if summary.is_null() {
-            lines.push(format!("{:5} does not answer", text(&node["node"])));
+            lines.push(format!("{:5} unreachable", text(&node["node"])));
             continue;
         }
         let rate = |name: &str| latest[name].as_f64().map_or("-".to_string(), |rate| format!("{rate:.0}"));
@@ -132,7 +132,7 @@ mod tests {
         let seen = json!({
             "headline": "Writes are safe: each is stored on 3 nodes.",
             "nodes": [{ "node": "n1", "summary": summary }, { "node": "n2", "summary": null }],
-            "troubles": [{ "node": "n2", "what": "does not answer: no answer within 1s", "remedy": "Look whether its process runs and its machine is reachable." }],
+            "troubles": [{ "node": "n2", "what": "does not answer: no answer within 1s", "remedy": "Check that its process is running and its machine is reachable." }],
         });
         let lines = lines(&seen);
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{lines:#?}");

@@ -83,7 +83,7 @@ fn text(answer: &Value) -> Vec<String> {
     for replica in answer["replicas"].as_array().into_iter().flatten() {
         let came = match replica["answered"] == true {
             true => format!("after {}", time(&replica["after_micros"])),
-            false if answer["has_decided"] == true => "not waited for".to_string(),
+            false if answer["has_decided"] == true => "not awaited".to_string(),
             false => "no answer".to_string(),
         };
         let engine = match replica["blocks"].as_u64() {
@@ -91,14 +91,14 @@ fn text(answer: &Value) -> Vec<String> {
                 let (time, cached) = (time(&replica["engine_micros"]), &replica["blocks_cached"]);
                 format!("engine {time}, {blocks} blocks, {cached} of them cached")
             }
-            None => "its engine says nothing".to_string(),
+            None => "no engine statistics".to_string(),
         };
         lines.push(format!("  {:4} {came:16} {engine}", string(&replica["node"])));
     }
     lines.push("why".to_string());
     for (number, reason) in (1..).zip(answer["reasons"].as_array().into_iter().flatten()) {
         let remedy = Some(string(&reason["remedy"])).filter(|remedy| !remedy.is_empty());
-        let remedy = remedy.map_or(String::new(), |remedy| format!(". Would help: {remedy}"));
+        let remedy = remedy.map_or(String::new(), |remedy| format!(". Remedy: {remedy}"));
         let reason = wrapped(&format!("{number}. {}: {}{remedy}", time(&reason["micros"]), string(&reason["what"])));
         lines.extend(
             reason.iter().enumerate().map(|(place, line)| format!("{}{line}", if place == 0 { "" } else { "   " })),

@@ -67,8 +67,8 @@ const COLUMNS: &[Column] = &[
     ("distribution", "keys", 7),
     ("write_amplification", "write/amp", 6),
     ("space_amplification", "space/amp", 6),
-    ("tables_a_read", "tables/a read", 6),
-    ("blocks_a_read", "blocks/a read", 6),
+    ("tables_a_read", "tables/per get", 6),
+    ("blocks_a_read", "blocks/per get", 6),
     ("bytes_written", "written/MiB", 8),
     ("wchar_difference_percent", "wchar", 7),
     ("write_bytes_difference_percent", "write_/bytes", 7),
@@ -92,7 +92,7 @@ struct Measured {
 
 pub(super) fn run(arguments: &Amplification, json: bool) -> Result<ExitCode, Failed> {
     let workplace = Workplace::new(&arguments.common)?;
-    let about = "Load, overwrite as much, settle, read; the engine's counts against the kernel's.";
+    let about = "Load, overwrite, compact, read; compare the engine's counters with the kernel's.";
     let table = Table::new(about, COLUMNS, json);
     let mut sizes = arguments.sizes.clone();
     sizes.extend(arguments.large.then_some(1_000));
@@ -115,9 +115,9 @@ pub(super) fn run(arguments: &Amplification, json: bool) -> Result<ExitCode, Fai
         }
     }
     let text = format!(
-        "The engine's count of written bytes differs from the kernel's wchar by {:.2}% at the most{}.",
+        "The engine's count of written bytes differs from the kernel's wchar by {:.2}% at most{}.",
         worst_handed * 100.0,
-        worst_dirtied.map_or("; its write_bytes were not held against it".to_string(), |worst| {
+        worst_dirtied.map_or("; write_bytes was not compared".to_string(), |worst| {
             format!(", and from its write_bytes by {:.1}% (from {PAGES_COUNT_FROM} memtables on)", worst * 100.0)
         })
     );
@@ -178,7 +178,7 @@ fn read(
     for _ in 0..arguments.reads {
         let key = draw();
         if database.get(&key)?.is_none() {
-            return Err(Failed::check(format!("a key is gone: {}", String::from_utf8_lossy(&key))));
+            return Err(Failed::check(format!("a key is missing: {}", String::from_utf8_lossy(&key))));
         }
     }
     let cost = between(&before, &database.statistics().reads);

@@ -76,12 +76,12 @@ struct Phase {
 
 pub(super) fn run(arguments: &Cache, json: bool) -> Result<ExitCode, Failed> {
     if arguments.hot > arguments.data {
-        return Err(Failed::usage("--hot is more than --data: the hot set is a part of it"));
+        return Err(Failed::usage("--hot is more than --data: the hot set must be a subset of the data"));
     }
     let workplace = Workplace::new(&arguments.common)?;
     let directory = workplace.data("data");
     load(arguments, &directory, json)?;
-    let about = "Random reads of a hot set, while a scan of everything runs through.";
+    let about = "Random reads of a hot set, during a full scan.";
     let table = Table::new(about, COLUMNS, json);
     let mut falls = Vec::new();
     for (name, policy, fill_cache) in [
@@ -215,7 +215,7 @@ impl Reader<'_> {
             let key = data::ordered_key(self.random.below(self.hot));
             let found = latencies.time(|| self.database.get(&key))?;
             if found.is_none() {
-                return Err(Failed::check(format!("a key is gone: {}", String::from_utf8_lossy(&key))));
+                return Err(Failed::check(format!("a key is missing: {}", String::from_utf8_lossy(&key))));
             }
             reads += 1;
             let due = Duration::from_nanos(reads * 1_000_000_000 / self.rate);

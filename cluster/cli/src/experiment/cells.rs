@@ -115,7 +115,7 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     let (mut client, before) = begin_again(&mut nodes, &workplace).await?;
 
     let about = format!(
-        "{} cells in {} rows, written at {} a second.",
+        "{} cells in {} rows, written at {} per second.",
         grouped(rows * IN_ROW),
         grouped(rows),
         grouped((rows as f64 * IN_ROW as f64 / took) as u64)
@@ -123,7 +123,7 @@ pub(super) async fn run(arguments: &Cells, json: bool) -> Result<ExitCode, Faile
     let columns = &[
         ("read", "read", 34),
         ("cells", "cells", 7),
-        ("looked_at", "looked at", 10),
+        ("looked_at", "examined", 10),
         ("blocks", "blocks", 8),
         ("bytes", "bytes/sent", 9),
     ];
@@ -265,7 +265,7 @@ async fn write(
         })
     });
     for writer in writers.collect::<Vec<_>>() {
-        writer.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))??;
+        writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
     }
     bar.finish_and_clear();
     Ok(())
@@ -280,7 +280,7 @@ async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client
         engine.compact()?;
         Ok::<_, Failed>(engine.close()?)
     });
-    merged.await.map_err(|error| Failed::environment(format!("the engine ended early: {error}")))??;
+    merged.await.map_err(|error| Failed::environment(format!("the engine failed: {error}")))??;
     nodes.begin(node, &workplace.path)?;
     let address = nodes.addresses[&node].clone();
     let mut client = wait_for("the node after its restart", async || {
@@ -295,7 +295,7 @@ async fn begin_again(nodes: &mut Nodes, workplace: &Workplace) -> Result<(Client
 async fn fact(client: &mut Client<RealClusterWorld>, name: &str) -> Result<u64, Failed> {
     let facts = client.status(ANSWER).await?;
     let count = facts.iter().find(|(known, _)| known == name).and_then(|(_, count)| count.parse().ok());
-    count.ok_or_else(|| Failed::environment(format!("the node does not tell its {name}")))
+    count.ok_or_else(|| Failed::environment(format!("the node does not report its {name}")))
 }
 
 /// Writes rows whose keys start with a timestamp or with a two-digit hash prefix, and returns the busiest partition's share.

@@ -48,7 +48,7 @@ pub(crate) struct Changes {
 
 const COLUMNS: &[Column] = &[
     ("changes", "changes", 10),
-    ("changes_per_second", "a second", 9),
+    ("changes_per_second", "per sec", 9),
     ("resident_bytes", "resident/MiB", 9),
     ("disk_bytes", "disk/MiB", 9),
     ("start_ms", "start/ms", 8),
@@ -67,7 +67,7 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
     let (first, away) = (NodeId(1), NodeId(3));
     nodes.kill(away);
     let bar = progress("changes", arguments.changes, json);
-    let table = Table::new("Settings are changed, each time by another client.", COLUMNS, json);
+    let table = Table::new("Settings are changed, each time by a new client.", COLUMNS, json);
     let (made, mut rows) = (Arc::new(AtomicU64::new(0)), Vec::new());
     for tenth in 1..=10 {
         let (begun, before, until) = (Instant::now(), made.load(Ordering::Acquire), arguments.changes * tenth / 10);
@@ -85,7 +85,7 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
             })
         });
         for client in clients.collect::<Vec<_>>() {
-            client.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))?;
+            client.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?;
         }
         bar.set_position(until);
         let rate = (until - before) as f64 / begun.elapsed().as_secs_f64();
@@ -112,14 +112,14 @@ pub(super) async fn run(arguments: &Changes, json: bool) -> Result<ExitCode, Fai
     let (_, _) = wait_for("a leader", async || leader(&nodes.addresses).await).await?;
     let applied = applied(&nodes, first).await.unwrap_or(u64::MAX);
     nodes.begin(away, &workplace.path)?;
-    wait_for("the node that was away", async || self::applied(&nodes, away).await.filter(|found| *found >= applied))
+    wait_for("the restarted node", async || self::applied(&nodes, away).await.filter(|found| *found >= applied))
         .await?;
     let (one, last) = (rows[0], rows[rows.len() - 1]);
     let is_flat = |before: u64, after: u64| after <= before + before / 2 + SLACK_BYTES;
     let mib = |bytes: u64| bytes as f64 / (1 << 20) as f64;
     let text = format!(
-        "After a tenth of {} changes a node had {:.1} MiB resident and {:.1} MiB of metadata on its disk, in the end {:.1} and {:.1}. \
-         The node that had missed all of them had everything {:.1} s after its start.",
+        "After a tenth of {} changes a node had {:.1} MiB resident and {:.1} MiB of metadata on its disk, in \
+         the end {:.1} and {:.1}. The node that had missed all of them caught up {:.1} s after its start.",
         grouped(arguments.changes),
         mib(one.0),
         mib(one.1),

@@ -100,5 +100,5 @@ const BYTES_MOST: usize = 1 << 40;
 /// Parses a number of bytes: `4096`, `64KiB`, `8MiB`, `1GiB`.
 pub(super) fn parse_bytes(text: &str) -> Result<usize, String> {
     let bytes = usize::try_from(engine::quantity::bytes(text)?).ok().filter(|bytes| *bytes <= BYTES_MOST);
-    bytes.ok_or_else(|| format!("`{text}` is too much for an experiment; the most is 1024GiB"))
+    bytes.ok_or_else(|| format!("`{text}` is too large for an experiment: the maximum is 1024GiB"))
 }

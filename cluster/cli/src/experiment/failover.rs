@@ -112,7 +112,7 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
     shared.is_over.store(true, Ordering::Release);
     let mut lost = 0;
     for (writer, handle) in writers.into_iter().enumerate() {
-        let written = handle.await.map_err(|error| Failed::environment(format!("a writer ended early: {error}")))?;
+        let written = handle.await.map_err(|error| Failed::environment(format!("a writer failed: {error}")))?;
         let name = format!("w{writer}");
         let value = wait_for("the last value", async || setting(&addresses, &name).await).await?;
         lost += u64::from(!(written.acknowledged..=written.sent).contains(&value));
@@ -122,14 +122,14 @@ pub(super) async fn run(arguments: &Failover, json: bool) -> Result<ExitCode, Fa
     gaps.sort_unstable();
     let at = |percent: usize| gaps[(gaps.len() - 1) * percent / 100];
     let text = format!(
-        "{} leaders were killed, and the group went on after {} ms in half of the cases, {} ms in nine of ten, {} ms at worst. \
-         Of {} acknowledged changes {}; {} epochs were seen, {}.",
+        "{} leaders were killed, and failover took {} ms at p50, {} ms at p90 and {} ms at worst. Of {} \
+         acknowledged changes {}; {} epochs were seen, {}.",
         arguments.kills,
         grouped(at(50)),
         grouped(at(90)),
         grouped(at(100)),
         grouped(shared.changes.load(Ordering::Acquire)),
-        if lost == 0 { "none was lost".to_string() } else { format!("{lost} writers lost the last") },
+        if lost == 0 { "none was lost".to_string() } else { format!("{lost} writers lost their last change") },
         plans.len(),
         if torn == 0 { "each the same on every node".to_string() } else { format!("{torn} not the same everywhere") },
     );
@@ -164,7 +164,7 @@ async fn look_at_plans(addresses: &BTreeMap<NodeId, String>, plans: &mut BTreeMa
         if let Ok(mut client) = connect(address).await
             && let Some(plan) = plan(&mut client, true).await
         {
-            let text = serde_json::to_string(&plan).expect("a plan is plain values");
+            let text = serde_json::to_string(&plan).expect("a plan is serializable");
             plans.entry(plan.epoch).or_default().insert(text);
         }
     }

@@ -104,8 +104,8 @@ pub(super) fn run(arguments: &Filters, json: bool) -> Result<ExitCode, Failed> {
     // False positives are random, so allow three standard deviations.
     let is_no_worse = wasted_monkey as f64 <= wasted_even as f64 + 3.0 * (wasted_even as f64).sqrt();
     let text = format!(
-        "Filters cut disk reads by {:.0}% (even bits were wrong in {:.2}% of answers for keys that are not there); \
-         Monkey's division wasted {wasted_monkey} blocks where even bits wasted {wasted_even}; every tree found the \
+        "Filters cut disk reads by {:.0}% (uniform bits had {:.2}% false positives); Monkey's allocation \
+         wasted {wasted_monkey} blocks where uniform bits wasted {wasted_even}; every tree found the \
          {expected} keys that exist and no other.",
         cut * 100.0,
         ratio(wasted_even, wasted_even + even.cost.filters_negative) * 100.0,
@@ -195,7 +195,7 @@ fn ask(
         let entry = latencies.time(|| database.get(&key))?;
         if entry.is_some() != exists {
             let what =
-                if exists { "a key that was written was not found" } else { "a key was found that nobody wrote" };
+                if exists { "a key that was written was not found" } else { "found a key that was never written" };
             return Err(Failed::check(format!("{what}: {}", String::from_utf8_lossy(&key))));
         }
         found += u64::from(entry.is_some());

@@ -47,7 +47,7 @@ pub(crate) struct Growth {
 }
 
 fn scale(text: &str) -> Result<f64, String> {
-    let number: f64 = text.parse().map_err(|_| format!("`{text}` is no number"))?;
+    let number: f64 = text.parse().map_err(|_| format!("invalid number `{text}`"))?;
     let is_possible = (0.1..=1_000.0).contains(&number);
     is_possible.then_some(number).ok_or_else(|| format!("{text}: it must be at least 0.1, and at most 1000"))
 }
@@ -110,11 +110,11 @@ const FLOORS: [(&str, f64, f64); 5] = [
 
 pub(super) fn run(arguments: &Growth, json: bool) -> Result<ExitCode, Failed> {
     if let (Some(kind), Some(count)) = (arguments.only, arguments.count) {
-        let table = Table::new("What a long life leaves behind.", COLUMNS, json);
+        let table = Table::new("The cost of state that accumulates over time.", COLUMNS, json);
         table.row(&measure(arguments, kind, count)?);
         return Ok(ExitCode::SUCCESS);
     }
-    let table = Table::new("Ten times as much of what a long life leaves behind.", COLUMNS, json);
+    let table = Table::new("How costs grow with ten times as much accumulated state.", COLUMNS, json);
     let mut worst = (0.0, String::new());
     for kind in Kind::value_variants().iter().copied().filter(|kind| arguments.only.is_none_or(|only| only == *kind)) {
         let count = (kind.usual_count() as f64 * arguments.scale) as u64;
@@ -131,7 +131,7 @@ pub(super) fn run(arguments: &Growth, json: bool) -> Result<ExitCode, Failed> {
             }
         }
     }
-    let text = format!("With ten times as much nothing grew beyond its measure; nearest to it came {}.", worst.1);
+    let text = format!("With ten times as much no cost exceeded its limit; the closest was {}.", worst.1);
     let failed = format!("With ten times as much, {}.", worst.1);
     let holds = worst.0 <= 1.0;
     Ok(table.conclude(holds, if holds { &text } else { &failed }))
@@ -139,7 +139,7 @@ pub(super) fn run(arguments: &Growth, json: bool) -> Result<ExitCode, Failed> {
 
 /// Runs one measurement in a fresh process and returns its row.
 fn in_a_process(arguments: &Growth, kind: Kind, count: u64) -> Result<Value, Failed> {
-    let failed = |error: std::io::Error| Failed::environment(format!("no process for the measurement: {error}"));
+    let failed = |error: std::io::Error| Failed::environment(format!("cannot start the measuring process: {error}"));
     let mut process = Command::new(std::env::current_exe().map_err(failed)?);
     process.args(["experiment", "growth", "--json", "--only", kind.name(), "--count", &count.to_string()]);
     process.args(["--seed", &arguments.common.seed.to_string()]);
@@ -210,7 +210,7 @@ fn measure(arguments: &Growth, kind: Kind, count: u64) -> Result<Vec<Cell>, Fail
             Kind::Keyspaces => 0,
         };
         if rows != expected {
-            return Err(Failed::check(format!("{rows} rows were found, where {expected} are")));
+            return Err(Failed::check(format!("found {rows} rows, expected {expected}")));
         }
         begun.elapsed()
     };
@@ -257,7 +257,7 @@ fn write(database: &Database, kind: Kind, count: u64, random: &mut Rng) -> Resul
             database.compact()?;
             let tables: u64 = database.statistics().levels.iter().map(|level| level.tables).sum();
             if tables < count / 2 {
-                return Err(Failed::check(format!("only {tables} tables were made, where {count} were wanted")));
+                return Err(Failed::check(format!("created only {tables} tables, expected {count}")));
             }
             Ok(None)
         }
@@ -284,7 +284,7 @@ fn read(database: &Database, kind: Kind, count: u64, random: &mut Rng) -> Result
             }
         };
         if found.is_none() {
-            return Err(Failed::check("a key is gone"));
+            return Err(Failed::check("a key is missing"));
         }
     }
     Ok(begun.elapsed())

@@ -69,7 +69,7 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
     fill(10_000, arguments.value_bytes, &all, json).await?;
     let asked = Asked { address: all[0].clone(), timeout: ANSWER };
 
-    let table = Table::new("A node that was away gets what it has missed.", COLUMNS, json);
+    let table = Table::new("Hinted handoff brings a node up to date after an outage.", COLUMNS, json);
     let (mut holds, mut told) = (true, Vec::new());
     for (phase, count) in [("hints have room", arguments.missed), ("they have not", 6 * arguments.missed)] {
         nodes.kill(NodeId(3));
@@ -78,7 +78,7 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
         nodes.begin(NodeId(3), &workplace.path)?;
         let started = Instant::now();
         let after = connection::wait_for(LONG, async || counted(&all).await.ok().filter(|now| !now.is_waiting));
-        let after = after.await.ok_or_else(|| Failed::check(format!("n3 lacks something after {LONG:?}")))?;
+        let after = after.await.ok_or_else(|| Failed::check(format!("n3 has not caught up after {LONG:?}")))?;
         let took = started.elapsed();
         let left = repair_now(&asked, true).await?;
         let (given, healed) = (after.given - before.given, after.healed - before.healed);
@@ -94,7 +94,7 @@ pub(super) async fn run(arguments: &Hints, json: bool) -> Result<ExitCode, Faile
         ]);
         told.push(format!("{} writes within {:.0} s of its return", grouped(count), took.as_secs_f64()));
     }
-    let text = format!("n3 got {} and, beyond the room for hints, {}.", told[0], told[1]);
+    let text = format!("n3 got {} and, beyond the hint limit, {}.", told[0], told[1]);
     Ok(table.conclude(holds, &text))
 }
 

@@ -159,7 +159,7 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
     wrong += ask(&table, "both, the new asked", "group", &shared, &mut rng, Until::Seconds(10)).await?;
     shared.is_over.store(true, Ordering::Release);
     for writer in writers {
-        writer.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))??;
+        writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
     }
     let (mut row_bytes, mut entry_bytes) = (0, 0);
     for node in &all {
@@ -170,7 +170,8 @@ pub(super) async fn run(arguments: &Indexes, json: bool) -> Result<ExitCode, Fai
         }
     }
     let text = format!(
-        "An index over {} documents was built in {built:.1} s while {} writes a second went on; {}. It makes writes {:.0}% dearer, in bytes.",
+        "An index over {} documents was built in {built:.1} s while {} writes per second continued; {}. Its \
+         write overhead is {:.0}%, in bytes.",
         grouped(count),
         grouped(most / 2),
         if wrong == 0 {
@@ -300,7 +301,7 @@ async fn query(
         let page = client.query(&wanted, after, 1_000, None, PATIENCE).await.result?;
         for (key, _) in page.documents {
             let number = std::str::from_utf8(&key).ok().and_then(|key| key.trim_start_matches("key").parse().ok());
-            let number: usize = number.ok_or_else(|| Failed::check("a query found a key that nobody wrote"))?;
+            let number: usize = number.ok_or_else(|| Failed::check("a query found a key that was never written"))?;
             found[number] = true;
         }
         next = page.next;

@@ -55,7 +55,7 @@ pub(super) async fn put_each(
         })
     });
     for filler in fillers.collect::<Vec<_>>() {
-        filler.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))??;
+        filler.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
     }
     bar.finish_and_clear();
     Ok(())

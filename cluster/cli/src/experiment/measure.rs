@@ -66,7 +66,7 @@ fn proc(process: &str, name: &str) -> Result<String, Failed> {
 fn field(text: &str, name: &str) -> Result<u64, Failed> {
     let line = text.lines().find_map(|line| line.strip_prefix(name));
     line.and_then(|rest| rest.split_whitespace().next()?.parse().ok())
-        .ok_or_else(|| Failed::environment(format!("the kernel does not tell `{name}` of this process")))
+        .ok_or_else(|| Failed::environment(format!("the kernel does not report `{name}` for this process")))
 }
 
 /// A latency histogram.
@@ -74,7 +74,7 @@ pub(super) struct Latencies(Histogram<u64>);
 
 impl Latencies {
     pub(super) fn new() -> Self {
-        Self(Histogram::new_with_max(60_000_000_000, 3).expect("three significant digits are allowed"))
+        Self(Histogram::new_with_max(60_000_000_000, 3).expect("three significant digits is a valid precision"))
     }
 
     /// Runs `act` and records its latency.

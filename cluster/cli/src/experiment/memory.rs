@@ -65,7 +65,7 @@ const COLUMNS: &[Column] = &[
     ("resident_bytes", "resident/MiB", 8),
     ("resident_bytes_most", "at most/MiB", 7),
     ("table_bytes", "tables/MiB", 8),
-    ("operations_per_second", "a second", 9),
+    ("operations_per_second", "per sec", 9),
     ("tables_a_read", "tables/min mean max", 14),
     ("blocks_a_read", "blocks/min mean max", 14),
 ];
@@ -82,7 +82,7 @@ pub(super) fn run(arguments: &Memory, json: bool) -> Result<ExitCode, Failed> {
     let workplace = Workplace::new(&arguments.common)?;
     let directory = workplace.data("data");
     let keys = (arguments.gib * (1 << 30) as f64 / VALUE_BYTES as f64).max(1.0) as u64;
-    let about = "More data than memory: what is resident while it is loaded, and read at random.";
+    let about = "More data than memory: resident size during loading and random reads.";
     let table = Table::new(about, COLUMNS, json);
     let database = open(&directory, options(arguments))?;
     load(arguments, &database, keys, &table)?;
@@ -96,9 +96,9 @@ pub(super) fn run(arguments: &Memory, json: bool) -> Result<ExitCode, Failed> {
     let most = Resident::now()?.most;
     let mib = |bytes: u64| bytes as f64 / (1 << 20) as f64;
     let text = format!(
-        "With a budget of {:.0} MiB over {:.1} GiB of data the process had {:.1} MiB resident at the most ({:.1} when it \
-         had loaded), under {:.0}; it read {:.0} keys a second, each out of {:.2} tables, {:.2} blocks and {:.2} disk \
-         reads.",
+        "With a budget of {:.0} MiB over {:.1} GiB of data the process had {:.1} MiB resident at most ({:.1} \
+         when it had loaded), under {:.0}; it read {:.0} keys per second, each with {:.2} tables, {:.2} \
+         blocks and {:.2} disk reads.",
         mib(arguments.memory as u64),
         arguments.gib,
         mib(most),
@@ -113,7 +113,7 @@ pub(super) fn run(arguments: &Memory, json: bool) -> Result<ExitCode, Failed> {
 }
 
 fn gibibytes(text: &str) -> Result<f64, String> {
-    let number: f64 = text.parse().map_err(|_| format!("`{text}` is no number of GiB"))?;
+    let number: f64 = text.parse().map_err(|_| format!("invalid size `{text}`: expected a number of GiB"))?;
     let is_possible = number > 0.0 && number <= 1024.0;
     is_possible.then_some(number).ok_or_else(|| format!("{text} GiB: it must be more than 0, and at most 1024"))
 }
@@ -163,7 +163,7 @@ fn read(arguments: &Memory, database: &Database, keys: u64, table: &Table<'_>) -
             let key = data::scattered_key(random.below(keys));
             let before = (count % SAMPLE == 0).then(|| database.statistics().reads);
             if database.get(&key)?.is_none() {
-                return Err(Failed::check(format!("a key is gone: {}", String::from_utf8_lossy(&key))));
+                return Err(Failed::check(format!("a key is missing: {}", String::from_utf8_lossy(&key))));
             }
             if let Some(before) = before {
                 let cost = between(&before, &database.statistics().reads);

@@ -121,7 +121,7 @@ pub(crate) async fn run(experiment: Experiment, json: bool) -> Result<ExitCode, 
         | Experiment::Hints(_)
         | Experiment::Cells(_)
         | Experiment::Indexes(_) => {
-            unreachable!("they wait for processes, and need no thread")
+            unreachable!("these experiments are async and are handled above")
         }
         Experiment::Filters(filters) => filters::run(&filters, json),
         Experiment::Cache(cache) => cache::run(&cache, json),
@@ -130,7 +130,7 @@ pub(crate) async fn run(experiment: Experiment, json: bool) -> Result<ExitCode, 
         Experiment::Growth(growth) => growth::run(&growth, json),
         Experiment::Amplification(amplification) => amplification::run(&amplification, json),
     });
-    made.await.map_err(|error| Failed::environment(format!("the experiment ended early: {error}")))?
+    made.await.map_err(|error| Failed::environment(format!("the experiment failed: {error}")))?
 }
 
 /// The working directory of one run. A temporary one is removed on drop.
@@ -151,7 +151,7 @@ impl Workplace {
         let failed = |error: std::io::Error| Failed::environment(format!("{}: {error}", path.display()));
         std::fs::create_dir_all(&path).map_err(failed)?;
         if std::fs::read_dir(&path).map_err(failed)?.next().is_some() {
-            return Err(Failed::usage(format!("{}: the folder is not empty; name one that is", path.display())));
+            return Err(Failed::usage(format!("{}: the folder is not empty; choose an empty one", path.display())));
         }
         Ok(Self { path, is_ours })
     }

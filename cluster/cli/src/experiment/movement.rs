@@ -113,7 +113,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
     let writers: Vec<_> = (0..arguments.clients)
         .map(|client| tokio::spawn(write(client, arguments.value_bytes, arguments.common.seed, shared.clone())))
         .collect();
-    let table = Table::new("Nodes join, leave and die while clients go on.", COLUMNS, json);
+    let table = Table::new("Nodes join, leave and die under client load.", COLUMNS, json);
     // Measure the peak rate; clients then run at half of it.
     tokio::time::sleep(Duration::from_secs(1)).await;
     drop(shared.seen());
@@ -140,7 +140,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
         }
         for node in joins.iter().map(|node| NodeId(*node)) {
             change(Command::AddNode { node, address: addresses[&node].clone() }).await?;
-            wait_for("a node that the cluster has met", async || {
+            wait_for("the new node to join", async || {
                 let members = self::members(&mut connect(&group).await.ok()?, ANSWER).await.ok()?;
                 members.get(&node).filter(|member| member.disk != 0).map(drop)
             })
@@ -174,7 +174,7 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
     }
     shared.is_over.store(true, Ordering::Release);
     for writer in writers {
-        missing += writer.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))?;
+        missing += writer.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))?;
     }
     missing += count_missing(arguments, &shared, json).await?;
     let placement = connect(&group).await?.topology(ANSWER, false).await?;
@@ -183,9 +183,9 @@ pub(super) async fn run(arguments: &Movement, json: bool) -> Result<ExitCode, Fa
     let off = held.iter().map(|held| (*held as f64 / share - 1.0).abs()).fold(0.0, f64::max);
     let holds = missing == 0 && off <= 0.1 && copied.0 as f64 <= 1.1 * copied.1 as f64;
     let text = format!(
-        "{} of {} keys. {} replicas were copied, where {} had to be; every node holds its share to within {:.0}%.",
+        "{} of {} keys. {} replicas were copied, against a minimum of {}; every node holds its share to within {:.0}%.",
         if missing == 0 {
-            "Nothing acknowledged is missing".to_string()
+            "No acknowledged write is missing".to_string()
         } else {
             format!("{missing} reads MISSED something")
         },
@@ -251,7 +251,7 @@ async fn count_missing(arguments: &Movement, shared: &Arc<Shared>, json: bool) -
     });
     let mut missing = 0;
     for reader in readers.collect::<Vec<_>>() {
-        missing += reader.await.map_err(|error| Failed::environment(format!("a client ended early: {error}")))??;
+        missing += reader.await.map_err(|error| Failed::environment(format!("a client failed: {error}")))??;
     }
     bar.finish_and_clear();
     Ok(missing)

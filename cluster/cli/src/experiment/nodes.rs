@@ -73,7 +73,7 @@ impl Nodes {
     }
 
     pub(super) fn begin(&mut self, node: NodeId, folder: &Path) -> Result<(), Failed> {
-        let failed = |error: std::io::Error| Failed::environment(format!("{node} does not start: {error}"));
+        let failed = |error: std::io::Error| Failed::environment(format!("cannot start {node}: {error}"));
         let mut process = processes::serve(&folder.join(format!("{node}.yaml"))).map_err(failed)?;
         self.processes.insert(node, process.args(self.options).spawn().map_err(failed)?);
         Ok(())
@@ -95,7 +95,7 @@ impl Nodes {
     /// Shuts a node down gracefully.
     pub(super) fn stop(&mut self, node: NodeId) -> Result<(), Failed> {
         let Some(mut process) = self.processes.remove(&node) else { return Ok(()) };
-        let failed = |error: std::io::Error| Failed::environment(format!("{node} does not stop: {error}"));
+        let failed = |error: std::io::Error| Failed::environment(format!("cannot stop {node}: {error}"));
         processes::signal(&process, Signal::TERM).map_err(failed)?;
         process.wait().map(drop).map_err(failed)
     }
@@ -110,7 +110,7 @@ impl Nodes {
 
 pub(super) async fn wait_for<T>(what: &str, look: impl AsyncFnMut() -> Option<T>) -> Result<T, Failed> {
     let found = connection::wait_for(PATIENCE, look).await;
-    found.ok_or_else(|| Failed::check(format!("{what} did not come within {PATIENCE:?}")))
+    found.ok_or_else(|| Failed::check(format!("timed out after {PATIENCE:?} waiting for {what}")))
 }
 
 /// The node that claims leadership in the latest term, and that term.

@@ -73,7 +73,7 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
     fill(arguments.keys, arguments.value_bytes, &all, json).await?;
     let asked = Asked { address: all[0].clone(), timeout: ANSWER };
 
-    let table = Table::new("What a node has missed is all that it gets.", COLUMNS, json);
+    let table = Table::new("Anti-entropy repair sends only the rows that a node has missed.", COLUMNS, json);
     let compare = async |phase: &str| -> Result<Totals, Failed> {
         let started = Instant::now();
         let totals = repair_now(&asked, true).await?;
@@ -118,8 +118,8 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
         && core < 0.01
         && [&calm, &healed, &again].iter().all(|totals| totals.is_equal());
     let text = format!(
-        "{} of {} rows that n3 had missed were healed, for 1/{} of what copying everything sends; a node with nothing to heal takes \
-         {:.2}% of a core.",
+        "{} of {} rows that n3 had missed were healed, for 1/{} of the traffic of a full copy; a node with \
+         nothing to heal takes {:.2}% of a core.",
         grouped(healed.healed_rows),
         grouped(count),
         healed.full_copy_bytes / healed.sent_bytes.max(1),

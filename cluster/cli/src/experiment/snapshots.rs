@@ -113,8 +113,8 @@ pub(super) fn run(arguments: &Snapshots, json: bool) -> Result<ExitCode, Failed>
     let has_grown = began < held && held <= 2 * arguments.keys;
     let holds = changed == 0 && has_grown && ended == arguments.keys && is_kept && newest != first;
     let text = format!(
-        "The snapshot's hash was taken {} times and changed {changed} times; versions grew from {} to {}; a merge of \
-         everything left {} while the snapshot was held, and {} when it was released.",
+        "The snapshot's hash was taken {} times and changed {changed} times; versions grew from {} to {}; a \
+         full compaction left {} while the snapshot was held, and {} when it was released.",
         grouped(shared.hashes.load(Ordering::Relaxed)),
         grouped(began),
         grouped(most.max(held)),

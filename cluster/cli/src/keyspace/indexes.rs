@@ -114,7 +114,7 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
             let states = indexes_of(client, of).await.map_err(|failed| {
                 Failed::new(
                     failed.code(),
-                    format!("{node}: {}; it goes on building: see `stormglass keyspace index list`", failed.message()),
+                    format!("{node}: {}; the build continues: see `stormglass keyspace index list`", failed.message()),
                 )
             })?;
             let state = states.iter().find(|state| state.name == of.name);
@@ -129,7 +129,7 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
     }
     bar.finish_and_clear();
     for node in away {
-        say(&format!("{node} does not answer: it builds the index when it is there again"));
+        say(&format!("{node} is unreachable; it will build the index when it returns"));
     }
     Ok(())
 }
@@ -174,13 +174,13 @@ async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
         };
         print(&format!("{name}  on {path}{kind}; {stage}"));
         let asked = match state.pages {
-            0 => "never asked".to_string(),
-            pages => format!("asked for {pages} pages"),
+            0 => "never queried".to_string(),
+            pages => format!("{pages} query pages served"),
         };
         let cost = match percent {
-            None => "nothing was written yet".to_string(),
+            None => "no writes yet".to_string(),
             Some(percent) => format!(
-                "writes cost {percent:.0}% more: {} entries, {}, for {} rows, {}",
+                "write overhead {percent:.0}%: {} entries, {}, for {} rows, {}",
                 state.entries,
                 format_bytes(state.entry_bytes),
                 state.rows,
@@ -190,7 +190,7 @@ async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
         print(&format!("    {asked}; {cost}"));
     }
     for node in away {
-        say(&format!("{node} does not answer, and is left out"));
+        say(&format!("{node} is unreachable and is not included"));
     }
     Ok(ExitCode::SUCCESS)
 }

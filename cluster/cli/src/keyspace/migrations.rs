@@ -76,7 +76,7 @@ pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitC
                 return Err(Failed::negative(
                     ErrorCode::InvalidState,
                     format!(
-                        "some documents may have the other shape still: `stormglass keyspace migration status {}` says when it is done",
+                        "the backfill has not finished; check its progress with `stormglass keyspace migration status {}`",
                         named.name
                     ),
                 ));
@@ -105,7 +105,7 @@ async fn state(Named { name, asked }: &Named) -> Result<Option<MigrationState>, 
 
 async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
     let Some(state) = state(named).await? else {
-        say(&format!("no step of `{}` is open", named.name));
+        say(&format!("keyspace `{}` has no open migration", named.name));
         return Ok(ExitCode::SUCCESS);
     };
     let MigrationState { number, is_undone, is_paused, seen, rewritten, is_done, .. } = state;
@@ -117,12 +117,12 @@ async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
         print(&fields.to_string());
         return Ok(ExitCode::SUCCESS);
     }
-    let way = if is_undone { "back to the old shape" } else { "to the new shape" };
+    let way = if is_undone { "rolling back" } else { "applying" };
     let stage = match (is_done, is_paused) {
         (true, _) => "done: close it, or undo it".to_string(),
         (_, true) => "paused".to_string(),
-        _ => format!("{seen} documents looked at in this pass"),
+        _ => format!("{seen} documents scanned in this pass"),
     };
-    print(&format!("step {number}, {way}: {stage}; {rewritten} documents rewritten"));
+    print(&format!("migration {number}, {way}: {stage}; {rewritten} documents rewritten"));
     Ok(ExitCode::SUCCESS)
 }

@@ -46,8 +46,10 @@ pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode,
             };
             change(command, &of.asked, json).await
         }
-        Keyspace::Alter(of) => Ok(print_entry(alter(of).await?, json)),
-        Keyspace::Truncate(of) => Ok(print_entry(truncate(of).await?, json)),
+        Keyspace::Alter(of) => Ok(print_entry(&format!("altered keyspace `{}`", of.name), alter(of).await?, json)),
+        Keyspace::Truncate(of) => {
+            Ok(print_entry(&format!("truncated keyspace `{}`", of.name), truncate(of).await?, json))
+        }
         Keyspace::Drop(of) => change(Command::DropKeyspace { name: of.name.clone() }, &of.asked, json).await,
         Keyspace::List(asked) => {
             let keyspaces = GetMetadata { prefix: "keyspace/".to_string(), stale: false, asked: asked.clone() };

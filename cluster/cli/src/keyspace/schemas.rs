@@ -62,7 +62,7 @@ pub(crate) async fn schemas(command: &Schemas, json: bool) -> Result<ExitCode, F
         }
         Schemas::Show(Named { name, asked }) => {
             let Some(schema) = document::<KeyspaceSchema>(&format!("schema/{name}"), asked).await? else {
-                return Err(Failed::negative(ErrorCode::NotFound, format!("`{name}` takes any document")));
+                return Err(Failed::negative(ErrorCode::NotFound, format!("keyspace `{name}` has no schema")));
             };
             let KeyspaceSchema { refuses, text, .. } = schema;
             print(&if json { json!({ "refuses": refuses, "schema": text }).to_string() } else { text });

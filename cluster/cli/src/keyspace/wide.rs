@@ -83,12 +83,16 @@ fn family(text: &str) -> Result<(String, Family), String> {
     for rule in keeps.split(',').filter(|rule| !rule.is_empty()) {
         match rule.split_once('=') {
             Some(("versions", count)) => {
-                family.versions = Some(count.parse().map_err(|_| format!("`{count}` is no number of versions"))?);
+                family.versions = Some(count.parse().map_err(|_| format!("invalid number of versions `{count}`"))?);
             }
             Some(("age", age)) => {
                 family.age_micros = Some(u64::try_from(parse_duration(age)?.as_micros()).unwrap_or(u64::MAX));
             }
-            _ => return Err(format!("`{rule}` says nothing of what is kept: write versions=3 or age=7d")),
+            _ => {
+                return Err(format!(
+                    "invalid retention rule `{rule}`: expected versions=N or age=TIME, such as age=7d"
+                ));
+            }
         }
     }
     Ok((name.to_string(), family))
@@ -99,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_family_says_what_it_keeps() {
+    fn a_family_has_optional_retention_rules() {
         let kept = |text: &str| family(text).unwrap().1;
         assert_eq!(kept("f"), Family::default());
         assert_eq!(kept("f:versions=3,age=2s"), Family { versions: Some(3), age_micros: Some(2_000_000) });

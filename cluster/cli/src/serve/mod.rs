@@ -39,7 +39,7 @@ const LOOK: Duration = Duration::from_millis(1);
 const LAST_ANSWERS: Duration = Duration::from_millis(500);
 
 pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed> {
-    log::start(json).map_err(|error| Failed::environment(format!("no thread for the log: {error}")))?;
+    log::start(json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
     std::panic::set_hook(Box::new(log_panic));
     let ended = run(serve).await.or_else(|failed| {
         tracing::error!("{}", failed.message());
@@ -51,7 +51,7 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
 
 async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     let config = load_config(&serve.config)?;
-    let unheard = |error| Failed::environment(format!("signals cannot be received: {error}"));
+    let unheard = |error| Failed::environment(format!("cannot install signal handlers: {error}"));
     let mut signals = Signals::listen().map_err(unheard)?;
     if serve.end_with_input {
         signals.listen_to_input().map_err(unheard)?;
@@ -68,7 +68,7 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     let node = tokio::select! {
         biased;
         signal = signals.stop() => {
-            tracing::info!("{signal}: {name} ends before it has served");
+            tracing::info!("{signal}: {name} is stopping during startup");
             return Ok(ExitCode::SUCCESS);
         }
         node = start(world.clone(), config) => node?,
@@ -93,18 +93,18 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     let signal = tokio::select! {
         biased;
         signal = signals.stop() => signal,
-        () = &mut serving => "nothing is left to serve",
+        () = &mut serving => "the node stopped serving",
     };
-    tracing::info!("{signal}: {name} takes no new requests, and ends when those that have begun are answered");
+    tracing::info!("{signal}: {name} is shutting down after in-flight requests finish");
     tokio::select! {
         biased;
         signal = signals.stop() => {
-            tracing::warn!("{signal} again: {name} ends at once, and recovers when it is started again");
+            tracing::warn!("{signal} again: {name} is exiting immediately and will recover at the next start");
             Ok(ExitCode::from(4))
         }
         ended = end(&node, &world, serving, (stop, http_server)) => {
             ended?;
-            tracing::info!("{name} has closed its data");
+            tracing::info!("{name} shut down cleanly");
             Ok(ExitCode::SUCCESS)
         }
     }
@@ -151,7 +151,7 @@ async fn end(
 
 /// Logs a panic as a bug. The node continues without the task that panicked.
 fn log_panic(panic: &PanicHookInfo<'_>) {
-    tracing::error!("a bug, please report it: {panic}");
+    tracing::error!("internal error, please report it: {panic}");
     let backtrace = Backtrace::capture();
     if backtrace.status() == BacktraceStatus::Captured {
         tracing::error!("{backtrace}");
@@ -163,7 +163,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
 fn has_a_place(data: &Path) -> Result<(), Failed> {
     match data.parent() {
         Some(parent) if !parent.as_os_str().is_empty() && !parent.is_dir() => Err(Failed::environment(format!(
-            "{} is to be in {}, which is not there: make that folder, or mount its disk",
+            "cannot create {}: its parent {} does not exist; create it, or mount its disk",
             data.display(),
             parent.display()
         ))),
@@ -176,19 +176,19 @@ fn recovered(recovery: &Recovery) -> String {
         (Some(torn), _) => {
             let kept = torn.kept_in.as_ref().map_or("nothing".to_string(), |file| file.display().to_string());
             format!(
-                "a torn tail of {} bytes was cut from {} at offset {} (kept in {kept}); writes from sequence {} on may be \
-                 missing, none of them acknowledged as durable",
+                "a torn tail of {} bytes was truncated from {} at offset {} (kept in {kept}); writes from sequence \
+                 {} on may be missing, none of them acknowledged as durable",
                 torn.length,
                 torn.file.display(),
                 torn.offset,
                 torn.missing_from
             )
         }
-        (None, true) => "it had been closed cleanly".to_string(),
-        (None, false) => "its log was whole".to_string(),
+        (None, true) => "the last shutdown was clean".to_string(),
+        (None, false) => "the WAL was intact".to_string(),
     };
     if recovery.segments == 0 {
-        return "a new directory".to_string();
+        return "new data directory".to_string();
     }
     format!("recovered up to sequence {}: {found}", recovery.sequence)
 }

@@ -54,18 +54,18 @@ impl Watch {
     pub(crate) fn look(&mut self, node: &Node<RealClusterWorld>) {
         for failure in node.take_read_failures() {
             tracing::error!(
-                "stored rows cannot be read: {failure}; other replicas answer for them. Find the damage with `stormglass verify`"
+                "stored rows cannot be read: {failure}; other replicas serve them. Locate the corruption with `stormglass verify`"
             );
         }
         let engine = node.engine_statistics();
         if let Some(failure) = self.new_job_failure(engine.jobs_failed, engine.last_failure) {
-            tracing::warn!("a flush or compaction failed, and is tried again: {failure}");
+            tracing::warn!("a flush or compaction failed and will be retried: {failure}");
         }
         let (before, told) = (std::mem::replace(&mut self.waits_for.0, node.waits_for()), &mut self.waits_for.1);
         if let Some(reason) =
             self.waits_for.0.as_ref().filter(|now| Some(*now) == before.as_ref() && Some(*now) != told.as_ref())
         {
-            tracing::info!("there is no cluster yet: {reason}");
+            tracing::info!("waiting for the cluster to form: {reason}");
             *told = Some(reason.clone());
         }
         self.look_at_filling(node);
@@ -74,8 +74,7 @@ impl Watch {
         {
             self.has_stopped = true;
             tracing::error!(
-                "this node takes no more writes, and goes on reading: {cause}. Make room or mend the disk, then restart the node: it \
-                 recovers from its log"
+                "this node is now read-only: {cause}. Free space or fix the disk, then restart the node to recover from its WAL"
             );
         }
     }
@@ -83,16 +82,16 @@ impl Watch {
     fn look_at_filling(&mut self, node: &Node<RealClusterWorld>) {
         match (node.filling(), self.filling) {
             (Some(progress), None) => {
-                tracing::info!("copying partitions from other replicas: {progress}");
+                tracing::info!("streaming partitions from other replicas: {progress}");
                 self.filling = Some(0);
             }
             (Some(progress), Some(looks)) if looks + 1 >= FILLING_LOOKS => {
-                tracing::info!("filling: {progress}");
+                tracing::info!("streaming: {progress}");
                 self.filling = Some(0);
             }
             (Some(_), Some(looks)) => self.filling = Some(looks + 1),
             (None, Some(_)) => {
-                tracing::info!("no partitions are left to copy");
+                tracing::info!("finished streaming partitions");
                 self.filling = None;
             }
             (None, None) => {}
@@ -114,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_job_that_fails_again_and_again_is_told_once_until_it_has_worked() {
+    fn a_repeated_job_failure_is_logged_once_until_it_succeeds() {
         let mut watch = Watch::default();
         let full = |table: u32| Some(format!("append table-{table}.sst: no space left"));
         assert_eq!(watch.new_job_failure(0, None), None);

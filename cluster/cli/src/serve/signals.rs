@@ -50,7 +50,7 @@ impl Signals {
                 _ = self.terminate.recv() => break "SIGTERM",
                 _ = self.interrupt.recv() => break "SIGINT",
                 _ = self.hangup.recv() => {
-                    tracing::info!("SIGHUP changes nothing: a node reads its configuration when it starts");
+                    tracing::info!("ignoring SIGHUP: the configuration is read only at startup");
                 }
                 () = ended(&mut self.input) => break "end of standard input",
             }

@@ -24,10 +24,10 @@ use crate::error::{Failed, checked};
 use crate::output::{print, say};
 
 /// Advice for restoring a node backup that an earlier version made without metadata.
-const WITHOUT_METADATA: &str = "stormglass: an earlier version made this backup, without its cluster's members and keyspaces. Beside nodes \
-                                that live, start the node: it is taken back and filled. If all nodes are restored, found the cluster anew \
-                                with the same names, `--replication` and `--partitions`, then create every keyspace that there ever was, in \
-                                the same order";
+const WITHOUT_METADATA: &str = "stormglass: an earlier version made this backup, without its cluster's members and keyspaces. If \
+ the rest of the cluster is running, start the node: it will be readmitted and rebuilt. If all nodes \
+ are restored, initialize the cluster again with the same names, `--replication` and `--partitions`, \
+ then recreate every keyspace that ever existed, in the original order";
 
 /// Where a node keeps its metadata database, inside its data directory.
 const METADATA_FOLDER: &str = "metadata";
@@ -85,7 +85,7 @@ pub(crate) async fn checkpoint(checkpoint: &Checkpoint, json: bool) -> Result<Ex
     print(&if json {
         json!({ "directory": checkpoint.new, "sequence": sequence }).to_string()
     } else {
-        format!("{new} holds everything up to sequence {sequence}")
+        format!("created checkpoint {new}, up to sequence {sequence}")
     });
     Ok(ExitCode::SUCCESS)
 }
@@ -94,7 +94,7 @@ pub(crate) async fn backup(backup: &Backup, json: bool) -> Result<ExitCode, Fail
     let made =
         stormglass_node::backup::backup(RealWorld::new(), &backup.directory, &backup.backups).await.map_err(checked)?;
     print(&if json {
-        serde_json::to_string(&made).expect("a backup is plain values")
+        serde_json::to_string(&made).expect("a backup is serializable")
     } else {
         let engine::backup::Backup { number, sequence, tables, bytes, .. } = made.rows.backup;
         let metadata = if made.metadata.is_some() { "; with the cluster's metadata" } else { "" };
@@ -113,15 +113,15 @@ pub(crate) async fn backups(wanted: &Backups, json: bool) -> Result<ExitCode, Fa
     if let Some(number) = wanted.remove {
         let removed = stormglass_node::backup::remove(&world, &wanted.backups, number).await.map_err(checked)?;
         print(&if json {
-            serde_json::to_string(&removed).expect("what was removed is plain values")
+            serde_json::to_string(&removed).expect("the removal report is serializable")
         } else {
-            format!("backup {number} is gone, and {} tables, {}", removed.tables, format_bytes(removed.bytes))
+            format!("removed backup {number} and {} tables, {}", removed.tables, format_bytes(removed.bytes))
         });
         return Ok(ExitCode::SUCCESS);
     }
     let listed = stormglass_node::backup::list(&world, &wanted.backups, wanted.verify).await.map_err(checked)?;
     if !json {
-        print(&format!("{:>6}  {:<20}{:>14}{:>8}{:>12}  metadata", "backup", "made", "sequence", "tables", "size"));
+        print(&format!("{:>6}  {:<20}{:>14}{:>8}{:>12}  metadata", "backup", "created", "sequence", "tables", "size"));
     }
     let is_sound = listed.iter().all(|listed| listed.backup.is_ok());
     for listed in &listed {
@@ -175,7 +175,7 @@ pub(crate) async fn restore_directory(
 fn show_backup(listed: &Listed, json: bool) {
     let number = listed.number;
     print(&match &listed.backup {
-        Ok(backup) if json => serde_json::to_string(backup).expect("a backup is plain values"),
+        Ok(backup) if json => serde_json::to_string(backup).expect("a backup is serializable"),
         Err(error) if json => {
             json!({ "number": number, "error": error.to_string(), "code": ErrorCode::CorruptData.as_str() }).to_string()
         }
@@ -198,7 +198,7 @@ pub(crate) async fn restore(restore: &Restore, json: bool) -> Result<ExitCode, F
     } else {
         let metadata = if backup.metadata.is_some() { "; with the cluster's metadata" } else { "" };
         format!(
-            "{} is backup {}, up to sequence {}: {} tables, {}, every byte checked{metadata}",
+            "restored {} from backup {}, up to sequence {}: {} tables, {}, checksums verified{metadata}",
             restore.new.display(),
             backup.rows.number,
             backup.rows.sequence,

@@ -26,7 +26,7 @@ use crate::output::print;
 
 /// Prints one line of a dump as text or JSON.
 fn show<L: std::fmt::Display + serde::Serialize>(line: &L, json: bool) {
-    print(&if json { serde_json::to_string(line).expect("a line is plain values") } else { line.to_string() });
+    print(&if json { serde_json::to_string(line).expect("a line is serializable") } else { line.to_string() });
 }
 
 /// Prints a dump's summary and returns the exit code.
@@ -40,7 +40,7 @@ pub(crate) async fn wal(path: &Path, json: bool) -> Result<ExitCode, Failed> {
     let show = |line: WalLine| show(&line, json);
     let summary = engine::inspect::wal(world.disk(), path, readable_key, show).await?;
     if summary.segments == 0 {
-        return Err(Failed::usage(format!("{}: this folder holds no write-ahead log", path.display())));
+        return Err(Failed::usage(format!("{}: no write-ahead log in this folder", path.display())));
     }
     Ok(conclude(&summary, summary.corruptions == 0, json))
 }

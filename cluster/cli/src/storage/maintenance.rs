@@ -44,7 +44,7 @@ async fn tidied(db: &Db<RealWorld>, json: bool) -> Result<ExitCode, Failed> {
             .to_string()
     } else {
         format!(
-            "{} flushed; {} merged into {}, {} entries dropped; {tables} tables, {}",
+            "{} flushed; {} compacted into {}, {} entries dropped; {tables} tables, {}",
             format_bytes(flushed.bytes_out),
             format_bytes(merged.bytes_in),
             format_bytes(merged.bytes_out),

@@ -30,7 +30,7 @@ pub(crate) async fn explain(explain: &ExplainKey, json: bool) -> Result<ExitCode
     let explained = db.explain(&key_in_partition(explain.partition, &key)).await?;
     db.close().await?;
     print(&if json {
-        serde_json::to_string(&explained).expect("an explanation is plain values")
+        serde_json::to_string(&explained).expect("an explanation is serializable")
     } else {
         explained.to_string()
     });
@@ -85,7 +85,7 @@ pub(crate) async fn statistics(wanted: &Statistics, json: bool) -> Result<ExitCo
     }
     if let (Some(living), Some(space)) = (living, space) {
         let (keys, bytes) = (living.keys, format_bytes(living.bytes));
-        print(&format!("alive in tables: {keys} keys, {bytes}; {space} bytes in tables a live byte"));
+        print(&format!("live data in tables: {keys} keys, {bytes}; space amplification {space}"));
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -119,15 +119,15 @@ async fn read_everything(db: &Db<RealWorld>) -> Result<u64, Failed> {
 
 fn show_reading(statistics: &engine::Statistics, rows: u64) {
     let (reads, cache) = (&statistics.reads, &statistics.cache);
-    print(&format!("read in order: {rows} keys; then {} of them one by one", statistics.gets));
+    print(&format!("scanned {rows} keys, then read {} of them with point reads", statistics.gets));
     print(&format!(
-        "blocks: {} looked into, {} from the cache; {} read in {} calls",
+        "blocks: {} accessed, {} from the cache; {} read in {} calls",
         reads.blocks,
         reads.blocks_cached,
         format_bytes(reads.bytes_read),
         reads.disk_reads
     ));
     let (asked, no, wrong) = (reads.filters_asked, reads.filters_negative, reads.filters_false_positive);
-    print(&format!("filters: {asked} asked, {no} said no, {wrong} said perhaps in vain"));
+    print(&format!("filters: {asked} lookups, {no} negative, {wrong} false positives"));
     print(&format!("cache: {} of {}", format_bytes(cache.resident_bytes), format_bytes(cache.capacity_bytes)));
 }

@@ -72,7 +72,7 @@ impl<W: Dial> Connections<W> {
             let rows = connection.system_table(&ask.table, ask.key.clone(), PATIENCE).await?;
             Ok((rows, connection))
         };
-        let late = || Error::Unavailable(format!("no answer within {}", humantime::format_duration(PATIENCE)));
+        let late = || Error::Unavailable(format!("no response within {}", humantime::format_duration(PATIENCE)));
         let (rows, connection) = tokio::time::timeout(PATIENCE, asking).await.unwrap_or_else(|_| Err(late()))?;
         self.lock().insert(name, connection);
         Ok(rows)
@@ -108,7 +108,7 @@ pub async fn look<W: Dial>(
     let summaries = connections.rows_of_all(&roster, &Ask::table("summary")).await;
     let seen = summaries.into_iter().map(|(node, rows)| {
         let rows = rows.map_err(|error| error.to_string());
-        let summary = rows.and_then(|rows| rows.into_iter().next().ok_or_else(|| "it says nothing".to_string()));
+        let summary = rows.and_then(|rows| rows.into_iter().next().ok_or_else(|| "the summary is empty".to_string()));
         Seen { node, address: roster.addresses.get(&node).cloned().unwrap_or_default(), summary }
     });
     overview(&seen.collect::<Vec<_>>(), &partitions)

@@ -109,7 +109,10 @@ fn writes(nodes: &[Seen], partitions: &[Value]) -> (Level, String) {
     });
     let counted: Vec<(usize, usize)> = counted.collect();
     let Some(replication) = counted.iter().map(|(_, all)| *all).max() else {
-        return (Level::Warning, "There is no data here yet: found a cluster, or add this node to one.".to_string());
+        return (
+            Level::Warning,
+            "This node is not in a cluster yet: initialize one, or add this node to one.".to_string(),
+        );
     };
     let majority = replication / 2 + 1;
     let refused = counted.iter().filter(|(up, _)| *up < majority).count();
@@ -126,11 +129,9 @@ fn writes(nodes: &[Seen], partitions: &[Value]) -> (Level, String) {
                 0 => "One more failure would stop some of them.".to_string(),
                 left => format!("{left} more node{} may fail.", if left == 1 { "" } else { "s" }),
             };
-            (Level::Warning, format!("Writes at quorum succeed, on fewer replicas than wanted. {more}"))
+            (Level::Warning, format!("Writes at quorum succeed, but some replicas are down. {more}"))
         }
-        () if replication == 1 => {
-            (Level::Warning, "Every write is on one node only: its disk is all there is.".to_string())
-        }
+        () if replication == 1 => (Level::Warning, "No redundancy: each write is stored on one node only.".to_string()),
         () => (Level::Good, format!("Writes are safe: each is stored on {replication} nodes.")),
     }
 }
@@ -141,8 +142,8 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
     let summary = match &seen.summary {
         Ok(summary) => summary,
         Err(error) => {
-            let remedy = "Look whether its process runs and its machine is reachable.";
-            return vec![trouble(Level::Bad, format!("does not answer: {error}"), remedy)];
+            let remedy = "Check that its process is running and its machine is reachable.";
+            return vec![trouble(Level::Bad, format!("is unreachable: {error}"), remedy)];
         }
     };
     let mut found = Vec::new();
@@ -150,8 +151,8 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
     if let Some(state) = text("engine_state") {
         found.push(trouble(
             Level::Bad,
-            format!("takes no writes: {state}"),
-            "Make room or mend the disk, then restart the node.",
+            format!("rejects writes: {state}"),
+            "If the disk is full, free space; writes resume automatically. After an I/O error, fix the disk and restart the node.",
         ));
     } else if summary["can_write"] == false {
         let obstacles = summary["obstacles"].as_array().into_iter().flatten().filter_map(Value::as_str);
@@ -160,13 +161,13 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
     }
     for part in summary["pressure"].as_array().into_iter().flatten() {
         let (percent, cause) = (part["percent"].as_u64().unwrap_or(0), part["cause"].as_str().unwrap_or_default());
-        let remedy = "Writers outrun the disk: write less, or give it a faster one. The figure falls when compaction catches up.";
+        let remedy = "Reduce the write load or use a faster disk. The pressure falls when compaction catches up.";
         match percent {
-            100.. => found.push(trouble(Level::Warning, format!("slows writers down: {cause}, {percent} %"), remedy)),
+            100.. => found.push(trouble(Level::Warning, format!("is throttling writes: {cause}, {percent} %"), remedy)),
             PRESSURE_HIGH.. => {
                 found.push(trouble(
                     Level::Warning,
-                    format!("will slow writers down soon: {cause}, {percent} %"),
+                    format!("is close to throttling writes: {cause}, {percent} %"),
                     remedy,
                 ));
             }
@@ -178,28 +179,29 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
     if failures >= FAILURES_A_SECOND
         && let Some(reason) = text("request_failure")
     {
-        let what = format!("{failures:.0} requests a second fail, the last one because {reason}");
-        found.push(trouble(Level::Warning, what, "Slow requests name the replica that they waited for."));
+        let what = format!("{failures:.0} requests per second fail; the last error was: {reason}");
+        found.push(trouble(Level::Warning, what, "The slow request log shows which replica each one waited for."));
     }
     if let Some(corruption) = text("corruption") {
-        let remedy = "It heals when the other replicas can be read. If they never can, see `stormglass scrub --help`.";
+        let remedy =
+            "It is repaired once the other replicas are readable. If they are lost, see `stormglass scrub --help`.";
         found.push(trouble(Level::Bad, format!("has {corruption}"), remedy));
     }
     if let Some(filling) = text("filling") {
-        found.push(trouble(Level::Warning, format!("is being filled: {filling}"), "It answers reads when it is done."));
+        found.push(trouble(
+            Level::Warning,
+            format!("is rebuilding: {filling}"),
+            "It serves reads once the rebuild is done.",
+        ));
     }
     if summary["compactions_failed"].as_u64().is_some_and(|failed| failed > 0)
         && let Some(failure) = text("last_failure")
     {
-        found.push(trouble(Level::Warning, format!("a flush or compaction failed: {failure}"), "It is tried again."));
+        found.push(trouble(Level::Warning, format!("a flush or compaction failed: {failure}"), "It will be retried."));
     }
     if let Some(behind) = summary["partitions_behind"].as_u64().filter(|behind| *behind > 0) {
-        let what = format!("{behind} partitions missed more writes than were kept for them");
-        found.push(trouble(
-            Level::Warning,
-            what,
-            "They are compared first; `stormglass repair` shows how far that is.",
-        ));
+        let what = format!("{behind} partitions missed more writes than the hint limit allows");
+        found.push(trouble(Level::Warning, what, "They are repaired first; `stormglass repair` shows the progress."));
     }
     found
 }
@@ -213,7 +215,7 @@ fn activities_of(summary: &Value) -> Vec<String> {
     }
     for hint in summary["hints"].as_array().into_iter().flatten() {
         let (to, bytes) = (hint["node"].as_str().unwrap_or("?"), hint["bytes"].as_u64().unwrap_or(0));
-        doing.push(format!("{node} keeps {} of writes for {to}, until it is there again.", format_bytes(bytes)));
+        doing.push(format!("{node} holds {} of hints for {to}.", format_bytes(bytes)));
     }
     if let Some(backup) = summary["backup"].as_str() {
         doing.push(format!("{node} is being backed up: {backup}."));
@@ -221,7 +223,7 @@ fn activities_of(summary: &Value) -> Vec<String> {
     let (done, all) =
         (summary["repair"]["done"].as_u64().unwrap_or(0), summary["repair"]["partitions"].as_u64().unwrap_or(0));
     if done < all {
-        doing.push(format!("{node} compares replicas: {done} of {all} partitions."));
+        doing.push(format!("{node} is running anti-entropy repair: {done} of {all} partitions."));
     }
     let debt = summary["debt_bytes"].as_u64().unwrap_or(0);
     if debt > 0 {
@@ -277,7 +279,7 @@ mod tests {
         };
         let said = |percent| troubles_of(&summary(percent)).into_iter().map(|trouble| trouble.what).collect::<String>();
         assert_eq!(said(84), "");
-        assert_eq!(said(99), "will slow writers down soon: sorted runs in level 0, 99 %");
-        assert_eq!(said(150), "slows writers down: sorted runs in level 0, 150 %");
+        assert_eq!(said(99), "is close to throttling writes: sorted runs in level 0, 99 %");
+        assert_eq!(said(150), "is throttling writes: sorted runs in level 0, 150 %");
     }
 }

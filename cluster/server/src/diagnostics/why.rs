@@ -51,7 +51,7 @@ pub async fn explain<W: Dial>(
     let Some(report) = report else {
         return Err(result
             .err()
-            .map_or_else(|| Error::Unavailable("the read came without a report".to_string()), Error::from));
+            .map_or_else(|| Error::Unavailable("the node returned no consistency report".to_string()), Error::from));
     };
     let mut nodes = roster(client, fixed).await;
     let all = nodes.clone();
@@ -120,7 +120,7 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> 
                 _ => "did not answer".to_string(),
             };
             let what = format!("{node} {why}, and {} of {} replicas are needed", report.required, report.answers.len());
-            let remedy = "`stormglass top` shows how it is; a lower level needs fewer replicas".to_string();
+            let remedy = "check it with `stormglass top`; a lower consistency level needs fewer replicas".to_string();
             found.push(Reason { micros: report.took_micros, what, remedy });
         }
         return found;
@@ -128,30 +128,28 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> 
     let explained = replicas.get(&node).map_or(&Value::Null, |replica| &replica.explained);
     let engine = explained["micros"].as_u64().unwrap_or(0).min(decisive);
     let needed = if report.required > 1 { format!(" ({} answers are needed)", report.required) } else { String::new() };
-    let cost = explained["reasons"]
-        .as_array()
-        .and_then(|reasons| reasons.first()?.as_str())
-        .unwrap_or("it has what it needs in memory");
+    let cost =
+        explained["reasons"].as_array().and_then(|reasons| reasons.first()?.as_str()).unwrap_or("served from memory");
     let from_disk = explained["cost"]["disk_reads"].as_u64().unwrap_or(0) > 0;
     let remedy = if from_disk { "more memory for its block cache" } else { "" };
     found.push(Reason { micros: engine, what: format!("the engine of {node}: {cost}"), remedy: remedy.to_string() });
     let way = decisive - engine;
     let (what, remedy) = match node == report.coordinator {
-        true => (format!("waiting in {node} itself"), "its processor or disk is busy: `stormglass top`"),
+        true => (format!("queueing in {node}"), "check its CPU and disk load with `stormglass top`"),
         false => (
             format!("the network to {node}, and its queue{needed}"),
-            "a lower level, a nearer node, or less load on that one",
+            "a lower consistency level, a nearer node, or less load on that one",
         ),
     };
     found.push(Reason { micros: way, what, remedy: remedy.to_string() });
     let rest = report.took_micros.saturating_sub(decisive);
     let repaired: Vec<String> = report.repaired().iter().map(ToString::to_string).collect();
     if !repaired.is_empty() {
-        let what = format!("bringing {} up to date before the answer", repaired.join(", "));
+        let what = format!("blocking read repair of {}", repaired.join(", "));
         found.push(Reason {
             micros: rest,
             what,
-            remedy: "it happens once: the next read finds them equal".to_string(),
+            remedy: "none needed; the next read finds the replicas equal".to_string(),
         });
     } else if rest > 0 {
         found.push(Reason {
@@ -170,8 +168,8 @@ fn writes(replicas: &BTreeMap<NodeId, Replica>) -> Vec<String> {
     let waits = of_node.filter_map(|(node, part)| {
         let (percent, cause) = (part["percent"].as_u64()?, part["cause"].as_str()?);
         match percent {
-            100.. => Some(format!("{node} slows writers down: {cause}, {percent} % of what it bears")),
-            90.. => Some(format!("{node} will slow writers down soon: {cause}, {percent} % of what it bears")),
+            100.. => Some(format!("{node} is throttling writes: {cause}, {percent} % of the threshold")),
+            90.. => Some(format!("{node} is close to throttling writes: {cause}, {percent} % of the threshold")),
             _ => None,
         }
     });
@@ -196,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn the_dearest_reason_stands_first() {
+    fn the_most_expensive_cause_comes_first() {
         let engine = |micros: u64| Replica {
             explained: json!({ "micros": micros, "reasons": ["2 blocks were read from the disk"], "cost": { "disk_reads": 2 } }),
             pressure: vec![],
@@ -209,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_say_nothing_are_the_reason_where_too_few_answer() {
+    fn silent_replicas_are_the_cause_when_too_few_respond() {
         let found = reasons(&report(1_000_000, &[(1, Some(100)), (2, None), (3, None)]), &BTreeMap::new());
         assert_eq!(found.len(), 2);
         assert!(found[0].what.starts_with("n2 did not answer, and 2 of 3"), "{found:?}");

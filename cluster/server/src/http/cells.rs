@@ -38,12 +38,14 @@ const READ: [&str; 10] =
 fn addressed(uri: &Uri, more: &[&str]) -> Result<(Query, Bytes), Problem> {
     let mut query = Query::of(uri, more)?;
     if !query.keyspace.is_empty() {
-        return Err(Problem::bad_request("the keyspace of cells is in their path"));
+        return Err(Problem::bad_request(
+            "the `keyspace` parameter is not allowed here: the keyspace is part of the path",
+        ));
     }
     let rest = uri.path().strip_prefix(PATH).unwrap_or_default();
     let (keyspace, row) = rest.split_once('/').unwrap_or((rest, ""));
     let keyspace = percent_decode(keyspace.as_bytes()).decode_utf8();
-    query.keyspace = keyspace.map_err(|_| Problem::bad_request("the name of the keyspace is no text"))?.into_owned();
+    query.keyspace = keyspace.map_err(|_| Problem::bad_request("the keyspace name is not valid UTF-8"))?.into_owned();
     Ok((query, percent_decode(row.as_bytes()).collect::<Vec<u8>>().into()))
 }
 
@@ -53,7 +55,8 @@ fn said<T>(query: &Query, name: &str, read: impl Fn(&str) -> Result<T, String>) 
     if bytes.is_empty() {
         return Ok(None);
     }
-    let text = std::str::from_utf8(&bytes).map_err(|_| Problem::bad_request(format!("`{name}` is no text")))?;
+    let text = std::str::from_utf8(&bytes)
+        .map_err(|_| Problem::bad_request(format!("parameter `{name}` is not valid UTF-8")))?;
     read(text).map(Some).map_err(Problem::bad_request)
 }
 
@@ -103,7 +106,7 @@ pub(super) async fn put<W: ClusterWorld>(
     let (query, row) = addressed(&uri, &["column", "at"])?;
     let column = said(&query, "column", column_of_cell)?;
     let Column { family, qualifier } =
-        column.ok_or_else(|| Problem::bad_request("say which column: ?column=FAMILY:QUALIFIER"))?;
+        column.ok_or_else(|| Problem::bad_request("missing parameter `column`: expected ?column=FAMILY:QUALIFIER"))?;
     let (value, _room) = read_body(&served, &headers, body, query.timeout).await?;
     let mut client = query.client(&served);
     let timestamp = said(&query, "at", moment)?.unwrap_or_else(|| client.timestamp());

@@ -118,7 +118,7 @@ pub(super) async fn table<W: Dial>(
     if of != "all" {
         nodes.addresses.retain(|node, _| node.to_string() == of);
         if nodes.addresses.is_empty() {
-            return Err(Problem::new(ErrorCode::NotFound, format!("{of} is no member of this cluster")));
+            return Err(Problem::new(ErrorCode::NotFound, format!("{of} is not a member of this cluster")));
         }
     }
     let mut rows = Vec::new();
@@ -160,6 +160,6 @@ pub(super) async fn ready<W: Dial>(State(console): State<Console<W>>) -> Result<
     let fact = |name: &str| facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str());
     match fact("can_write") {
         Some("yes") => Ok(json_of(json!({ "can_write": true }).to_string())),
-        _ => Err(Problem::new(ErrorCode::Unavailable, fact("cannot_write_reason").unwrap_or("it does not say why"))),
+        _ => Err(Problem::new(ErrorCode::Unavailable, fact("cannot_write_reason").unwrap_or("no reason reported"))),
     }
 }

@@ -43,12 +43,14 @@ fn addressed(uri: &Uri) -> Result<(Query, Bytes), Problem> {
 fn addressed_with(uri: &Uri, more: &[&str]) -> Result<(Query, Bytes), Problem> {
     let mut query = Query::of(uri, more)?;
     if !query.keyspace.is_empty() {
-        return Err(Problem::bad_request("the keyspace of a document is in its path"));
+        return Err(Problem::bad_request(
+            "the `keyspace` parameter is not allowed here: the keyspace is part of the path",
+        ));
     }
     let rest = uri.path().strip_prefix(PATH).unwrap_or_default();
     let (keyspace, key) = rest.split_once('/').unwrap_or((rest, ""));
     let keyspace = percent_decode(keyspace.as_bytes()).decode_utf8();
-    query.keyspace = keyspace.map_err(|_| Problem::bad_request("the name of the keyspace is no text"))?.into_owned();
+    query.keyspace = keyspace.map_err(|_| Problem::bad_request("the keyspace name is not valid UTF-8"))?.into_owned();
     Ok((query, percent_decode(key.as_bytes()).collect::<Vec<u8>>().into()))
 }
 
@@ -66,7 +68,7 @@ pub(super) async fn query<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) -
     let limit = rows_of(&query)?;
     let value = |name: &str| query.text(name).map(|value| value.map(|value| typed_value(&value)));
     let Some(on) = query.text("on")? else {
-        return Err(Problem::bad_request("say which documents: ?on=address.city&equals=London"));
+        return Err(Problem::bad_request("missing parameter `on`: for example ?on=address.city&equals=London"));
     };
     let wanted = Wanted { on, equals: value("equals")?, from: value("from")?, until: value("until")? };
     let after = context(&query.text("after")?.unwrap_or_default()).map_err(Problem::bad_request)?;
@@ -137,7 +139,7 @@ pub(super) async fn patch<W: ClusterWorld>(
         OPERATIONS => Patch::Operations,
         MERGE => Patch::Merge,
         other => {
-            let why = format!("`{other}` is no patch: the content type is {OPERATIONS} or {MERGE}");
+            let why = format!("unsupported content type `{other}`: expected {OPERATIONS} or {MERGE}");
             let problem = Problem::bad_request(why).with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE);
             let accepted = HeaderValue::from_static("application/json-patch+json, application/merge-patch+json");
             return Ok(([("accept-patch", accepted)], problem).into_response());
@@ -149,7 +151,9 @@ pub(super) async fn patch<W: ClusterWorld>(
         Some(Precondition::Present) if kind == OPERATIONS => None,
         Some(Precondition::Of(Condition::Version(version))) => Some(version),
         Some(Precondition::Present | Precondition::Of(_)) => {
-            return Err(Problem::bad_request("a patch takes If-Match with a version, and one of operations also `*`"));
+            return Err(Problem::bad_request(
+                "unsupported precondition: PATCH accepts If-Match with a version, and a JSON Patch also If-Match: *",
+            ));
         }
     };
     let (text, _room) = read_body(&served, &headers, body, query.timeout).await?;

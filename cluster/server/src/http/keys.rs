@@ -149,7 +149,7 @@ pub(super) async fn scan<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) ->
 pub(super) fn rows_of(query: &Query) -> Result<usize, Problem> {
     match query.number("limit")?.unwrap_or(USUAL_ROWS) {
         limit if (1..=MAX_SCAN_ROWS).contains(&limit) => Ok(limit),
-        _ => Err(Problem::bad_request(format!("`limit` is a number from 1 to {MAX_SCAN_ROWS}"))),
+        _ => Err(Problem::bad_request(format!("invalid `limit`: expected 1 to {MAX_SCAN_ROWS}"))),
     }
 }
 
@@ -172,7 +172,9 @@ pub(super) async fn change<W: ClusterWorld>(
     let mut client = query.client(served);
     let knowing = single(headers, CONTEXT)?.map(context).transpose().map_err(Problem::bad_request)?;
     let completed = match (precondition(headers)?, knowing) {
-        (Some(_), Some(_)) => return Err(Problem::bad_request("a condition and a context exclude each other")),
+        (Some(_), Some(_)) => {
+            return Err(Problem::bad_request("a conditional header cannot be combined with Stormglass-Context"));
+        }
         (Some(Precondition::Of(condition)), None) => {
             client.put_or_delete_if(key.clone(), value, condition, query.level, query.timeout).await
         }
@@ -259,7 +261,7 @@ pub(super) async fn read_body<W: ClusterWorld>(
     timeout: Duration,
 ) -> Result<(Bytes, OwnedSemaphorePermit), Problem> {
     let too_long = || {
-        let why = format!("the body has more than {MAX_VALUE_BYTES} bytes: split the value over several keys");
+        let why = format!("the body exceeds {MAX_VALUE_BYTES} bytes: split the value over several keys");
         Problem::new(ErrorCode::ValueTooLarge, why)
     };
     // Without a Content-Length, reserve the maximum size.
@@ -270,14 +272,14 @@ pub(super) async fn read_body<W: ClusterWorld>(
     }
     let until = Instant::now() + timeout;
     let late = || {
-        Problem::new(ErrorCode::Timeout, "the body did not arrive in the request's time: nothing was begun")
+        Problem::new(ErrorCode::Timeout, "timed out reading the request body; nothing was changed")
             .with_status(StatusCode::REQUEST_TIMEOUT)
     };
-    let busy = || Problem::new(ErrorCode::Overloaded, "other large values are on their way: try again");
+    let busy = || Problem::new(ErrorCode::Overloaded, "the memory budget for request bodies is exhausted; retry later");
     let room = timeout_at(until, served.bodies.clone().acquire_many_owned(length as u32)).await.map_err(|_| busy())?;
     let value = timeout_at(until, to_bytes(body, MAX_VALUE_BYTES)).await.map_err(|_| late())?;
     let value = value.map_err(|_| too_long())?;
-    Ok((value, room.expect("room is never closed")))
+    Ok((value, room.expect("the semaphore is never closed")))
 }
 
 pub(super) fn json(fields: Map<String, Value>) -> Response {

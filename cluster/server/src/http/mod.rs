@@ -102,7 +102,7 @@ pub async fn serve<W: Dial>(
     tokio::pin!(stop);
     loop {
         let accepted = async {
-            let place = places.clone().acquire_owned().await.expect("places are never closed");
+            let place = places.clone().acquire_owned().await.expect("the semaphore is never closed");
             (place, listener.accept().await)
         };
         let (place, accepted) = tokio::select! {
@@ -122,7 +122,7 @@ pub async fn serve<W: Dial>(
                 });
             }
             Err(error) => {
-                tracing::warn!("a connection for HTTP was not taken: {error}");
+                tracing::warn!("cannot accept an HTTP connection: {error}");
                 tokio::time::sleep(REST).await;
             }
         }
@@ -161,11 +161,11 @@ fn router<W: Dial>(served: Served<W>, fixed: BTreeMap<NodeId, String>) -> Router
         .with_state(Console::of(served.clone(), fixed))
         .merge(data_routes(served))
         .fallback(async |uri: Uri| {
-            let why = format!("there is nothing at {}: the paths are in cluster/docs/http.md", uri.path());
+            let why = format!("unknown path {}: the endpoints are listed in cluster/docs/http.md", uri.path());
             Problem::new(ErrorCode::NotFound, why)
         })
         .method_not_allowed_fallback(async || {
-            Problem::new(ErrorCode::UnsupportedOperation, "this path takes other methods: the header Allow names them")
+            Problem::new(ErrorCode::UnsupportedOperation, "method not allowed; see the Allow header")
                 .with_status(StatusCode::METHOD_NOT_ALLOWED)
         })
         .layer(from_fn(guard))
@@ -181,7 +181,7 @@ async fn guard(request: Request, next: Next) -> Response {
             .get("sec-fetch-site")
             .is_some_and(|site| matches!(site.as_bytes(), b"cross-site" | b"same-site"));
     let mut response = if is_of_another_site {
-        Problem::new(ErrorCode::InvalidRequest, "a page of another site may not use this node")
+        Problem::new(ErrorCode::InvalidRequest, "cross-site requests are not allowed")
             .with_status(StatusCode::FORBIDDEN)
             .into_response()
     } else {

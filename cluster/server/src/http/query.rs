@@ -47,15 +47,15 @@ impl Query {
             let (name, value) = part.split_once('=').unwrap_or((part, ""));
             if !COMMON.contains(&name) && !more.contains(&name) {
                 let known = COMMON.iter().chain(more).copied().collect::<Vec<_>>().join(", ");
-                return Err(Problem::bad_request(format!("`{name}` means nothing here: there are {known}")));
+                return Err(Problem::bad_request(format!("unknown parameter `{name}`: expected one of {known}")));
             }
             let value = percent_decode(value.replace('+', " ").as_bytes()).collect::<Vec<u8>>();
             if said.insert(name.to_string(), value.into()).is_some() {
-                return Err(Problem::bad_request(format!("`{name}` is given twice")));
+                return Err(Problem::bad_request(format!("duplicate parameter `{name}`")));
             }
         }
         let mut text = |name: &str| match said.remove(name).map(|value| String::from_utf8(value.to_vec())) {
-            Some(Err(_)) => Err(Problem::bad_request(format!("`{name}` is no text"))),
+            Some(Err(_)) => Err(Problem::bad_request(format!("parameter `{name}` is not valid UTF-8"))),
             Some(Ok(value)) => Ok(Some(value)),
             None => Ok(None),
         };
@@ -75,7 +75,7 @@ impl Query {
     /// An endpoint-specific parameter as text; `None` if absent.
     pub(super) fn text(&self, name: &str) -> Result<Option<String>, Problem> {
         let text = self.more.get(name).map(|said| String::from_utf8(said.to_vec()));
-        text.transpose().map_err(|_| Problem::bad_request(format!("`{name}` is no text")))
+        text.transpose().map_err(|_| Problem::bad_request(format!("parameter `{name}` is not valid UTF-8")))
     }
 
     /// Whether a parameter is present, with or without a value.
@@ -86,7 +86,9 @@ impl Query {
     pub(super) fn number(&self, name: &str) -> Result<Option<usize>, Problem> {
         let Some(said) = self.more.get(name) else { return Ok(None) };
         let number = std::str::from_utf8(said).ok().and_then(|text| text.parse().ok());
-        number.map(Some).ok_or_else(|| Problem::bad_request(format!("`{name}` is no number")))
+        number
+            .map(Some)
+            .ok_or_else(|| Problem::bad_request(format!("parameter `{name}` must be a non-negative integer")))
     }
 
     /// A client for the keyspace. It has no session: HTTP clients state what they have seen in their own headers.
@@ -129,8 +131,10 @@ pub(super) fn precondition(headers: &HeaderMap) -> Result<Option<Precondition>, 
         (Some("*"), None) => Ok(Some(Precondition::Present)),
         (Some(tag), None) => Ok(Some(Precondition::Of(Condition::Version(version(tag)?)))),
         (None, Some("*")) => Ok(Some(Precondition::Of(Condition::Absent))),
-        (None, Some(_)) => Err(Problem::bad_request("If-None-Match takes `*` here: only if the key has no value")),
-        (Some(_), Some(_)) => Err(Problem::bad_request("If-Match and If-None-Match exclude each other")),
+        (None, Some(_)) => {
+            Err(Problem::bad_request("If-None-Match on a write must be `*`, which requires that the key has no value"))
+        }
+        (Some(_), Some(_)) => Err(Problem::bad_request("If-Match cannot be combined with If-None-Match")),
     }
 }
 
@@ -148,16 +152,16 @@ pub(super) fn single(headers: &HeaderMap, name: HeaderName) -> Result<Option<&st
     match (first.map(|value| value.to_str()), second) {
         (None, _) => Ok(None),
         (Some(Ok(value)), None) => Ok(Some(value.trim())),
-        (Some(_), _) => Err(Problem::bad_request(format!("the header {name} makes no sense"))),
+        (Some(_), _) => {
+            Err(Problem::bad_request(format!("invalid header {name}: expected one value in printable ASCII")))
+        }
     }
 }
 
 fn version(tag: &str) -> Result<Stamp, Problem> {
     let version = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"')).and_then(|tag| tag.parse().ok());
     version.ok_or_else(|| {
-        Problem::bad_request(format!(
-            "If-Match: {tag} is no ETag of this cluster: one looks like \"1790000000.123456+0@n1\""
-        ))
+        Problem::bad_request(format!("invalid If-Match {tag}: expected an ETag such as \"1790000000.123456+0@n1\""))
     })
 }
 
@@ -172,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_query_says_what_flags_say() {
+    fn query_parameters_match_the_command_line_flags() {
         let query =
             Query::of(&uri("/v1/keys?keyspace=a%26b&consistency=one&timeout=250ms&report&from=%FF+x"), &["from"]);
         let query = query.unwrap();
