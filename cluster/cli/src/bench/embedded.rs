@@ -19,9 +19,9 @@ use engine::{Db, Direction, Options, ScanLimits};
 use hdrhistogram::Histogram;
 use stormglass_node::embedded::{Embedded, key_in_partition};
 
+use super::ack_log::Notes;
 use super::arguments::Bench;
-use super::measured::{Measured, ProcessBytes};
-use super::notes::Notes;
+use super::report::{Measured, ProcessBytes};
 use super::workload::{Chooser, Operation, Workload};
 use crate::error::Failed;
 

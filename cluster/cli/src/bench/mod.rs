@@ -3,16 +3,16 @@
 //!
 //! ```text
 //!   --acked FILE     sent<TAB>key<TAB>value      noted before each write is sent
-//!                    acked<TAB>key<TAB>value     noted when it was acknowledged       (on a directory: see `notes`)
+//!                    acked<TAB>key<TAB>value     noted when it was acknowledged       (on a directory: see `ack_log`)
 //!   --verify FILE    every acked key has its value; no key is there that was never sent
 //! ```
 
+mod ack_log;
 pub(crate) mod arguments;
 mod embedded;
 mod ledger;
-mod measured;
-mod notes;
 mod recorder;
+mod report;
 mod verify;
 mod workload;
 pub(crate) use workload::Workload;

@@ -3,7 +3,7 @@
 //! ```text
 //!   browser ─▶ page.rs ─▶ cluster.rs   processes: pause, kill, restart, add      proxy: cut, slow, heal
 //!                     ├─▶ requests.rs  one read or write through one node ─▶ ledger.rs: is the answer stale?
-//!                     ├─▶ show.rs      ONE returns an old value, QUORUM refuses
+//!                     ├─▶ walkthrough.rs   ONE returns an old value, QUORUM refuses
 //!                     └─▶ scenario.rs  the faults, for `storm run`                load.rs: background reads and writes
 //! ```
 //!
@@ -15,7 +15,7 @@ mod load;
 mod page;
 mod requests;
 mod scenario;
-mod show;
+mod walkthrough;
 
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use self::cluster::{Cluster, NODES_MOST};
 use self::ledger::Ledger;
 use self::load::Strips;
-use self::show::Step;
+use self::walkthrough::Step;
 use crate::error::Failed;
 use crate::output::{print, say};
 

@@ -33,7 +33,7 @@ use stormglass_node::world::NodeId;
 use tokio::net::TcpListener;
 
 use super::requests::{Asked, ask_once};
-use super::{Demo, load, show};
+use super::{Demo, load, walkthrough};
 use crate::error::Failed;
 
 /// The maximum size of a request body.
@@ -212,11 +212,11 @@ async fn perform(demo: &Arc<Demo>, action: Action) -> Result<Value, Failed> {
         Action::Restart { node } => cluster.restart(node).await.map(|()| format!("{node} is up again")),
         Action::Add {} => {
             let node = cluster.add().await?;
-            show::settle(demo, &Asked::read(node, "milk")).await?;
+            walkthrough::settle(demo, &Asked::read(node, "milk")).await?;
             load::start(demo, node);
             Ok(format!("{node} has joined, and takes over its share of the data"))
         }
-        Action::ShowMe {} => return Ok(json!({ "steps": show::run(demo).await? })),
+        Action::ShowMe {} => return Ok(json!({ "steps": walkthrough::run(demo).await? })),
     };
     done.map(|done| json!({ "done": done }))
 }

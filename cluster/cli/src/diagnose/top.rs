@@ -132,7 +132,7 @@ mod tests {
         let seen = json!({
             "headline": "Writes are safe: each is stored on 3 nodes.",
             "nodes": [{ "node": "n1", "summary": summary }, { "node": "n2", "summary": null }],
-            "troubles": [{ "node": "n2", "what": "does not answer: no answer within 1s", "remedy": "Check that its process is running and its machine is reachable." }],
+            "troubles": [{ "node": "n2", "what": "is unreachable: no response within 1s", "remedy": "Check that its process is running and its machine is reachable." }],
         });
         let lines = lines(&seen);
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{lines:#?}");
