@@ -220,6 +220,11 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether stored data failed a check, as opposed to an I/O error or a wrong argument.
+    pub fn is_corruption(&self) -> bool {
+        matches!(self, Self::Corrupt { .. } | Self::MarkerDamaged { .. })
+    }
+
     /// Whether the failed operation may have taken effect.
     pub fn outcome(&self) -> Outcome {
         match self {

@@ -22,6 +22,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::Clock;
 
+use crate::api::{GetReply, NodeStatus, Rpc, ScanReply, WriteReply, malformed};
 use crate::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level, Page};
 use crate::limits;
 use crate::metadata::{Answer, Request};
@@ -134,18 +135,17 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Values> {
         if let Err(error) = limits::check_key(&key) {
-            return Completed { result: Err(Failure::bad_request(error)), report: None };
+            return Completed { result: Err(error.into()), report: None };
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let token = self.token(&key);
-        let body = Body::ClientGet(wire::ClientGet { key: key.clone(), level, timeout_micros, keyspace, token });
-        let read = self.ask(body, timeout, |reply| {
-            let ClientReply { siblings, value, .. } = reply;
+        let get = wire::ClientGet { key: key.clone(), level, timeout_micros, keyspace, token };
+        let read = self.call(get, timeout).await.map(|GetReply { value, version, siblings, schema_version }| {
+            self.shape = schema_version;
             let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
             let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
-            Ok(Values { values, version: version(reply.version)?, context })
+            Values { values, version, context }
         });
-        let read = read.await;
         self.note(&key, read.result.as_ref().ok().and_then(|read| read.version));
         read
     }
@@ -171,14 +171,12 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Stamp> {
         if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
-            return Completed { result: Err(Failure::bad_request(error)), report: None };
+            return Completed { result: Err(error.into()), report: None };
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());
-        let body = Body::ClientPut(wire::ClientPut { key, value, level, timeout_micros, token, keyspace, context });
-        let written = self.ask(body, timeout, |reply| version(reply.version)?.ok_or_else(malformed)).await;
-        self.note(&known, written.result.as_ref().ok().copied());
-        written
+        let put = wire::ClientPut { key, value, level, timeout_micros, token, keyspace, context };
+        self.call(put, timeout).await.map(|written| self.note_write(&known, written))
     }
 
     /// Deletes a key and returns the tombstone's version. It sends no causal context, so it removes no siblings.
@@ -195,14 +193,12 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Completed<Stamp> {
         if let Err(error) = limits::check_key(&key) {
-            return Completed { result: Err(Failure::bad_request(error)), report: None };
+            return Completed { result: Err(error.into()), report: None };
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());
-        let body = Body::ClientDelete(wire::ClientDelete { key, level, timeout_micros, token, keyspace, context });
-        let deleted = self.ask(body, timeout, |reply| version(reply.version)?.ok_or_else(malformed)).await;
-        self.note(&known, deleted.result.as_ref().ok().copied());
-        deleted
+        let delete = wire::ClientDelete { key, level, timeout_micros, token, keyspace, context };
+        self.call(delete, timeout).await.map(|deleted| self.note_write(&known, deleted))
     }
 
     /// Reads a page of up to `limit` keys from `from` to `until` (exclusive; empty for no end).
@@ -217,55 +213,43 @@ impl<W: ClusterWorld> Client<W> {
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let scan = wire::ClientScan { from, until, limit, level, timeout_micros, keyspace, query: None };
-        let body = Body::ClientScan(scan);
-        self.ask(body, timeout, |reply| {
-            let rows = reply.rows.into_iter().map(|row| (row.key, row.value)).collect();
-            Ok(Page { rows, next: (!reply.next.is_empty()).then_some(reply.next) })
-        })
-        .await
+        self.call(scan, timeout).await.map(|ScanReply { rows, next, .. }| Page { rows, next })
     }
 
     /// Returns the node's status as name-value pairs, in the order the node reports them.
     pub async fn status(&mut self, timeout: Duration) -> Result<Vec<(String, String)>, Failure> {
-        self.facts(wire::ClientStatus::default(), timeout).await
+        self.facts(NodeStatus { probe_micros: 0 }, timeout).await
     }
 
     /// Like `status`, and also checks whether the node can write at the default consistency level. `can_write` is `yes` or `no`; if `no`,
     /// `cannot_write_reason` says why. The node waits up to `timeout` for the other replicas.
     pub async fn health(&mut self, timeout: Duration) -> Result<Vec<(String, String)>, Failure> {
-        self.facts(wire::ClientStatus { patience_micros: micros(timeout), ..Default::default() }, timeout).await
+        self.facts(NodeStatus { probe_micros: micros(timeout) }, timeout).await
     }
 
-    async fn facts(&mut self, ask: wire::ClientStatus, timeout: Duration) -> Result<Vec<(String, String)>, Failure> {
-        let facts = |reply: ClientReply| Ok(reply.facts.into_iter().map(|fact| (fact.name, fact.value)).collect());
-        self.ask(Body::ClientStatus(ask), timeout, facts).await.result
+    async fn facts(&mut self, request: NodeStatus, timeout: Duration) -> Result<Vec<(String, String)>, Failure> {
+        let facts = self.call(request, timeout).await.result?;
+        Ok(facts.into_iter().map(|fact| (fact.name, fact.value)).collect())
     }
 
     /// Sends a read or change request to the metadata Raft group.
     pub async fn metadata(&mut self, request: &Request, timeout: Duration) -> Result<Answer, Failure> {
-        let request = serde_json::to_vec(request).expect("a request is plain values").into();
-        let timeout_micros = micros(timeout);
-        let body = Body::ClientMetadata(wire::ClientMetadata { request, timeout_micros });
-        let answer = |reply: ClientReply| serde_json::from_slice(&reply.metadata).map_err(|_| malformed());
-        self.ask(body, timeout, answer).await.result
+        self.call(request.clone(), timeout).await.result
     }
 
     /// Starts a backup of the node with this number and returns the backup status. Number 0 only returns the status.
     pub async fn backup(&mut self, number: u32, timeout: Duration) -> Result<BackupState, Failure> {
-        let body = Body::ClientBackup(wire::ClientBackup { number });
-        self.ask(body, timeout, |reply| reply.backup.ok_or_else(malformed)).await.result
+        self.call(wire::ClientBackup { number }, timeout).await.result
     }
 
     /// Returns the node's repair status. With `begin`, first starts an unthrottled repair of all partitions that the node leads.
     pub async fn repair(&mut self, begin: bool, timeout: Duration) -> Result<RepairState, Failure> {
-        let body = Body::ClientRepair(wire::ClientRepair { begin });
-        self.ask(body, timeout, |reply| Ok(*reply.repair.ok_or_else(malformed)?)).await.result
+        self.call(wire::ClientRepair { begin }, timeout).await.result
     }
 
     /// Returns the node's hot keys and partitions.
     pub async fn hot(&mut self, timeout: Duration) -> Result<HotState, Failure> {
-        let body = Body::ClientHot(wire::ClientHot {});
-        self.ask(body, timeout, |reply| Ok(*reply.hot.ok_or_else(malformed)?)).await.result
+        self.call(wire::ClientHot {}, timeout).await.result
     }
 
     /// Takes the schema validation warnings for the last document written.
@@ -283,38 +267,37 @@ impl<W: ClusterWorld> Client<W> {
         }
     }
 
+    /// Records an applied write in the session, and returns its version.
+    fn note_write(&mut self, key: &Bytes, WriteReply { version, warnings }: WriteReply) -> Stamp {
+        self.note(key, Some(version));
+        self.warnings = warnings;
+        version
+    }
+
     /// The fields common to all key requests: consistency level, timeout in microseconds, keyspace.
     fn common(&self, level: impl Into<Option<Level>>, timeout: Duration) -> (u32, u64, String) {
         (level.into().map_or(Level::OF_KEYSPACE, Level::to_wire), micros(timeout), self.keyspace.clone())
     }
 
-    async fn ask<T>(
-        &mut self,
-        body: Body,
-        timeout: Duration,
-        read: impl FnOnce(ClientReply) -> Result<T, Failure>,
-    ) -> Completed<T> {
+    /// Sends one request and waits for its reply.
+    async fn call<R: Rpc>(&mut self, request: R, timeout: Duration) -> Completed<R::Reply> {
         self.last_request += 1;
-        let request = self.last_request;
+        self.warnings.clear();
         let clock = self.world.clock();
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);
-        let reply = tokio::select! {
+        let mut reply = tokio::select! {
             biased;
-            reply = self.reply(request, body) => reply,
+            reply = self.reply(self.last_request, request.into_body(micros(timeout))) => reply,
             () = &mut deadline => {
-                let reason = format!("no answer from {} in time: read the key to find out", self.node);
-                let failure = Failure::unknown(FailureKind::Timeout, reason);
+                let failure = Failure::unknown(FailureKind::Timeout, format!("timed out waiting for {}", self.node));
                 return Completed { result: Err(failure), report: None };
             }
         };
-        // Keep only the warnings of the latest reply.
-        let said = reply.documents.as_deref().cloned().unwrap_or_default();
-        (self.warnings, self.shape) = (said.warnings, said.shape);
         let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
-        let result = match reply.failure {
+        let result = match reply.failure.take() {
             Some(failure) => Err(Failure::from_wire(failure)),
-            None => read(reply),
+            None => R::decode(reply),
         };
         Completed { result, report }
     }
@@ -337,12 +320,4 @@ impl<W: ClusterWorld> Client<W> {
 
 fn micros(timeout: Duration) -> u64 {
     u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX).max(1)
-}
-
-fn version(version: Option<wire::Version>) -> Result<Option<Stamp>, Failure> {
-    version.map(Stamp::try_from).transpose().map_err(|_| malformed())
-}
-
-fn malformed() -> Failure {
-    Failure::unknown(FailureKind::Other, "the node's answer makes no sense: do both ends run the same build?")
 }

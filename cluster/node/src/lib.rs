@@ -1,59 +1,60 @@
-//! A Dynamo-style replicated cluster on top of the storage engine, generic over the I/O abstraction (the world).
+//! A node of a Dynamo-style replicated cluster and its client, generic over the I/O abstraction (the world).
 //!
-//! Modules, from the outside in:
+//! Modules, from the outside in. Each depends only on those in its own row or below:
 //!
 //! ```text
-//!   bin/stormglass   the production binary, with real I/O
-//!   client           client library                           node        wires the modules below into one node
-//!   coordinator      quorum reads and writes                  replica     local row storage; the newest stamp wins
-//!   outcome          consistency levels, failures, consistency reports
-//!   ring             key -> token -> partition -> nodes       versioning  HLC timestamps (stamps) and rows
-//!   replica_set      replica set reconfiguration rules        transfer    streaming to rebuild a replica
-//!   repair           anti-entropy repair with Merkle trees    hints       hinted handoff
-//!   documents        JSON documents: patches, secondary indexes, schema validation
-//!   cells            wide columns: rows, column families, timestamped versions
-//!   register         linearizable registers with compare-and-set (CASPaxos)
-//!   metadata         members, placement and keyspaces         presence    failure detector (SWIM)
-//!   raft             Raft as a pure state machine
-//!   rpc              reply matching, deduplication            wire        message formats
-//!   embedded         the engine without a cluster             world       adds the network to the I/O abstraction
-//!   healing          rebuilds the range of a corrupt block    maintenance online compaction and scrubbing
-//!   backup           backs up a node's rows and metadata      restore     loads a backup into a running cluster
-//!   config, text, limits, metrics, status, hot (hot keys and partitions)
+//!   entry points   client, node (wiring), embedded (the engine without a cluster), restore
+//!   requests       service (admission, handlers, replies), api (typed requests)
+//!   data models    kinds (documents, wide columns)
+//!   background     workers (streaming, anti-entropy, hinted handoff, failure detection, scrubbing)
+//!   replication    replication (last-write-wins, siblings, CASPaxos), context (keyspaces, epoch retries),
+//!                  coordinator (quorums), replica (local rows), data_model (the trait that kinds implement)
+//!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim
+//!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
+//!   foundations    protocol (wire formats, errors, ring, replica sets), model (versions, documents, cells),
+//!                  telemetry, world (the network), config
 //! ```
 //!
-//! The path of one write: `client` → `wire` → `node` (drops duplicates) → `coordinator` stamps it and sends it to all N replicas of the
-//! key's partition → `replica` on each: read, compare stamps, one conditional batch → engine: WAL, sync, memtable → W
-//! acknowledgements → `ClientReply` with a consistency report.
+//! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
+//! it to all N replicas of the key's partition → `replica` on each: read, compare timestamps, one conditional batch → engine: WAL, sync,
+//! memtable → W acknowledgements → a reply with a consistency report.
 //!
 //! The path of one read: the same route to all N replicas → the newest of R responses → written back until max(majority,
-//! N - R + 1) replicas hold it → `ClientReply` → read repair of replicas that responded late with a stale version.
+//! N - R + 1) replicas hold it → the reply → read repair of replicas that responded late with a stale version.
 //!
 //! Only `world/real` uses real clocks, files, sockets, threads or entropy. The crate does not depend on the simulator.
 
 #![warn(missing_docs, unreachable_pub)]
 
+mod api;
 pub mod backup;
 pub mod client;
 pub mod config;
+mod context;
 pub mod coordinator;
+mod data_model;
 pub mod embedded;
 mod healing;
 mod hints;
+mod kinds;
 pub mod maintenance;
 pub mod metadata;
 mod model;
 pub mod node;
-mod presence;
 mod protocol;
 pub mod raft;
 mod register;
 mod repair;
 pub mod replica;
+mod replication;
 pub mod restore;
+mod service;
+mod startup;
+mod swim;
 mod telemetry;
 pub mod text;
 pub mod transfer;
+mod workers;
 pub mod world;
 
 pub use model::{cells, documents, limits, versioning};

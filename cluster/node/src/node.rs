@@ -1,139 +1,54 @@
-//! A cluster node, generic over the world: the storage engine and its replica, a coordinator, a metadata Raft member, and the loop that
-//! dispatches incoming frames to them.
+//! A cluster node, generic over the world. This module opens the storage engine and wires the components together.
 //!
 //! ```text
-//!   recv ──▶ client request ──▶ deduplicate ──▶ a task: coordinator ──▶ ClientReply ──▶ read repair of late responses
-//!        ──▶ replica request ─▶ check epoch ──▶ a task: replica ──────▶ ReplicaReply
-//!        ──▶ replica reply ───▶ the pending exchange
-//!        ──▶ metadata group message ──▶ the group's inbox
+//!   Network ─▶ inbox.rs ─┬─▶ Service ────────▶ replication ─▶ coordinator ─▶ replicas
+//!   HTTP ────────────────╯   ReplicaService ─▶ replica ─────▶ engine
+//!                            metadata group, workers
 //! ```
 //!
-//! | file | responsibility |
-//! |---|---|
-//! | `inbox.rs`, `clients.rs` | frame dispatch; client requests |
-//! | `epochs.rs`, `placement_record.rs` | switching to the newest epoch; persisting an epoch before serving in it |
-//! | `founding.rs`, `starting.rs`, `filling.rs`, `ownership.rs` | bootstrap; stale disk detection; replica rebuild; directory ownership |
-//! | `keyspaces.rs`, `health.rs`, `stopping.rs` | keyspace lookup; health checks; graceful shutdown |
-//! | `release.rs` | deleting partitions that were handed over |
-//! | `backups.rs` | online backups |
-//! | `repairing.rs`, `repairs.rs` | anti-entropy repair |
-//! | `attending.rs` | failure detection |
-//! | `hinting.rs` | hinted handoff |
-//! | `registers.rs` | linearizable registers |
-//! | `cells.rs` | wide-column cells and their retention |
-//! | `maintenance.rs`, `healing.rs` | reclaiming deleted ranges, scrubbing tables, rebuilding corrupt blocks |
-//! | `service.rs` | requests from in-process API front ends |
+//! `bootstrap.rs` creates a cluster from a configured member list, and `inspect.rs` has the node's read-only accessors.
 
-mod attending;
-mod backups;
-mod catalogue;
-mod cells;
-mod clients;
-mod epochs;
-mod filling;
-mod founding;
-mod healing;
-mod health;
-mod hinting;
+mod bootstrap;
 mod inbox;
-mod incarnation;
-mod keyspaces;
-mod maintenance;
-mod ownership;
-mod placement_record;
-mod queries;
-mod registers;
-mod release;
-mod repairing;
-mod repairs;
-mod reshaping;
-mod schemas;
-mod service;
-mod starting;
-mod stopping;
+mod inspect;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use arc_swap::ArcSwap;
-use bytes::Bytes;
-use engine::world::{Clock, Tasks};
+use engine::world::Clock;
 use engine::{Db, Recovery};
+use tokio::sync::oneshot;
 
-use self::attending::Said;
-use self::backups::Backups;
-pub use self::backups::usual_folder as usual_backups_folder;
-use self::ownership::Before;
-pub(crate) use self::ownership::claim;
-use self::repairs::Repairs;
-use self::reshaping::Reshaping;
-use self::schemas::Schemas;
-use self::service::Inside;
+use self::bootstrap::AddressReporter;
+use self::inbox::Inbox;
 use crate::config::NodeConfig;
+use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::hints::Hints;
-use crate::hot::Hot;
-use crate::metadata::{self, Founding, Group};
+use crate::kinds::documents::{Backfill, IndexBuilder, Migrations};
+pub use crate::kinds::registered_models;
+use crate::kinds::{self, wide::CellReclaimer};
+use crate::metadata::{Founding, Group};
 use crate::metrics::Metrics;
-use crate::presence::Gone;
+use crate::outcome::{Failure, FailureKind};
 use crate::replica::{Epochs, Floors, Replica};
-use crate::ring::{Placement, PlacementError};
-use crate::rpc::{Answers, Duplicates, RecentRequests, Slots};
-use crate::system::{Requests, Samples};
-use crate::transfer::Progress;
-use crate::versioning::{ReadRow, Row};
-use crate::world::{ClusterWorld, Network, NodeId};
+use crate::ring::Placement;
+pub use crate::service::usual_folder as usual_backups_folder;
+use crate::service::{Admission, ReplicaService, ReplyTo, Service};
+pub use crate::startup::StartError;
+pub(crate) use crate::startup::ownership::claim;
+use crate::startup::ownership::{self, Before};
+use crate::wire::{Body, ClientReply};
+use crate::workers::{
+    AntiEntropy, CONFIRMATION_TIMEOUT, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, HintReplay,
+    HintWriter, Streaming, WorkerStatus, placement_record, spawn,
+};
+use crate::world::{ClientId, ClusterWorld, Network, NodeId};
 
-/// Maximum concurrent client requests. Further ones are rejected before any work starts.
-const CLIENT_REQUESTS_MAX: usize = 4_096;
-
-/// Maximum concurrent coordinator requests. Further ones are rejected before any work starts.
-const REPLICA_REQUESTS_MAX: usize = 16_384;
-
-/// Replaces both limits when buggify injects overload.
-const FEW_REQUESTS: usize = 6;
-
-/// Maximum completed reads still waiting to repair slow replicas. Beyond it, the repair is left to the next read.
-const LATE_REPAIRS_MAX: usize = 1_024;
-const LATE_REPAIRS_BYTES_MAX: usize = 16 << 20;
-
-/// The error returned by a node that has not joined a cluster.
-const NO_CLUSTER: &str = "this node belongs to no cluster yet: found one with `stormglass cluster init`";
-
-/// Why a node failed to start.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// The storage engine failed to open.
-    #[error(transparent)]
-    Engine(#[from] engine::Error),
-    /// The node's metadata Raft member failed to open.
-    #[error(transparent)]
-    Metadata(#[from] metadata::OpenError),
-    /// The configured placement is invalid.
-    #[error(transparent)]
-    Placement(#[from] PlacementError),
-    /// The cluster state stored on disk cannot be decoded.
-    #[error("the placement that this data was served by cannot be read ({reason}): was it written by a newer version?")]
-    PlacementRecord {
-        /// Why.
-        reason: String,
-    },
-    /// The data directory belongs to another node, cluster or embedded database.
-    #[error(
-        "{directory} holds the data of {found}, not of {expected}: use another directory, or the configuration that it was \
-         written with"
-    )]
-    OtherOwner {
-        /// The data directory.
-        directory: String,
-        /// The owner recorded in the directory.
-        found: String,
-        /// The owner that tried to open it.
-        expected: String,
-    },
-}
+/// The polling interval while draining requests.
+const DRAIN_POLL: Duration = Duration::from_millis(2);
 
 /// Loads the tombstone GC watermarks.
 async fn floors<W: ClusterWorld>(world: &W, db: &Db<W>) -> Result<Floors, StartError> {
@@ -143,54 +58,24 @@ async fn floors<W: ClusterWorld>(world: &W, db: &Db<W>) -> Result<Floors, StartE
 
 /// A running node. Clones are the same node.
 pub struct Node<W: ClusterWorld> {
-    shared: Arc<Shared<W>>,
+    parts: Arc<Parts<W>>,
     recovery: Recovery,
 }
 
-struct Shared<W: ClusterWorld> {
-    world: W,
-    config: NodeConfig,
-    /// The coordinator for the current epoch.
-    coordinator: ArcSwap<Coordinator<W>>,
-    /// Coordinators of named keyspaces, created on demand in this epoch.
-    of_keyspaces: Mutex<BTreeMap<u32, Arc<Coordinator<W>>>>,
-    /// The source of epochs; `None` with static membership.
-    group: Option<Group<W>>,
-    duplicates: Mutex<Duplicates>,
-    client_requests: Slots,
-    replica_requests: Slots,
-    late_repairs: Slots,
-    /// Memory budgets for read responses and scan pages.
-    answers: Answers,
-    pages: Answers,
-    /// Deduplicates puts from coordinators.
-    recent_puts: Mutex<RecentRequests>,
-    /// Deduplicates metadata requests forwarded by other nodes.
-    recent_asks: Mutex<RecentRequests>,
-    metrics: Arc<Metrics>,
-    /// Progress of the replica rebuild, if one is running.
-    filling: Mutex<Option<Progress>>,
-    /// Throughput of the last rebuild; 0 if there was none.
-    filled_bytes_per_second: AtomicU64,
-    backups: Mutex<Backups>,
-    repairs: Repairs,
-    hints: Hints,
-    gone: Arc<Gone>,
-    said: Said,
-    hot: Hot,
-    requests: Requests,
-    samples: Samples,
-    inside: Inside,
-    schemas: Schemas,
-    reshaping: Reshaping,
-    maintenance: maintenance::Maintenance,
-    /// Whether new requests are refused.
-    is_stopping: AtomicBool,
+struct Parts<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    admission: Arc<Admission>,
+    service: Arc<Service<W>>,
+    inbox: Inbox<W>,
+    workers: WorkerStatus<W>,
+    migrations: Arc<Migrations>,
+    /// The number of in-process clients created so far.
+    clients: AtomicU64,
 }
 
 impl<W: ClusterWorld> Clone for Node<W> {
     fn clone(&self) -> Self {
-        Self { shared: self.shared.clone(), recovery: self.recovery.clone() }
+        Self { parts: self.parts.clone(), recovery: self.recovery.clone() }
     }
 }
 
@@ -229,14 +114,14 @@ impl<W: ClusterWorld> Node<W> {
         let placement = config.placement()?;
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
-        let founding = (before == Before::OfFixedMembers).then(|| founding::of_fixed_members(&config));
+        let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
         let node = Self::join(world, config, opened, founding.as_ref()).await?;
-        let (config, group) = (&node.shared.config, node.group().expect("it was just given one"));
+        let (config, group) = (&node.context().config, node.group().expect("it was just given one"));
         if founding.is_some() {
-            ownership::join_group(node.shared.coordinator().replica().db(), config.node).await?;
+            ownership::join_group(&node.context().db(), config.node).await?;
         }
         if group.view().status.cluster == 0 {
-            group.found_by_file(founding::nodes_of(config, zones));
+            group.found_by_file(bootstrap::nodes_of(config, zones));
         }
         Ok(node)
     }
@@ -260,7 +145,7 @@ impl<W: ClusterWorld> Node<W> {
         let epochs = Epochs::new(placement.epoch(), stored_epoch);
         // A disk cannot be a stale copy on its first start.
         if group.starts() > 1 {
-            epochs.wait_for_group(world.clock().now() + starting::UNKNOWN);
+            epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
         }
         let floors = floors(&world, &db).await?;
         Ok(Self::assemble(world, config, (db, recovery), placement, (epochs, floors), Some(group)))
@@ -275,166 +160,116 @@ impl<W: ClusterWorld> Node<W> {
         group: Option<Group<W>>,
     ) -> Self {
         let metrics = Arc::new(Metrics::default());
-        let has_little_room = world.buggify().fires_one_in(2, "a node has room for few requests");
-        let slots = |most| Slots::new(if has_little_room { FEW_REQUESTS } else { most });
+        let admission = Arc::new(Admission::new(world.buggify().fires_one_in(2, "a node has room for few requests")));
         let disk = group.as_ref().map_or(0, |group| group.view().status.disk);
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
         let replica =
             Replica::new(world.clone(), db, own, placement.clone(), (epochs, floors), offset, metrics.clone());
-        let coordinator =
-            Coordinator::new(world.clone(), config.node, placement, replica, config.max_clock_offset, metrics.clone());
-        let gone = coordinator.gone().clone();
-        let backups = Mutex::new(Backups::of(&config.data));
-        let shared = Shared {
-            world,
-            config,
-            coordinator: ArcSwap::from_pointee(coordinator),
-            of_keyspaces: Mutex::default(),
-            group,
-            duplicates: Mutex::new(Duplicates::default()),
-            client_requests: slots(CLIENT_REQUESTS_MAX),
-            replica_requests: slots(REPLICA_REQUESTS_MAX),
-            late_repairs: Slots::within(LATE_REPAIRS_MAX, LATE_REPAIRS_BYTES_MAX),
-            answers: Answers::default(),
-            pages: Answers::default(),
-            recent_puts: Mutex::default(),
-            recent_asks: Mutex::default(),
-            metrics,
-            filling: Mutex::default(),
-            filled_bytes_per_second: AtomicU64::new(0),
-            backups,
-            repairs: Repairs::default(),
-            hints: Hints::default(),
-            gone,
-            said: Said::default(),
-            hot: Hot::default(),
-            requests: Requests::default(),
-            samples: Samples::default(),
-            inside: Inside::default(),
-            schemas: Schemas::default(),
-            reshaping: Reshaping::default(),
-            maintenance: Default::default(),
-            is_stopping: AtomicBool::new(false),
+        let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
+        let context = Arc::new(NodeContext::new(config, group, coordinator, kinds::model_of));
+        let (workers, migrations) = (WorkerStatus::new(&context), Arc::<Migrations>::default());
+        let service = Arc::new(Service::new(context.clone(), admission.clone(), &workers, migrations.clone()));
+        let inbox = Inbox {
+            context: context.clone(),
+            service: service.clone(),
+            replicas: Arc::new(ReplicaService::new(context.clone(), admission.clone(), workers.repairs.clone())),
+            gossip: Arc::default(),
+            client_requests: Mutex::default(),
+            forwarded: Mutex::default(),
         };
-        Self { shared: Arc::new(shared), recovery }
+        let parts = Parts { context, admission, service, inbox, workers, migrations, clients: AtomicU64::new(0) };
+        Self { parts: Arc::new(parts), recovery }
+    }
+
+    fn context(&self) -> &Arc<NodeContext<W>> {
+        &self.parts.context
+    }
+
+    /// Stores this node's backups in a subdirectory of `folder` named after the node. `folder` is created if missing.
+    pub fn keep_backups_in(&self, folder: &Path) {
+        self.parts.service.handlers.backups.set_folder(folder);
     }
 
     /// Sets the tombstone GC grace period (default: one hour). Requests may take at most a quarter of it. It must be the same on all nodes.
     pub fn keep_deletions_for(&self, time: Duration) {
-        self.shared.coordinator().replica().floors().keep_for(time);
+        self.context().coordinator().replica().floors().keep_for(time);
     }
 
     /// Sets the hint quota per target node (default: 128 MiB). Beyond it, only the affected partitions are recorded.
     pub fn keep_hints_within(&self, bytes: u64) {
-        self.shared.hints.keep_within(bytes);
-    }
-
-    /// The result of the engine's recovery at startup.
-    pub fn recovery(&self) -> &Recovery {
-        &self.recovery
-    }
-
-    /// The node's counters.
-    pub fn metrics(&self) -> &Metrics {
-        &self.shared.metrics
-    }
-
-    /// Engine statistics since it was opened.
-    pub fn engine_statistics(&self) -> engine::Statistics {
-        self.shared.coordinator().replica().db().statistics()
-    }
-
-    /// Memory in use: memtables, cached blocks, and the rows of requests in progress.
-    pub fn memory_bytes(&self) -> u64 {
-        let (shared, coordinator) = (&self.shared, self.shared.coordinator());
-        let engines = [Some(coordinator.replica().db()), shared.group.as_ref().map(Group::db)];
-        let in_engines = engines.into_iter().flatten().map(|db| {
-            let engine::Statistics { memtable_bytes, cache, .. } = db.statistics();
-            memtable_bytes + cache.resident_bytes
-        });
-        let rows = coordinator.replica().load().bytes() + shared.late_repairs.bytes();
-        in_engines.sum::<u64>() + (rows + shared.answers.bytes() + shared.pages.bytes()) as u64
-    }
-
-    /// Reads a key's row from the local replica only, for tests and tools that inspect individual replicas. `keyspace` is empty for the
-    /// default keyspace. The error says why the row cannot be read.
-    pub async fn local_row(&self, keyspace: &str, key: &[u8]) -> Result<Option<Row>, String> {
-        Ok(self.local(keyspace, key).await?.map(|read| read.row))
-    }
-
-    /// Like `local_row`, but returns the encoded row, including all siblings.
-    pub async fn local_bytes(&self, keyspace: &str, key: &[u8]) -> Result<Option<Bytes>, String> {
-        Ok(self.local(keyspace, key).await?.map(|read| read.stored))
-    }
-
-    /// Checks the local indexes of a keyspace. Returns the number of entries checked and the faults found, or `None` while an index is
-    /// being built. For tests and tools only: it holds all entries in memory.
-    pub async fn check_indexes(&self, keyspace: &str) -> Result<Option<(usize, Vec<String>)>, String> {
-        let coordinator = self.shared.coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
-        coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
-    }
-
-    async fn local(&self, keyspace: &str, key: &[u8]) -> Result<Option<ReadRow>, String> {
-        let coordinator = match keyspace {
-            "" => self.shared.coordinator(),
-            name => self.shared.coordinator_of_name(name).map_err(|failure| failure.reason)?,
-        };
-        coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
-    }
-
-    /// The error that makes the engine reject writes until the node restarts; `None` if it is healthy.
-    pub fn poisoned(&self) -> Option<String> {
-        let stopped = self.group().and_then(|group| group.view().status.stopped.clone());
-        self.engine_statistics().poisoned.or(stopped)
-    }
-
-    /// Takes the row read failures since the last call, for logging. Each failure is reported once per process.
-    pub fn take_read_failures(&self) -> Vec<String> {
-        self.shared.coordinator().replica().take_failures()
-    }
-
-    /// What this node is waiting for, while the nodes listed in its configuration have not yet bootstrapped the cluster.
-    pub fn waits_for(&self) -> Option<Arc<String>> {
-        self.group().and_then(Group::waits_for)
-    }
-
-    /// Progress of this node's replica rebuild; `None` if none is needed.
-    pub fn filling(&self) -> Option<Progress> {
-        self.shared.filling()
-    }
-
-    /// This node's member of the metadata group, if the cluster has one.
-    pub fn group(&self) -> Option<&Group<W>> {
-        self.shared.group.as_ref()
+        self.parts.workers.hints.keep_within(bytes);
     }
 
     /// Serves until the task that runs it is cancelled, or the process ends.
     pub async fn serve(&self) {
-        if let Some(group) = self.group() {
-            let tasks = self.shared.world.tasks();
-            drop(tasks.spawn("indexes", queries::keep_indexes(self.shared.clone(), group.clone())));
-            drop(tasks.spawn("shapes", reshaping::keep_shapes(self.shared.clone(), group.clone())));
-            drop(tasks.spawn("removed keyspaces", keyspaces::forget_removed(self.shared.clone(), group.clone())));
-            drop(tasks.spawn("stored epochs", placement_record::keep_all(self.shared.clone(), group.clone())));
-            drop(tasks.spawn("a start", starting::tell_start(self.shared.clone(), group.clone())));
-            let (world, config) = (self.shared.world.clone(), self.shared.config.clone());
-            if !config.nodes.is_empty() {
-                drop(tasks.spawn("addresses", founding::tell_addresses(world, config, group.clone())));
-            }
-            drop(tasks.spawn("a new disk", filling::keep_filled(self.shared.clone(), group.clone())));
-            drop(tasks.spawn("reclaiming cells", cells::reclaim(self.shared.clone())));
-            maintenance::start(&self.shared);
-        }
-        let tasks = self.shared.world.tasks();
-        drop(tasks.spawn("comparing replicas", repairing::keep_equal(self.shared.clone())));
-        drop(tasks.spawn("who is there", attending::attend(self.shared.clone())));
-        drop(tasks.spawn("keeping hints", hinting::keep(self.shared.clone())));
-        drop(tasks.spawn("giving hints", hinting::give(self.shared.clone())));
+        self.start_workers();
         loop {
-            let (from, frame) = self.shared.world.network().recv().await;
-            self.receive(from, frame);
+            let (from, frame) = self.world().network().recv().await;
+            self.parts.inbox.receive(from, frame);
         }
+    }
+
+    fn start_workers(&self) {
+        let Parts { workers: WorkerStatus { streaming, hints, repairs, maintenance }, migrations, inbox, .. } =
+            &*self.parts;
+        let (world, context) = (self.world(), || self.context().clone());
+        if let Some(group) = self.group() {
+            spawn(world, IndexBuilder { context: context(), group: group.clone() });
+            spawn(world, Backfill { context: context(), group: group.clone(), migrations: migrations.clone() });
+            spawn(world, DroppedKeyspaces::new(context().db(), group.clone()));
+            spawn(world, EpochKeeper::new(context(), group.clone()));
+            spawn(world, DiskCheck::new(context(), group.clone()));
+            if !self.context().config.nodes.is_empty() {
+                spawn(world, AddressReporter::new(context(), group.clone()));
+            }
+            spawn(world, Streaming::new(context(), group.clone(), streaming.clone()));
+            spawn(world, CellReclaimer { context: context(), repairs: repairs.clone() });
+            maintenance.start_workers();
+        }
+        spawn(world, AntiEntropy { context: context(), repairs: repairs.clone() });
+        spawn(world, FailureDetector::new(context(), inbox.gossip.clone()));
+        spawn(world, HintWriter { context: context(), hints: hints.clone() });
+        spawn(world, HintReplay { context: context(), hints: hints.clone() });
+    }
+
+    /// Rejects new requests and waits up to the configured `request_timeout` for those in progress. Returns how many remain.
+    /// [`Node::serve`] must keep running meanwhile, because it receives the other replicas' replies.
+    pub async fn finish_requests(&self) -> usize {
+        let (context, admission) = (self.context(), &self.parts.admission);
+        admission.stop();
+        let deadline = context.world.clock().now() + context.config.request_timeout;
+        loop {
+            let left = admission.in_progress();
+            if left == 0 || context.world.clock().now() >= deadline {
+                return left;
+            }
+            context.sleep(DRAIN_POLL).await;
+        }
+    }
+
+    pub(crate) fn id(&self) -> NodeId {
+        self.context().config.node
+    }
+
+    pub(crate) fn world(&self) -> &W {
+        &self.context().world
+    }
+
+    /// Allocates an id for an in-process client.
+    pub(crate) fn new_client(&self) -> ClientId {
+        let number = self.parts.clients.fetch_add(1, Ordering::Relaxed);
+        ClientId(self.world().rng("clients within").next_u64().wrapping_add(number))
+    }
+
+    /// Executes a request from an in-process front end. The request continues if the caller drops the future.
+    pub(crate) async fn execute(&self, client: ClientId, request: u64, body: Body) -> ClientReply {
+        let (sender, reply) = oneshot::channel();
+        self.parts.service.submit((client, request), body, ReplyTo::InProcess(sender));
+        reply.await.unwrap_or_else(|_| {
+            let failure = Failure::unknown(FailureKind::Other, "the request ended without a reply");
+            ClientReply { failure: Some(failure.to_wire()), ..Default::default() }
+        })
     }
 
     /// Makes all writes durable and closes the engines, so that the next start needs no recovery.
@@ -444,6 +279,6 @@ impl<W: ClusterWorld> Node<W> {
             Some(group) => group.close().await,
             None => Ok(()),
         };
-        self.shared.coordinator().replica().db().close().await.and(closed)
+        self.context().coordinator().replica().db().close().await.and(closed)
     }
 }

@@ -13,11 +13,12 @@ use std::time::Duration;
 
 use engine::world::Clock;
 
-use super::{Client, malformed, micros};
+use super::Client;
+use crate::api::malformed;
 use crate::backup::{BackupReply, BackupRequest, Coverage, Manifest};
 use crate::coordinator::{Failure, FailureKind};
 use crate::metadata::{Answer, GroupStatus, Metadata, Request};
-use crate::wire::{BackupState, Body, ClientMetadata, ClientReply};
+use crate::wire::BackupState;
 use crate::world::{ClusterWorld, NodeId};
 
 /// The interval between polls of the nodes.
@@ -222,11 +223,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
     }
 
     async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Failure> {
-        let json = serde_json::to_vec(request).expect("a request is plain values").into();
-        let body = Body::ClientMetadata(ClientMetadata { request: json, timeout_micros: micros(self.timeout) });
-        let read =
-            |reply: ClientReply| serde_json::from_slice(&reply.metadata).ok().zip(reply.backup).ok_or_else(malformed);
-        match (self.client.ask(body, self.timeout, read).await.result, request) {
+        match (self.client.call(request.clone(), self.timeout).await.result, request) {
             (Err(failure), BackupRequest::Checkpoint { .. }) if failure.kind == FailureKind::BadRequest => {
                 self.legacy = Some(Legacy::Idle);
                 Ok(BackupReply::Done)

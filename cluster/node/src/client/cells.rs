@@ -14,7 +14,7 @@ use super::{Client, malformed};
 use crate::cells::{Address, Deleted, Resume, Selection};
 use crate::coordinator::{Completed, Failure, Level};
 use crate::versioning::Stamp;
-use crate::wire::{Body, CellsCost, ClientCells};
+use crate::wire::{CellsCost, ClientCells};
 use crate::world::ClusterWorld;
 
 /// A cell with its value.
@@ -76,14 +76,12 @@ impl<W: ClusterWorld> Client<W> {
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let ask = ClientCells { selection: Some(selection.clone()), level, timeout_micros, keyspace };
-        self.ask(Body::ClientCells(Box::new(ask)), timeout, |reply| {
-            let page = reply.cells.ok_or_else(malformed)?;
+        self.call(Box::new(ask), timeout).await.and_then(|page| {
             let cell = |row: crate::wire::KeyValue| {
                 Ok(Cell { address: Address::of_key(&row.key).map_err(|_| malformed())?, value: row.value })
             };
             let cells = page.cells.into_iter().map(cell).collect::<Result<_, Failure>>()?;
             Ok(CellPage { cells, next: page.next, costs: page.costs })
         })
-        .await
     }
 }

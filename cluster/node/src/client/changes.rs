@@ -10,12 +10,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::{Client, Versioned, malformed, version};
-use crate::coordinator::{Completed, Failure, Level};
+use super::{Client, Versioned};
+use crate::api::{ChangeReply, GetReply};
+use crate::coordinator::{Completed, Level};
 use crate::limits;
 pub use crate::register::Condition;
 use crate::versioning::Stamp;
-use crate::wire::{Body, ClientChange};
+use crate::wire::ClientChange;
 use crate::world::ClusterWorld;
 
 /// The result of a conditional write.
@@ -74,24 +75,18 @@ impl<W: ClusterWorld> Client<W> {
     ) -> Completed<Changed> {
         let checked = limits::check_key(&key).and_then(|()| value.as_deref().map_or(Ok(()), limits::check_value));
         if let Err(error) = checked {
-            return Completed { result: Err(Failure::bad_request(error)), report: None };
+            return Completed { result: Err(error.into()), report: None };
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let condition = condition.map(|condition| condition.to_wire());
         let change = ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape };
-        let changed = self.ask(Body::ClientChange(Box::new(change)), timeout, |reply| {
-            let version = version(reply.version)?;
-            match reply.differs {
-                true => Ok(Changed::Differs(Versioned { value: reply.value, version })),
-                false => version.map(Changed::Made).ok_or_else(malformed),
+        self.call(Box::new(change), timeout).await.map(|reply| match reply {
+            ChangeReply::Applied(written) => Changed::Made(self.note_write(&key, written)),
+            ChangeReply::Differs(GetReply { value, version, schema_version, .. }) => {
+                self.note(&key, version);
+                self.shape = schema_version;
+                Changed::Differs(Versioned { value, version })
             }
-        });
-        let changed = changed.await;
-        let seen = changed.result.as_ref().ok().and_then(|changed| match changed {
-            Changed::Made(version) => Some(*version),
-            Changed::Differs(there) => there.version,
-        });
-        self.note(&key, seen);
-        changed
+        })
     }
 }

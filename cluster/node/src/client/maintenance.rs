@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use engine::world::Clock;
 
-use super::{Client, malformed, micros};
+use super::Client;
 use crate::coordinator::{Failure, FailureKind};
 use crate::maintenance::{MaintenanceReply, MaintenanceReport, MaintenanceRequest, MaintenanceTask};
-use crate::wire::{Body, ClientMetadata, ClientReply};
+use crate::outcome::ErrorCode;
 use crate::world::ClusterWorld;
 
 const POLL: Duration = Duration::from_millis(100);
@@ -22,18 +22,14 @@ impl<W: ClusterWorld> Client<W> {
     /// When the task fails, or the node stops answering or predates online maintenance.
     pub async fn maintain(&mut self, task: MaintenanceTask, timeout: Duration) -> Result<MaintenanceReport, Failure> {
         let id = self.world.rng(&format!("maintenance {}", self.last_request)).next_u64();
-        let json =
-            serde_json::to_vec(&MaintenanceRequest { maintenance: task, id }).expect("a request is plain values");
         loop {
-            let body =
-                Body::ClientMetadata(ClientMetadata { request: json.clone().into(), timeout_micros: micros(timeout) });
-            let read = |reply: ClientReply| serde_json::from_slice(&reply.metadata).map_err(|_| malformed());
-            match self.ask(body, timeout, read).await.result {
+            match self.call(MaintenanceRequest { maintenance: task, id }, timeout).await.result {
                 Ok(MaintenanceReply::Working) => self.world.clock().sleep_until(self.world.clock().now() + POLL).await,
                 Ok(MaintenanceReply::Done(report)) => return Ok(report),
                 Ok(MaintenanceReply::Failed(reason)) => return Err(Failure::not_applied(FailureKind::Refused, reason)),
                 Err(failure) if failure.kind == FailureKind::BadRequest => {
-                    return Err(Failure::bad_request("the node does not support online maintenance; upgrade it"));
+                    let reason = "the node does not support online maintenance; upgrade it";
+                    return Err(Failure::bad_request(reason).with_code(ErrorCode::UpgradeRequired));
                 }
                 Err(failure) if failure.kind == FailureKind::Timeout => {
                     return Err(Failure::unknown(

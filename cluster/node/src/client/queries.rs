@@ -9,8 +9,9 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Client;
+use crate::api::{IndexStatus, ScanReply, malformed};
 use crate::coordinator::{Completed, Failure, Level};
-use crate::wire::{Body, ClientScan, ClientStatus, IndexQuery, IndexState, MigrationState, QueryCost};
+use crate::wire::{ClientScan, IndexQuery, IndexState, MigrationState, QueryCost};
 use crate::world::ClusterWorld;
 
 /// An index query. Values are JSON.
@@ -53,29 +54,18 @@ impl<W: ClusterWorld> Client<W> {
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
         let scan = ClientScan { from: after, until: Bytes::new(), limit, level, timeout_micros, keyspace, query };
-        self.ask(Body::ClientScan(scan), timeout, |reply| {
-            let cost = reply.documents.and_then(|said| said.query_cost).ok_or_else(super::malformed)?;
-            let documents = reply.rows.into_iter().map(|row| (row.key, row.value)).collect();
-            Ok(Found { documents, next: (!reply.next.is_empty()).then_some(reply.next), cost })
+        self.call(scan, timeout).await.and_then(|ScanReply { rows, next, cost }| {
+            Ok(Found { documents: rows, next, cost: cost.ok_or_else(malformed)? })
         })
-        .await
     }
 
     /// Returns the node's progress on the keyspace's active migration, if there is one.
     pub async fn migration(&mut self, keyspace: &str, timeout: Duration) -> Result<Option<MigrationState>, Failure> {
-        let ask = ClientStatus { indexes_of: keyspace.to_string(), ..ClientStatus::default() };
-        self.ask(Body::ClientStatus(ask), timeout, |reply| Ok(reply.documents.and_then(|said| said.migration)))
-            .await
-            .result
+        Ok(self.call(IndexStatus { keyspace: keyspace.to_string() }, timeout).await.result?.1)
     }
 
     /// Returns the status of a keyspace's indexes on the node.
     pub async fn indexes(&mut self, keyspace: &str, timeout: Duration) -> Result<Vec<IndexState>, Failure> {
-        let ask = ClientStatus { indexes_of: keyspace.to_string(), ..ClientStatus::default() };
-        self.ask(Body::ClientStatus(ask), timeout, |reply| {
-            Ok(reply.documents.map(|said| said.indexes).unwrap_or_default())
-        })
-        .await
-        .result
+        Ok(self.call(IndexStatus { keyspace: keyspace.to_string() }, timeout).await.result?.0)
     }
 }

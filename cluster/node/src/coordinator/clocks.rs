@@ -12,12 +12,16 @@ use std::time::Duration;
 use engine::world::{Clock, Instant, WallTime};
 
 use super::{Coordinator, Failure, FailureKind};
+use crate::outcome::ErrorCode;
 use crate::versioning::{Stamp, Standing};
 use crate::wire::{self, Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
 /// The interval after which an unanswered probe is resent.
 const PATIENCE: Duration = Duration::from_millis(250);
+
+/// How long background work waits for the clock check.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The longest that a proposer waits for a probe.
 const A_MOMENT: Duration = Duration::from_millis(50);
@@ -47,7 +51,13 @@ impl<W: ClusterWorld> Coordinator<W> {
              one's clock",
             self.node
         );
-        Failure::not_applied(FailureKind::Refused, reason)
+        Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::ClockSkew)
+    }
+
+    /// Whether this node's clock agrees with the majority.
+    pub(crate) async fn knows_time(&self) -> bool {
+        let clock = self.world.clock();
+        self.placement.members().len() == 1 || self.know_clock(clock.now() + CHECK_TIMEOUT).await.is_ok()
     }
 
     /// A ballot above `ahead`. It only has to exceed earlier promises, so clock skew never blocks a proposal. A known skew is corrected
@@ -58,7 +68,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// Probes the other clocks briefly if too few are known.
-    pub(super) async fn refresh_clocks(&self, deadline: Instant) {
+    pub(crate) async fn refresh_clocks(&self, deadline: Instant) {
         if self.standing() == Standing::Unknown {
             // There may be a replica quorum even if too few nodes are up to check the clock.
             let until = deadline.min(self.world.clock().now() + A_MOMENT);
@@ -131,7 +141,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// Records the clock sample in a reply. Returns whether the sender's clock is more than `max_clock_offset` from ours.
-    pub(super) fn watch_clock(&self, from: NodeId, reply: &wire::ReplicaReply, asked: Instant) -> bool {
+    pub(crate) fn watch_clock(&self, from: NodeId, reply: &wire::ReplicaReply, asked: Instant) -> bool {
         if from == self.node || reply.wall_micros == 0 {
             return false;
         }

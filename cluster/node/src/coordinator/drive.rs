@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
-use super::absence::{Wanted, in_vain};
+use super::fail_fast::{Wanted, in_vain};
 use super::read::{ReadOperation, ReadStep};
 use super::write::{WriteAnswer, WriteOperation};
 use super::{Completed, ConsistencyReport, Coordinator, Failure, Level, NewWrite, Said, Tried};

@@ -9,19 +9,18 @@
 //! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows from
 //! all replicas instead of digests from some, so a slow replica adds no latency, at the cost of R - 1 extra rows of traffic.
 
-mod absence;
-mod agree;
-mod cells;
+mod caspaxos;
 mod clocks;
-mod counted;
 mod drive;
+mod fail_fast;
 mod health;
+mod proposal_queue;
+mod quorum;
 mod read;
 mod repair;
 mod scan;
-mod through;
-mod turns;
-mod update;
+mod scan_quorum;
+mod siblings;
 mod write;
 
 use std::borrow::Cow;
@@ -32,34 +31,37 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Tasks, World, linger};
+use engine::world::{Clock, Instant, Tasks, linger};
 
-use crate::cells::Layout;
+use crate::data_model::DataModel;
 use crate::limits;
 use crate::metrics::Metrics;
-use crate::presence::Gone;
-use crate::replica::{INVENTORY, Origin, Refusal, Replica, ReplicaPage};
+use crate::replica::{Replica, serve_replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
+use crate::swim::DownNodes;
 use crate::versioning::{ClockWatch, HybridClock, Row, Stamp};
 use crate::wire::{self, Body};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-use absence::{Wanted, in_vain};
-pub(crate) use agree::Agreement;
-pub(crate) use cells::CellsFound;
-use counted::Counted;
+pub(crate) use caspaxos::Agreement;
 pub(crate) use drive::{Late, LateWrite};
+use fail_fast::{Wanted, in_vain};
+use quorum::Counted;
+pub(crate) use quorum::wanted;
+pub(crate) use read::ReadOperation;
 pub(crate) use repair::{Comparison, Stopped};
-pub(crate) use scan::{Listed, Listing};
-pub(crate) use update::NotBegun;
+pub(crate) use scan::{Listed, Listing, ScanOrder};
+pub(crate) use scan_quorum::Through;
+pub(crate) use siblings::NotBegun;
+pub(crate) use write::join;
 
 pub use crate::outcome::{
     Answer, Completed, ConsistencyReport, Failure, FailureKind, Level, LevelError, Said, majority,
 };
 
 /// How long a write waits for the local read of its key's version.
-const PATIENCE: Duration = Duration::from_millis(100);
+const LOCAL_READ_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The result of an operation's attempt in one epoch.
 pub(crate) struct Tried<T> {
@@ -69,8 +71,16 @@ pub(crate) struct Tried<T> {
 }
 
 impl<T> Tried<T> {
-    fn refused(failure: Failure) -> Self {
+    pub(crate) fn refused(failure: Failure) -> Self {
         Self { completed: Completed { result: Err(failure), report: None }, newer_epoch: None }
+    }
+
+    /// Marks a failure as unknown if an earlier step may have stored the write.
+    pub(crate) fn unknown_if(mut self, may_be_stored: bool) -> Self {
+        if let Err(failure) = &mut self.completed.result {
+            failure.unknown |= may_be_stored;
+        }
+        self
     }
 
     fn given_up(failure: Failure, report: ConsistencyReport) -> Self {
@@ -113,8 +123,8 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     probing: Arc<tokio::sync::Mutex<()>>,
     metrics: Arc<Metrics>,
     /// Nodes considered down. Operations do not wait for them.
-    gone: Arc<Gone>,
-    turns: Arc<turns::Turns>,
+    gone: Arc<DownNodes>,
+    turns: Arc<proposal_queue::Turns>,
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
@@ -163,15 +173,23 @@ impl<W: ClusterWorld> Coordinator<W> {
     pub(crate) fn of_keyspace(
         &self,
         (keyspace, replication): (u32, usize),
-        layout: Option<Arc<Layout>>,
+        model: Arc<dyn DataModel>,
     ) -> Result<Self, PlacementError> {
-        let placement = Arc::new(self.placement.of_keyspace(keyspace, replication)?.laid_out(layout));
-        Ok(Self { replica: self.replica.placed_by(placement.clone()), placement, ..self.clone() })
+        let placement =
+            Arc::new(self.placement.of_keyspace(keyspace, replication)?.partitioned_by(model.clone().partitioner()));
+        Ok(Self { replica: self.replica.placed_by(placement.clone()).with_model(model), placement, ..self.clone() })
     }
 
-    /// Enables secondary index maintenance.
-    pub(crate) fn with_indexes(self) -> Self {
-        Self { replica: self.replica.with_indexes(), ..self }
+    pub(crate) fn world(&self) -> &W {
+        &self.world
+    }
+
+    pub(crate) fn node(&self) -> NodeId {
+        self.node
+    }
+
+    pub(crate) fn metrics(&self) -> &Arc<Metrics> {
+        &self.metrics
     }
 
     pub(crate) fn replica(&self) -> &Replica<W> {
@@ -182,7 +200,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         &self.placement
     }
 
-    pub(crate) fn gone(&self) -> &Arc<Gone> {
+    pub(crate) fn gone(&self) -> &Arc<DownNodes> {
         &self.gone
     }
 
@@ -200,9 +218,9 @@ impl<W: ClusterWorld> Coordinator<W> {
         token: Option<Stamp>,
     ) -> Result<NewWrite, Failure> {
         if let Some(value) = &value {
-            limits::check_value(value).map_err(Failure::bad_request)?;
+            limits::check_value(value)?;
         }
-        self.placement.check_key(&key, value.is_some()).map_err(Failure::bad_request)?;
+        self.replica.model().check_key(&key, value.is_some())?;
         let started = self.world.clock().now();
         let (replicas, required) = self.replicas(&key, level)?;
         // Only cluster-wide quorum writes wait for a clock check. A single replica knows its newest versions, and both a minority at `one`
@@ -214,7 +232,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             self.check_clock()?;
         }
         let mut known = self.known_version(&key, &replicas).await;
-        if self.placement.layout().is_some() {
+        if self.replica.model().has_covering_tombstones() {
             known = known.max(Box::pin(self.known_deletion(&key, &replicas)).await);
         }
         let stamp = self.stamp(known.max(token))?;
@@ -249,10 +267,10 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// The replicas of a key that count, and how many of them must answer.
     fn replicas(&self, key: &[u8], level: Level) -> Result<(Cow<'_, [NodeId]>, usize), Failure> {
-        limits::check_key(key).map_err(Failure::bad_request)?;
-        self.placement.check_key(key, false).map_err(Failure::bad_request)?;
+        limits::check_key(key)?;
+        self.replica.model().check_key(key, false)?;
         let replicas = self.placement.replicas(self.placement.partition_of(key));
-        counted::wanted(&self.placement, replicas, level, self.node)
+        wanted(&self.placement, replicas, level, self.node)
     }
 
     /// The nodes to contact, the number of responses required, and the replicas that count.
@@ -277,11 +295,27 @@ impl<W: ClusterWorld> Coordinator<W> {
             known = tokio::select! {
                 biased;
                 known = read => Poll::Ready(known),
-                () = clock.sleep_until(clock.now() + PATIENCE) => Poll::Pending,
+                () = clock.sleep_until(clock.now() + LOCAL_READ_TIMEOUT) => Poll::Pending,
             };
         }
         let Poll::Ready(Ok(row)) = known else { return None };
         row.map(|read| read.row.stamp)
+    }
+
+    /// The lower bound for a new stamp if one tombstone can cover many keys. It must exceed the local tombstones that cover the key. A new
+    /// tombstone has its own key, so it must also exceed every row stored here.
+    async fn known_deletion(&self, key: &[u8], replicas: &[NodeId]) -> Option<Stamp> {
+        if !replicas.contains(&self.node) {
+            return None;
+        }
+        let clock = self.world.clock();
+        let deletion = tokio::select! {
+            biased;
+            known = self.replica.deletion_above(key) => known.unwrap_or_default(),
+            // The local disk may be stalled while the other replicas could accept the write.
+            () = clock.sleep_until(clock.now() + LOCAL_READ_TIMEOUT) => None,
+        };
+        deletion.max(Some(self.replica.newest_write()))
     }
 
     /// Issues a stamp for a new write. The caller must have checked that the clock can be trusted.
@@ -292,17 +326,18 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served in a separate task.
-    fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
+    pub(crate) fn ask(&self, exchange: &Exchange, to: &[NodeId], body: &Body) {
         let frame = wire::encode_to_replica(&self.placement, exchange.number(), body.clone());
         let buggify = self.world.buggify();
         let first = if buggify.fires("replicas are asked in another order") { to.len() / 2 } else { 0 };
         for node in to[first..].iter().chain(&to[..first]) {
             if *node == self.node {
-                let (coordinator, number, body) = (self.clone(), exchange.number(), body.clone());
+                let (replica, exchanges, node) = (self.replica.clone(), self.exchanges.clone(), self.node);
+                let (number, body) = (exchange.number(), body.clone());
                 let own_part = async move {
-                    linger(&coordinator.world, "a node does its own part late").await;
-                    let reply = serve_replica(&coordinator.replica, body).await;
-                    coordinator.exchanges.deliver(number, coordinator.node, reply);
+                    linger(replica.world(), "a node does its own part late").await;
+                    let reply = serve_replica(&replica, body).await;
+                    exchanges.deliver(number, node, reply);
                 };
                 drop(self.world.tasks().spawn("own replica", own_part));
             } else {
@@ -332,104 +367,6 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 }
 
-/// A replica's reply to a request from an older epoch.
-pub(crate) fn outdated(asked: u64, own: u64) -> wire::ReplicaReply {
-    let reason = format!("the request is of epoch {asked}, this replica is in {own}");
-    let refused = Failure::not_applied(FailureKind::Refused, reason).to_wire();
-    wire::ReplicaReply { refused: Some(refused), newer_epoch: own, ..Default::default() }
-}
-
-/// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
-///
-/// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
-pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) -> wire::ReplicaReply {
-    let (own, mut answer) = (replica.placement().epoch(), Ok(wire::ReplicaReply::default()));
-    let mut has_made_dot = false;
-    if replica.newer_epoch().is_none() {
-        let is_update = matches!(body, Body::ReplicaUpdate(_));
-        let held = match &body {
-            Body::ReplicaPut(put) => put.key.len() + put.row.len(),
-            Body::ReplicaVote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
-            _ => 0,
-        };
-        answer = match (replica.load().hold(held), replica.enter().await) {
-            (Ok(_held), Ok(())) => answer_replica(replica, body).await,
-            (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
-        };
-        has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
-    }
-    if let Some(newer) = replica.newer_epoch().filter(|_| !has_made_dot) {
-        answer = Ok(outdated(own, newer));
-    }
-    let reply = answer.unwrap_or_else(|refusal| {
-        replica.note(&refusal);
-        let failure = Failure { unknown: refusal.may_have_applied, kind: FailureKind::Refused, reason: refusal.reason };
-        wire::ReplicaReply { refused: Some(failure.to_wire()), ..Default::default() }
-    });
-    wire::ReplicaReply { wall_micros: replica.wall().micros, ..reply }
-}
-
-async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<wire::ReplicaReply, Refusal> {
-    match body {
-        Body::ReplicaGet(get) => replica
-            .get(&get.key)
-            .await
-            .map(|row| wire::ReplicaReply { row: row.map(|row| row.stored), ..Default::default() }),
-        Body::ReplicaPut(put) => {
-            let stored = match Origin::from_wire(put.origin) {
-                Ok(origin) => replica.put(&put.key, put.row, origin).await,
-                Err(refusal) => Err(refusal),
-            };
-            let stored = match stored {
-                Ok(stamp) if replica.placement().layout().is_some() => {
-                    Box::pin(cells::beaten(replica, &put.key, stamp)).await
-                }
-                stored => stored,
-            };
-            stored.map(|stamp| wire::ReplicaReply { version: Some(stamp.into()), ..Default::default() })
-        }
-        Body::ReplicaUpdate(update) => {
-            let wire::ReplicaUpdate { key, knowing, value, time } = update;
-            let row = Box::pin(replica.update(&key, knowing, value, time)).await?;
-            Ok(wire::ReplicaReply { row: Some(row), ..Default::default() })
-        }
-        Body::ReplicaVote(vote) => Box::pin(agree::answer(replica, vote)).await,
-        Body::ReplicaScan(scan) if scan.is_probe => {
-            replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| wire::ReplicaReply::default())
-        }
-        // Boxed to keep the future of every read and write small.
-        Body::ReplicaScan(scan) => {
-            let wire::ReplicaScan { from, until, limit, is_agreed, found_by, .. } = scan;
-            let page = match found_by {
-                Some(by) => Box::pin(replica.scan_index(by.index, (by.first, by.behind), &from, limit as usize)).await,
-                None => Box::pin(replica.scan(&from, &until, limit as usize, is_agreed)).await,
-            };
-            page.map(page_reply)
-        }
-        Body::ReplicaFill(fill) if fill.partition == INVENTORY => {
-            Box::pin(replica.inventory(fill.from)).await.map(page_reply)
-        }
-        Body::ReplicaFill(fill) => {
-            let (page, closed) = Box::pin(replica.page_of(fill.partition, &fill.from)).await?;
-            let compared = (closed > 0).then(|| Box::new(wire::ReplicaCompared { closed, ..Default::default() }));
-            Ok(wire::ReplicaReply { compared, ..page_reply(page) })
-        }
-        Body::ReplicaCells(ask) => Box::pin(replica.cells(*ask)).await,
-        Body::ReplicaCompare(_)
-        | Body::ReplicaMissing(_)
-        | Body::ReplicaHeal(_)
-        | Body::ReplicaSettle(_)
-        | Body::ReplicaHints(_) => Box::pin(repair::answer(replica, body)).await,
-        _ => Err(Refusal::definite("not a request to a replica")),
-    }
-}
-
-fn page_reply(page: ReplicaPage) -> wire::ReplicaReply {
-    let rows = page.rows.into_iter().map(|(key, row)| wire::ReplicaRow { key, row }).collect();
-    let (complete_until, undecided) = (page.complete_until.unwrap_or_default(), page.undecided);
-    wire::ReplicaReply { rows, complete_until, undecided, ..Default::default() }
-}
-
 impl From<Stamp> for wire::Version {
     fn from(stamp: Stamp) -> Self {
         Self { time: stamp.time, node: u32::from(stamp.node.0) }
@@ -441,5 +378,17 @@ impl TryFrom<wire::Version> for Stamp {
 
     fn try_from(version: wire::Version) -> Result<Self, Self::Error> {
         Ok(Self { time: version.time, node: NodeId(u16::try_from(version.node)?) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_that_was_sent_in_an_older_epoch_is_never_called_not_applied() {
+        let refused = || Tried::<()>::refused(Failure::not_applied(FailureKind::Overloaded, "overloaded"));
+        assert!(!refused().unknown_if(false).completed.result.unwrap_err().unknown);
+        assert!(refused().unknown_if(true).completed.result.unwrap_err().unknown);
     }
 }

@@ -57,7 +57,7 @@ impl Held {
 
 /// One read in progress.
 #[derive(Debug)]
-pub(super) struct ReadOperation {
+pub(crate) struct ReadOperation {
     pub(super) report: ConsistencyReport,
     /// A newer epoch reported by a replica.
     pub(super) newer_epoch: Option<u64>,
@@ -115,7 +115,7 @@ impl ReadOperation {
     }
 
     /// How many replicas must hold a version before a read that asks `required` of `replication` may return it.
-    pub(super) fn holders_required(replication: usize, required: usize) -> usize {
+    pub(crate) fn holders_required(replication: usize, required: usize) -> usize {
         if required >= majority(replication) { majority(replication).max(replication - required + 1) } else { 1 }
     }
 

@@ -9,17 +9,16 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::World;
 use prost::Message;
 
 use super::{Coordinator, Failure, FailureKind};
 use crate::metrics::Metrics;
-use crate::repair::{Missing, Pass, Tree};
-use crate::replica::{Compared, Refusal, Replica};
+use crate::repair::{Pass, Tree};
+use crate::replica::{Compared, Refusal};
 use crate::ring::PartitionId;
 use crate::wire::{
-    Body, RepairRange, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaReply,
-    ReplicaRow, ReplicaSettle,
+    Body, RepairRange, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaMissing, ReplicaReply, ReplicaRow,
+    ReplicaSettle,
 };
 use crate::world::{ClusterWorld, NodeId};
 
@@ -224,33 +223,6 @@ fn shorten(range: &mut RepairRange, tree: &mut Tree, until: Bytes) {
         tree.cut(&until);
         range.until = until;
     }
-}
-
-/// Handles a repair or hint request on a replica.
-pub(super) async fn answer<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
-    let (rows, compared) = match body {
-        Body::ReplicaCompare(ReplicaCompare { range: Some(range), root }) => {
-            (Vec::new(), replica.compare(&range, root).await?)
-        }
-        Body::ReplicaMissing(ReplicaMissing { range: Some(range), leaves, digests }) => {
-            let (Missing { rows, lacks }, complete_until) = replica.missing(&range, &leaves, &digests).await?;
-            let rows = rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
-            (rows, ReplicaCompared { lacks, complete_until, ..Default::default() })
-        }
-        Body::ReplicaHeal(ReplicaHeal { rows }) | Body::ReplicaHints(ReplicaHints { rows, .. }) => {
-            let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
-            let stored = replica.take_in(&rows).await? as u32;
-            // The sender may delete its own copy after this reply.
-            replica.sync_relaxed_writes().await?;
-            (Vec::new(), ReplicaCompared { stored, ..Default::default() })
-        }
-        Body::ReplicaSettle(step) => {
-            replica.settle(&step).await?;
-            (Vec::new(), ReplicaCompared::default())
-        }
-        _ => return Err(Refusal::definite("a comparison of no range")),
-    };
-    Ok(ReplicaReply { rows, compared: Some(Box::new(compared)), ..Default::default() })
 }
 
 #[cfg(test)]

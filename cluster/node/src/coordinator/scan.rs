@@ -13,16 +13,16 @@
 //! its newest version, or dropped if that no longer matches.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
-use super::counted::wanted;
+use super::quorum::wanted;
 use super::read::ReadOperation;
-use super::through::Through;
+use super::scan_quorum::Through;
 use super::{Agreement, Completed, Coordinator, Failure, FailureKind, Level, Tried, majority};
-use crate::documents::{Query, key_of};
 use crate::limits::MAX_SCAN_ROWS;
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
@@ -34,6 +34,18 @@ use crate::world::{ClusterWorld, NodeId};
 /// Keys that are read again concurrently. Every row of a moving partition is read again.
 const CONCURRENT_READS: usize = 128;
 
+/// The order and filter of a scan through a secondary index.
+pub(crate) trait ScanOrder: std::fmt::Debug + Send + Sync {
+    /// The user key of the row at a position.
+    fn key_at(&self, position: &Bytes) -> Bytes;
+
+    /// The position of a row; `None` if it does not match.
+    fn position_of(&self, key: &Bytes, value: &[u8]) -> Option<Bytes>;
+
+    /// The index and the range of entries that replicas read.
+    fn to_wire(&self) -> FoundBy;
+}
+
 /// The parameters of a scan.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Listing {
@@ -41,8 +53,8 @@ pub(crate) struct Listing {
     /// Exclusive; empty for no end.
     pub(crate) until: Bytes,
     pub(crate) limit: usize,
-    /// For an index query, the index number and the query. `from` is then an index entry.
-    pub(crate) by: Option<(u64, Query)>,
+    /// `None` for key order. Otherwise `from` is a position in this order.
+    pub(crate) by: Option<Arc<dyn ScanOrder>>,
     /// Whether the keyspace is linearizable.
     pub(crate) is_agreed: bool,
 }
@@ -72,20 +84,16 @@ struct NodePage {
 impl Listing {
     /// The user key of the row at this scan position.
     fn key(&self, at: &Bytes) -> Bytes {
-        // Nodes are trusted to send valid entries. A malformed one matches no document.
-        if self.by.is_some() { key_of(at).unwrap_or_default() } else { at.clone() }
+        self.by.as_ref().map_or_else(|| at.clone(), |by| by.key_at(at))
     }
 
     /// The scan position of a value; `None` if it does not match the query.
     fn place(&self, key: &Bytes, value: &[u8]) -> Option<Bytes> {
-        self.by.as_ref().map_or_else(|| Some(key.clone()), |(_, query)| query.place(key, value))
+        self.by.as_ref().map_or_else(|| Some(key.clone()), |by| by.position_of(key, value))
     }
 
     fn ask(&self) -> Body {
-        let found_by = self.by.as_ref().map(|(index, query)| {
-            let (first, behind) = query.bounds();
-            Box::new(FoundBy { index: *index, first, behind })
-        });
+        let found_by = self.by.as_ref().map(|by| Box::new(by.to_wire()));
         let (from, until) = (self.from.clone(), self.until.clone());
         let (limit, is_agreed) = (self.limit as u32, self.is_agreed);
         Body::ReplicaScan(ReplicaScan { from, until, limit, is_probe: false, is_agreed, found_by })
@@ -143,7 +151,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         for keys in Vec::from_iter(differing).chunks(CONCURRENT_READS) {
             let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
-                // A concurrently updated document may have moved in the index. Return it only at its new position.
+                // A concurrently updated row may have moved in the index. Return it only at its new position.
                 let at = value.as_ref().and_then(|value| listing.place(key, value));
                 let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
                 read_again.insert(key.clone(), at.filter(is_here).zip(value));

@@ -133,7 +133,7 @@ impl WriteOperation {
     }
 }
 
-pub(super) fn join(nodes: &[NodeId]) -> String {
+pub(crate) fn join(nodes: &[NodeId]) -> String {
     let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
     names.join(", ")
 }

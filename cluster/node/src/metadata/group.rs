@@ -556,7 +556,7 @@ async fn run<W: ClusterWorld>(
         if moved.as_ref() != shared.moved.load().as_deref() {
             shared.moved.store(moved.map(Arc::new));
         }
-        next.status.stopped = done.err().map(|stopped| stopped.to_string());
+        next.status.stopped = done.err().map(|stopped| stopped.reason());
         let is_over = next.status.stopped.is_some();
         shared.view.store(Arc::new(next));
         if let Some(closed) = closing {

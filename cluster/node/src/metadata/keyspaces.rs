@@ -10,7 +10,6 @@
 //! accept writes for the old keyspace. `removed/users/2` keeps the id of a released or truncated keyspace.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use super::kinds::{Index, KeyspaceSchema, Kind};
 use super::migrations::Migration;
@@ -19,8 +18,7 @@ use super::records::{Conflict, Keyspace};
 use super::replication::check_levels;
 use super::state::{Cluster, Metadata, check_name};
 use super::table::Table;
-use crate::cells::Layout;
-use crate::ring::{DATA_KEYSPACE, is_wide, wide_keyspace};
+use crate::ring::{DATA_KEYSPACE, has_partitioner, with_partitioner};
 
 /// The catalog of named keyspaces at some log index.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -32,8 +30,9 @@ pub struct Keyspaces {
     indexes: BTreeMap<String, Vec<(String, Index)>>,
     schemas: BTreeMap<String, KeyspaceSchema>,
     migrations: BTreeMap<String, Migration>,
-    /// Layouts of wide keyspaces, by keyspace id.
-    layouts: BTreeMap<u32, Arc<Layout>>,
+    /// The names of registered data models, by keyspace.
+    models: BTreeMap<String, String>,
+    names_by_id: BTreeMap<u32, String>,
 }
 
 impl Keyspaces {
@@ -51,11 +50,8 @@ impl Keyspaces {
         let migrations = table.scan("migration/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
         let (schemas, migrations) = (schemas.collect(), migrations.collect());
         let (named, kinds): (BTreeMap<String, Keyspace>, BTreeMap<String, Kind>) = (named.collect(), kinds.collect());
-        let layout = |(name, kind): (&String, &Kind)| match kind {
-            Kind::Wide(layout) => Some((named.get(name)?.id, Arc::new(layout.clone()))),
-            _ => None,
-        };
-        let layouts = kinds.iter().filter_map(layout).collect();
+        let models = table.scan("model/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?))).collect();
+        let names_by_id = named.iter().map(|(name, keyspace)| (keyspace.id, name.clone())).collect();
         let removed: BTreeMap<String, u32> = removed.collect();
         Self {
             named,
@@ -65,7 +61,8 @@ impl Keyspaces {
             indexes,
             schemas,
             migrations,
-            layouts,
+            models,
+            names_by_id,
         }
     }
 
@@ -77,6 +74,11 @@ impl Keyspaces {
     /// The keyspace's data model.
     pub fn kind(&self, name: &str) -> Kind {
         self.kinds.get(name).cloned().unwrap_or_default()
+    }
+
+    /// The name of the keyspace's data model, if it is none of [`Kind`]. See [`Command::create_keyspace_of_model`](super::Command).
+    pub fn model(&self, name: &str) -> Option<&str> {
+        self.models.get(name).map(String::as_str)
     }
 
     /// The keyspace's indexes, with their names.
@@ -94,11 +96,6 @@ impl Keyspaces {
         self.migrations.get(name).filter(|migration| !migration.changes.is_empty())
     }
 
-    /// The cell layout of a wide keyspace.
-    pub(crate) fn layout(&self, number: u32) -> Option<&Arc<Layout>> {
-        self.layouts.get(&number)
-    }
-
     /// All keyspace names, sorted.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.named.keys().map(String::as_str)
@@ -106,7 +103,7 @@ impl Keyspaces {
 
     /// The name of the keyspace with this id.
     pub fn name_of(&self, id: u32) -> Option<&str> {
-        self.named.iter().find(|(_, keyspace)| keyspace.id == id).map(|(name, _)| name.as_str())
+        self.names_by_id.get(&id).map(String::as_str)
     }
 
     /// Whether the name belongs to a dropped keyspace and has not been released.
@@ -189,7 +186,7 @@ impl Metadata {
     pub(super) fn truncate_keyspace(&mut self, name: &str) -> Result<Done, Refused> {
         let before = self.existing(name)?;
         let (old, id) = (before.id, self.new_keyspace_id()?);
-        let id = if is_wide(old) { wide_keyspace(id) } else { id };
+        let id = if has_partitioner(old) { with_partitioner(id) } else { id };
         self.stop_resizing(old)?;
         // An empty keyspace has nothing to copy. If it joined the next resize, each truncation would cancel that resize for the others.
         let (target, owners) = (self.targets().get(&old).copied(), self.plan().map_or(0, |plan| plan.nodes.len()));

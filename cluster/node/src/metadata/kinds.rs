@@ -3,6 +3,7 @@
 //! ```text
 //!   kind/people            "document"                                            immutable; absent for key-value keyspaces
 //!   kind/metrics           {"wide":{"families":{"readings":{"versions":3}}}}     families are added or altered, never dropped
+//!   model/visits           "counter"                                             a registered data model, instead of a kind
 //!   index/people/by-city   {"id":41,"on":"address.city","range":true}            the id is the log index that created it
 //!   schema/people          {"id":57,"refuses":true,"text":"{...}"}               likewise
 //! ```
@@ -19,7 +20,7 @@ use super::records::{Conflict, Keyspace, Plan};
 use super::state::{Metadata, check_name};
 use crate::cells::{Family, Layout};
 use crate::documents::{IndexOn, MAX_SCHEMA_BYTES, Reshape};
-use crate::ring::{is_wide, wide_keyspace};
+use crate::ring::{has_partitioner, with_partitioner};
 use crate::world::ClusterWorld;
 
 /// Maximum number of indexes per keyspace. Each adds overhead to every write.
@@ -108,11 +109,34 @@ impl Metadata {
         if *kind != Kind::Kv {
             self.table.put(format!("kind/{name}"), kind);
         }
-        let document = format!("keyspace/{name}");
-        if let (Kind::Wide(_), Some(made)) = (kind, self.table.get::<Keyspace>(&document)) {
-            self.table.put(document, &Keyspace { id: wide_keyspace(made.id), ..made });
+        if let Kind::Wide(_) = kind {
+            self.require_definition(name);
         }
         Ok(done)
+    }
+
+    /// The state machine does not check the model's name, because members may have different builds. A node that lacks the model refuses
+    /// to serve the keyspace.
+    pub(super) fn create_keyspace_of_model(
+        &mut self,
+        index: u64,
+        name: &str,
+        keyspace: &Keyspace,
+        model: &str,
+    ) -> Result<Done, Refused> {
+        check_name(model)?;
+        let done = self.create_keyspace(index, name, keyspace)?;
+        self.table.put(format!("model/{name}"), &model);
+        self.require_definition(name);
+        Ok(done)
+    }
+
+    /// Flags a new keyspace's id, so that no node serves it before learning its data model.
+    fn require_definition(&mut self, name: &str) {
+        let document = format!("keyspace/{name}");
+        if let Some(made) = self.table.get::<Keyspace>(&document) {
+            self.table.put(document, &Keyspace { id: with_partitioner(made.id), ..made });
+        }
     }
 
     /// Adds column families to a wide keyspace, or changes their retention.
@@ -175,6 +199,7 @@ impl Metadata {
     /// Removes a keyspace's kind, schema, migration and indexes.
     pub(super) fn forget_kind(&mut self, keyspace: &str) {
         self.table.remove(&format!("kind/{keyspace}"));
+        self.table.remove(&format!("model/{keyspace}"));
         self.table.remove(&format!("schema/{keyspace}"));
         self.table.remove(&format!("migration/{keyspace}"));
         for (index, _) in self.keyspaces().clone().indexes(keyspace) {
@@ -187,9 +212,7 @@ impl<W: ClusterWorld> Group<W> {
     /// Whether this node can place the keys of a keyspace.
     pub(crate) fn can_place(&self, keyspace: u32) -> bool {
         let keyspaces = self.keyspaces();
-        !is_wide(keyspace)
-            || keyspaces.layout(keyspace).is_some()
-            || keyspaces.removed().any(|removed| removed == keyspace)
+        !has_partitioner(keyspace) || keyspaces.name_of(keyspace).is_some() || keyspaces.is_removed(keyspace)
     }
 
     /// Waits until this node can place the keyspace's keys, or until the timeout.

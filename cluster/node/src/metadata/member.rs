@@ -35,6 +35,7 @@ use super::records::{Answer, Command, Founding, Member, Proposal, Reply, Request
 use super::state::{Diverged, Metadata, NotDone};
 use super::store::{Identity, Store};
 use super::voters::next_membership;
+use crate::outcome::ErrorCode;
 use crate::raft::{Body, Machine, Outputs, Settings, Stored};
 use crate::ring::Placement;
 use crate::wire::{self, GroupMessage, SPEAK_VERSION, Said};
@@ -94,6 +95,16 @@ pub(super) enum Stopped {
     Diverged(#[from] Diverged),
     #[error("{0}")]
     Unreadable(#[from] super::table::Unreadable),
+}
+
+impl Stopped {
+    /// The reason for the member's status, with a code if its data is corrupt.
+    pub(super) fn reason(&self) -> String {
+        match self {
+            Self::Disk(error) if error.is_corruption() => ErrorCode::CorruptData.attach(&self.to_string()),
+            _ => self.to_string(),
+        }
+    }
 }
 
 /// A member of the metadata group. See the module docs.

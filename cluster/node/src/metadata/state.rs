@@ -352,7 +352,7 @@ impl Metadata {
             && command.is_extension()
             && self.rules() >= CLUSTER_VERSION
         {
-            return self.apply_extension(encoded);
+            return self.apply_extension(index, encoded);
         }
         let adds = matches!(
             command,

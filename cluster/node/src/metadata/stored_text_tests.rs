@@ -16,7 +16,7 @@ fn other_setting(found: Option<&str>, expected: ExpectedSetting) -> Refused {
 }
 
 fn balance(is_paused: bool, evenly: bool) -> Done {
-    Done::Balance(Balance { is_paused, evenly, ..Balance::default() })
+    Done::Balance(Balance { is_paused, evenly })
 }
 
 /// Serde lists the variants of an enum when it rejects an unknown one.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::handover::{HANDOVER, SetSources};
 use super::outcome::{Done, RULES, Refused};
-use super::records::Command;
+use super::records::{Command, Keyspace};
 use super::state::Metadata;
 use super::stored_text::VERSION_3_GATE;
 use crate::ring::Handover;
@@ -46,6 +46,8 @@ pub(crate) enum Extension {
     Truncate { keyspace: String },
     /// See [`Command::release_keyspace_name`].
     ReleaseName { keyspace: String, id: u32 },
+    /// See [`Command::create_keyspace_of_model`].
+    CreateKeyspace { name: String, keyspace: Keyspace, model: String },
 }
 
 impl From<Extension> for Command {
@@ -70,6 +72,20 @@ impl Command {
     /// Frees the name of the dropped keyspace `id`. All members must have applied the drop. Needs cluster version 3.
     pub fn release_keyspace_name(keyspace: &str, id: u32) -> Self {
         Extension::ReleaseName { keyspace: keyspace.to_string(), id }.into()
+    }
+
+    /// Creates a keyspace with one of the [registered data models](crate::node::registered_models). Needs cluster version 3.
+    pub fn create_keyspace_of_model(name: &str, keyspace: Keyspace, model: &str) -> Self {
+        Extension::CreateKeyspace { name: name.to_string(), keyspace, model: model.to_string() }.into()
+    }
+
+    /// The data model that a [`Command::create_keyspace_of_model`] names.
+    pub(crate) fn registered_model(&self) -> Option<String> {
+        let Self::Set { value: Some(encoded), .. } = self else { return None };
+        match self.is_extension().then(|| serde_json::from_str(encoded))? {
+            Ok(Extension::CreateKeyspace { model, .. }) => Some(model),
+            _ => None,
+        }
     }
 
     /// Whether the command does more than change a setting or compare state hashes.
@@ -114,7 +130,7 @@ impl Metadata {
         Err(Refused::TooOld { gate: VERSION_3_GATE.to_string(), needs: SPEAKS_MIN, node, speaks })
     }
 
-    pub(super) fn apply_extension(&mut self, encoded: &str) -> Result<Done, Refused> {
+    pub(super) fn apply_extension(&mut self, index: u64, encoded: &str) -> Result<Done, Refused> {
         let done = match serde_json::from_str(encoded).map_err(|_| Refused::BadName)? {
             Extension::DiskFilled { node, disk, epoch, unread } => self.disk_filled(node, disk, epoch, &unread),
             Extension::PartitionsFilled { node, disk, epoch, unread } => {
@@ -125,6 +141,9 @@ impl Metadata {
             Extension::Resize { after_epoch } => self.begin_resize(after_epoch),
             Extension::Truncate { keyspace } => self.truncate_keyspace(&keyspace),
             Extension::ReleaseName { keyspace, id } => self.release_name(&keyspace, id),
+            Extension::CreateKeyspace { name, keyspace, model } => {
+                self.create_keyspace_of_model(index, &name, &keyspace, &model)
+            }
         }?;
         self.look_again();
         Ok(done)

@@ -1,188 +1,122 @@
 //! Dispatches incoming frames. Nothing here blocks; slow work runs in its own task.
 //!
 //! ```text
-//!   client request ──▶ deduplicate, take a slot ──▶ clients.rs     replica request ──▶ deduplicate ──▶ epochs.rs
-//!   replica reply ───▶ the pending exchange                        metadata group message ──▶ the group's inbox
+//!   client request ──▶ deduplicate ──▶ Service        replica request ─────────▶ ReplicaService
+//!   replica reply ───▶ the pending exchange           metadata group message ──▶ the group's inbox
 //! ```
 
-use std::sync::PoisonError;
-use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
 use engine::world::{Clock, Tasks};
 
-use super::Node;
-use super::clients::failed;
-use super::health::STOPPING;
-use crate::backup::BackupRequest;
-use crate::maintenance::MaintenanceRequest;
+use crate::context::NodeContext;
+use crate::metadata::Group;
 use crate::metrics::Metrics;
-use crate::outcome::{Failure, FailureKind};
-use crate::wire::{self, Body, ClientReply, Message};
+use crate::rpc::{Duplicates, RecentRequests};
+use crate::service::{ReplicaService, ReplyTo, Service};
+use crate::wire::{self, Body, Message};
+use crate::workers::GossipInbox;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
-impl<W: ClusterWorld> Node<W> {
+pub(super) struct Inbox<W: ClusterWorld> {
+    pub(super) context: Arc<NodeContext<W>>,
+    pub(super) service: Arc<Service<W>>,
+    pub(super) replicas: Arc<ReplicaService<W>>,
+    pub(super) gossip: Arc<GossipInbox>,
+    pub(super) client_requests: Mutex<Duplicates>,
+    /// Deduplicates metadata requests forwarded by other nodes.
+    pub(super) forwarded: Mutex<RecentRequests>,
+}
+
+impl<W: ClusterWorld> Inbox<W> {
     pub(super) fn receive(&self, from: Peer, frame: Bytes) {
-        let message = match wire::decode(frame) {
-            Ok(message) => message,
-            Err(_) => return Metrics::add(&self.shared.metrics.frames_malformed, 1),
-        };
-        if let Peer::Node(node) = from
-            && self.shared.gone.has(node)
-        {
-            self.shared.gone.is_there(node, self.shared.world.clock().now());
+        match (from, wire::decode(frame)) {
+            (Peer::Client(client), Ok(message)) => self.receive_from_client(client, message),
+            (Peer::Node(node), Ok(message)) => self.receive_from_node(node, message),
+            (_, Err(_)) => Metrics::add(&self.context.metrics.frames_malformed, 1),
         }
-        match (from, message.body) {
-            (Peer::Node(node), Body::Presence(presence)) => {
-                if self.shared.hear_epoch(node, message.cluster, message.epoch) {
-                    self.shared.said.take(presence.said);
+    }
+
+    fn receive_from_client(&self, client: ClientId, message: Message) {
+        let mut duplicates = self.client_requests.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_first = duplicates.is_first(client, message.request);
+        drop(duplicates);
+        if !is_first {
+            return Metrics::add(&self.context.metrics.client_duplicates, 1);
+        }
+        self.service.submit((client, message.request), message.body, ReplyTo::Network);
+    }
+
+    fn receive_from_node(&self, node: NodeId, message: Message) {
+        let context = &self.context;
+        if context.down.has(node) {
+            context.down.is_there(node, context.world.clock().now());
+        }
+        match message.body {
+            Body::Presence(presence) => {
+                if context.observe_epoch(node, message.cluster, message.epoch) {
+                    self.gossip.deliver(presence.said);
                 }
             }
-            (Peer::Node(node), Body::ReplicaReply(reply)) => {
-                let is_ours = self.shared.hear_epoch(node, message.cluster, message.epoch);
+            Body::ReplicaReply(reply) => {
+                let is_ours = context.observe_epoch(node, message.cluster, message.epoch);
                 // From a node of another cluster, accept only refusals.
                 if !is_ours && reply.refused.is_none() {
-                    return Metrics::add(&self.shared.metrics.frames_malformed, 1);
+                    return Metrics::add(&context.metrics.frames_malformed, 1);
                 }
-                if !self.shared.coordinator().exchanges().deliver(message.request, node, reply) {
-                    Metrics::add(&self.shared.metrics.replies_late, 1);
+                if !context.coordinator().exchanges().deliver(message.request, node, reply) {
+                    Metrics::add(&context.metrics.replies_late, 1);
                 }
             }
-            (
-                Peer::Node(node),
-                body @ (Body::ReplicaGet(_)
-                | Body::ReplicaPut(_)
-                | Body::ReplicaScan(_)
-                | Body::ReplicaFill(_)
-                | Body::ReplicaCompare(_)
-                | Body::ReplicaMissing(_)
-                | Body::ReplicaHeal(_)
-                | Body::ReplicaSettle(_)
-                | Body::ReplicaHints(_)
-                | Body::ReplicaUpdate(_)
-                | Body::ReplicaVote(_)
-                | Body::ReplicaCells(_)),
-            ) => {
-                self.serve_coordinator(node, Message { body, ..message });
-            }
-            (Peer::Client(client), body) => self.serve_client(client, Message { body, ..message }),
-            (Peer::Node(node), body) if self.shared.group.is_some() => {
-                self.serve_group(node, Message { body, ..message })
-            }
-            (Peer::Node(_), _) => Metrics::add(&self.shared.metrics.frames_malformed, 1),
+            Body::ReplicaGet(_)
+            | Body::ReplicaPut(_)
+            | Body::ReplicaScan(_)
+            | Body::ReplicaFill(_)
+            | Body::ReplicaCompare(_)
+            | Body::ReplicaMissing(_)
+            | Body::ReplicaHeal(_)
+            | Body::ReplicaSettle(_)
+            | Body::ReplicaHints(_)
+            | Body::ReplicaUpdate(_)
+            | Body::ReplicaVote(_)
+            | Body::ReplicaCells(_) => self.replicas.submit(node, message),
+            _ => match &context.group {
+                Some(group) => self.serve_group(group, node, message),
+                None => Metrics::add(&context.metrics.frames_malformed, 1),
+            },
         }
     }
 
     /// Passes a message to this node's member of the metadata group.
-    fn serve_group(&self, node: NodeId, message: Message) {
-        let Some(group) = self.group() else { return };
+    fn serve_group(&self, group: &Group<W>, node: NodeId, message: Message) {
+        let metrics = &self.context.metrics;
         match message.body {
             Body::Group(said) => group.hear(node, said),
             Body::Stranger(stranger) => group.meet(node, stranger),
             Body::MetadataReply(reply) => {
                 if !group.hear_reply(message.request, node, reply) {
-                    Metrics::add(&self.shared.metrics.replies_late, 1);
+                    Metrics::add(&metrics.replies_late, 1);
                 }
             }
             Body::MetadataAsk(ask) => {
                 if message.cluster != group.placement().cluster() {
-                    return Metrics::add(&self.shared.metrics.frames_malformed, 1);
+                    return Metrics::add(&metrics.frames_malformed, 1);
                 }
-                let mut recent = self.shared.recent_asks.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut recent = self.forwarded.lock().unwrap_or_else(PoisonError::into_inner);
                 if !recent.is_first(node, message.request) {
-                    return Metrics::add(&self.shared.metrics.replica_duplicates, 1);
+                    return Metrics::add(&metrics.replica_duplicates, 1);
                 }
                 drop(recent);
-                let (group, shared) = (group.clone(), self.shared.clone());
+                let (group, context) = (group.clone(), self.context.clone());
                 let part = async move {
                     let reply = group.answer(ask).await;
                     let frame = wire::encode_in(message.cluster, message.request, 0, Body::MetadataReply(reply));
-                    shared.world.network().send(Peer::Node(node), frame);
+                    context.world.network().send(Peer::Node(node), frame);
                 };
-                drop(self.shared.world.tasks().spawn("metadata for another node", part));
+                drop(self.context.world.tasks().spawn("metadata for another node", part));
             }
-            _ => Metrics::add(&self.shared.metrics.frames_malformed, 1),
+            _ => Metrics::add(&metrics.frames_malformed, 1),
         }
-    }
-
-    fn serve_coordinator(&self, node: NodeId, message: Message) {
-        let shared = self.shared.clone();
-        Metrics::add(&shared.metrics.replica_requests, 1);
-        if matches!(message.body, Body::ReplicaPut(_) | Body::ReplicaUpdate(_) | Body::ReplicaVote(_)) {
-            let mut recent = shared.recent_puts.lock().unwrap_or_else(PoisonError::into_inner);
-            if !recent.is_first(node, message.request) {
-                return Metrics::add(&shared.metrics.replica_duplicates, 1);
-            }
-        }
-        if shared.is_stopping.load(Ordering::Acquire) {
-            return shared.refuse(node, message.request, FailureKind::Refused, STOPPING.to_string());
-        }
-        if shared.awaits_cluster() {
-            return shared.serve_when_founded(node, message);
-        }
-        if shared.is_unheard(&message) {
-            return shared.serve_when_heard(node, message);
-        }
-        shared.serve_member(node, message);
-    }
-
-    fn serve_client(&self, client: ClientId, message: Message) {
-        let mut duplicates = self.shared.duplicates.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = duplicates.is_first(client, message.request);
-        drop(duplicates);
-        if !is_first {
-            return Metrics::add(&self.shared.metrics.client_duplicates, 1);
-        }
-        self.begin(client, message);
-    }
-
-    /// Starts a client request, or rejects it if the node is stopping or overloaded.
-    pub(super) fn begin(&self, client: ClientId, message: Message) {
-        let shared = self.shared.clone();
-        if matches!(message.body, Body::ClientStatus(_)) {
-            // Status requests bypass admission control, so that an overload can be diagnosed.
-            return shared.tell_status(client, message);
-        }
-        if shared.is_stopping.load(Ordering::Acquire) {
-            let failure = Failure::not_applied(FailureKind::Refused, STOPPING);
-            return shared.reply(client, message.request, failed(&failure));
-        }
-        if matches!(message.body, Body::ClientBackup(_)) {
-            return shared.back_up(client, message);
-        }
-        if let Body::ClientMetadata(ask) = &message.body
-            && let Ok(request) = serde_json::from_slice::<BackupRequest>(&ask.request)
-        {
-            return shared.reply(client, message.request, shared.serve_backup(request));
-        }
-        if let Body::ClientRepair(ask) = &message.body {
-            let state = shared.tell_repairs(ask.begin);
-            let reply = ClientReply { repair: Some(Box::new(state)), ..Default::default() };
-            return shared.reply(client, message.request, reply);
-        }
-        if let Body::ClientMetadata(ask) = &message.body
-            && let Ok(request) = serde_json::from_slice::<MaintenanceRequest>(&ask.request)
-        {
-            return shared.reply(client, message.request, shared.serve_maintenance(request));
-        }
-        if matches!(message.body, Body::ClientHot(_)) {
-            let reply = ClientReply { hot: Some(Box::new(shared.tell_hot())), ..Default::default() };
-            return shared.reply(client, message.request, reply);
-        }
-        let Some(slot) = shared.client_requests.take() else {
-            Metrics::add(&shared.metrics.client_overloaded, 1);
-            let reason = format!("{} requests are in progress: wait and try again", shared.client_requests.most());
-            let failure = Failure::not_applied(FailureKind::Overloaded, reason);
-            return shared.reply(client, message.request, failed(&failure));
-        };
-        Metrics::add(&shared.metrics.client_requests, 1);
-        let part = async move {
-            let late = shared.coordinate(client, message).await;
-            drop(slot);
-            if let Some(late) = late {
-                shared.see_to_the_rest(late).await;
-            }
-        };
-        drop(self.shared.world.tasks().spawn("coordinator", part));
     }
 }

@@ -7,7 +7,9 @@
 //!
 //! Pages include tombstones, so that the coordinator can merge replicas. A page ends early after a long run without a match.
 
+use std::any::Any;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use engine::world::{Clock, World};
@@ -15,7 +17,7 @@ use engine::{Direction, IterateOptions, ScanPage, Sequence};
 
 use super::keys::PREFIX_BYTES;
 use super::{PAGE_BYTES, Refusal, Replica, engine_key, keys_of};
-use crate::cells::{Deleted, Picked, Picker, Reclaimer, Scopes, Selection, row_of};
+use crate::cells::{Layout, Picked, Picker, Reclaimer, Scopes, Selection};
 use crate::metrics::Metrics;
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
@@ -94,6 +96,11 @@ impl Page {
 }
 
 impl<W: World> Replica<W> {
+    /// The keyspace's column families and split points; `None` unless it is wide.
+    pub(crate) fn layout(&self) -> Option<Arc<Layout>> {
+        (self.model.clone() as Arc<dyn Any + Send + Sync>).downcast().ok()
+    }
+
     /// Serves a coordinator's cell read.
     pub(crate) async fn cells(&self, ask: ReplicaCells) -> Result<ReplicaReply, Refusal> {
         self.answers_reads()?;
@@ -104,7 +111,7 @@ impl<W: World> Replica<W> {
         if selection.backwards {
             return self.rows_before(&selection, &partitions).await;
         }
-        let layout = self.placement.layout().cloned().ok_or_else(|| Refusal::definite("the keyspace has no cells"))?;
+        let layout = self.layout().ok_or_else(|| Refusal::definite("the keyspace has no cells"))?;
         let cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
         let (from, limit) = (selection.from.clone(), selection.limit as usize);
         let mut page = Page { from, rows: BTreeMap::new(), limit, taken: 0, bytes: 0, complete_until: None, cost };
@@ -181,36 +188,6 @@ impl<W: World> Replica<W> {
         Ok(())
     }
 
-    /// The stamp of the newest tombstone on a cell's row, family or column.
-    pub(crate) async fn deletion_above(&self, key: &[u8]) -> Result<Option<Stamp>, Refusal> {
-        let marks = self.marks_around(self.placement.partition_of(key), &Bytes::copy_from_slice(key)).await?;
-        Ok(marks.into_iter().map(|(_, _, stamp)| stamp).max())
-    }
-
-    /// The tombstones of the row, family and column that enclose a key.
-    async fn marks_around(&self, partition: PartitionId, key: &Bytes) -> Result<Vec<(Bytes, Bytes, Stamp)>, Refusal> {
-        let scopes = Scopes::of(key);
-        if scopes.row == 0 || scopes.row == key.len() || self.placement.partition_of(key) != partition {
-            return Ok(Vec::new());
-        }
-        let mut marks = vec![Deleted::Row(row_of(key)).key()];
-        if scopes.family > 0 {
-            marks.push([&key[..scopes.family], &[0, 0]].concat().into());
-        }
-        if scopes.column > 0 {
-            marks.push([&key[..scopes.column], &[0; 8]].concat().into());
-        }
-        let mut found = Vec::new();
-        for mark in marks.into_iter().filter(|mark| mark < key) {
-            let stored = self.db.get(&engine_key(self.placement.keyspace(), partition, &mark)).await;
-            if let Some(entry) = stored.map_err(|error| Refusal::of_read(&error))? {
-                let read = self.decode(entry.value)?;
-                found.push((mark, read.stored, read.row.stamp));
-            }
-        }
-        Ok(found)
-    }
-
     /// The start keys of the last rows in the selection, up to its limit, in reverse order.
     async fn rows_before(&self, selection: &Selection, partitions: &[PartitionId]) -> Result<ReplicaReply, Refusal> {
         let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
@@ -249,7 +226,7 @@ impl<W: World> Replica<W> {
         (now_micros, old): (u64, u64),
         mut page: ScanPage,
     ) -> Result<(ScanPage, u64), Refusal> {
-        let Some(layout) = self.placement.layout().cloned() else { return Ok((page, 0)) };
+        let Some(layout) = self.layout() else { return Ok((page, 0)) };
         let selection = Selection { from: from.clone(), ..Selection::default() };
         let mut picker = Picker::new(&selection, &layout, now_micros, false);
         for (key, _, stamp) in self.marks_around(partition, from).await? {
@@ -285,7 +262,7 @@ impl<W: World> Replica<W> {
 
     /// Creates the state for reclaiming a partition's permanently hidden cells; `None` if the keyspace is not wide.
     pub(crate) fn reclaimer(&self, partition: PartitionId) -> Option<Reclaimer<Sequence>> {
-        let layout = self.placement.layout()?.clone();
+        let layout = self.layout()?;
         let floor = self.floors.of((self.placement.keyspace(), partition));
         let is_alone = self.placement.concerned(partition).len() == 1 && !self.placement.has_backlog(partition);
         // With a single replica, any write that it lacks was never acknowledged.

@@ -118,7 +118,7 @@ impl<W: World> Replica<W> {
         let keys = keys_of(self.placement.keyspace(), partition, &range.from, &range.until);
         let limits = ScanLimits { entries: usize::MAX, bytes };
         let page = self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
-        let has_cells = self.placement.layout().is_some();
+        let has_cells = self.model.has_covering_tombstones();
         let now_micros = Stamp { time: range.before, node: self.node }.wall_micros();
         let floor = self.floors.of((self.placement.keyspace(), partition));
         let purged = self.floors.purged(floor, self.world.clock().now());

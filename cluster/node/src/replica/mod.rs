@@ -8,24 +8,26 @@
 //! The last step is a conditional engine batch, so the newer of two racing writes survives in either order. A row is stored only if it is
 //! newer, which makes writes idempotent. Equal stamps are resolved by the greater bytes, identically on every replica.
 
+mod acceptor;
+mod admission;
 mod cells;
 mod compare;
 mod epochs;
 mod failures;
-mod fill;
-mod floors;
 mod gc_clock;
 pub(crate) mod generation;
 mod indexes;
 mod inventory;
 mod keys;
-mod load;
 mod owner;
 mod promises;
 pub(crate) mod rebuild;
 mod scan;
+mod serve;
+mod streaming;
+mod tombstones;
 mod update;
-mod vote;
+mod watermarks;
 
 use std::sync::Arc;
 use std::sync::atomic::{self, AtomicBool, AtomicU64};
@@ -35,17 +37,17 @@ use bytes::Bytes;
 use engine::world::{Clock, WallTime, World};
 use engine::{Batch, Db, Expected};
 
+use crate::data_model::{DataModel, KeyValue};
 use crate::metrics::Metrics;
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Stamp, merge};
 use crate::world::NodeId;
+use admission::Load;
 use failures::Failures;
-use load::Load;
 
 pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
-pub(crate) use floors::Floors;
 pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
 pub(crate) use inventory::{INVENTORY, range_of};
 pub use keys::readable_key;
@@ -53,6 +55,8 @@ pub(crate) use keys::{PREFIX_BYTES, SYSTEM_KEYSPACE, engine_key, keys_of};
 pub(crate) use owner::{OF_GROUP, is_of_group, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
+pub(crate) use serve::{outdated, serve_replica};
+pub(crate) use watermarks::Floors;
 
 /// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
 const TWICE: &str = "another row carries this very stamp: a clock was set back; write again";
@@ -133,10 +137,9 @@ pub(crate) struct Replica<W: World> {
     failures: Arc<Failures>,
     load: Load,
     floors: Arc<Floors>,
-    /// The newest hybrid time of a cell or cell tombstone that a client has written here.
-    newest_cell: Arc<AtomicU64>,
-    /// False if the keyspace is known to have no indexes.
-    may_have_indexes: bool,
+    /// The newest hybrid time that a client has written here in a keyspace with covering tombstones.
+    newest_write: Arc<AtomicU64>,
+    model: Arc<dyn DataModel>,
     index_usage: Arc<IndexUsage>,
     metrics: Arc<Metrics>,
 }
@@ -166,8 +169,8 @@ impl<W: World> Replica<W> {
             failures: Arc::default(),
             load: Load::default(),
             floors: Arc::new(floors),
-            newest_cell: Arc::default(),
-            may_have_indexes: false,
+            newest_write: Arc::default(),
+            model: Arc::new(KeyValue),
             index_usage: Arc::default(),
             metrics,
         }
@@ -176,6 +179,19 @@ impl<W: World> Replica<W> {
     /// This replica under the placement of another epoch or keyspace.
     pub(crate) fn placed_by(&self, placement: Arc<Placement>) -> Self {
         Self { placement, ..self.clone() }
+    }
+
+    /// This replica for a keyspace with another data model.
+    pub(crate) fn with_model(self, model: Arc<dyn DataModel>) -> Self {
+        Self { model, ..self }
+    }
+
+    pub(crate) fn model(&self) -> &Arc<dyn DataModel> {
+        &self.model
+    }
+
+    pub(crate) fn world(&self) -> &W {
+        &self.world
     }
 
     /// Index usage and build progress.
@@ -336,8 +352,8 @@ impl<W: World> Replica<W> {
             let batch = if new.row.value.is_none() { batch.as_deletion() } else { batch };
             match self.db.write(batch).await {
                 Ok(_) => {
-                    if origin == Origin::New && self.placement.layout().is_some() {
-                        self.newest_cell.fetch_max(new.row.stamp.time, atomic::Ordering::AcqRel);
+                    if origin == Origin::New && self.model.has_covering_tombstones() {
+                        self.newest_write.fetch_max(new.row.stamp.time, atomic::Ordering::AcqRel);
                     }
                     taken.into_iter().for_each(|taken| taken.done(self.world.clock().now()));
                     return Ok(new.row.stamp);
@@ -347,11 +363,6 @@ impl<W: World> Replica<W> {
                 Err(error) => return Err(Refusal::of_write(&error)),
             }
         }
-    }
-
-    /// The newest stamp of a cell that a client has written here. A cell tombstone has its own key and must exceed it.
-    pub(crate) fn newest_cell(&self) -> Stamp {
-        Stamp { time: self.newest_cell.load(atomic::Ordering::Acquire), node: self.node }
     }
 
     /// Whether a stamp is more than `max_clock_offset` ahead of this node's clock.

@@ -22,6 +22,7 @@ pub(super) struct Definition {
     pub(super) settings: Keyspace,
     pub(super) partitions: u32,
     pub(super) kind: Kind,
+    pub(super) model: Option<String>,
     pub(super) indexes: Vec<(String, Index)>,
     pub(super) schema: Option<KeyspaceSchema>,
     pub(super) migration: Option<Migration>,
@@ -38,6 +39,7 @@ impl Definition {
             settings,
             partitions: plan.partitions,
             kind: keyspaces.kind(name),
+            model: keyspaces.model(name).map(str::to_string),
             indexes: keyspaces.indexes(name).to_vec(),
             schema: keyspaces.schema(name).cloned(),
             migration: keyspaces.migration(name).cloned(),
@@ -52,7 +54,12 @@ impl Definition {
                 missing
                     .map_or(Ok(()), |family| Err(format!("lacks the family `{family}`; add it with `keyspace alter`")))
             }
-            (own, wanted) if own == wanted && self.settings.conflict == source.settings.conflict => Ok(()),
+            (own, wanted)
+                if (own, &self.model) == (wanted, &source.model)
+                    && self.settings.conflict == source.settings.conflict =>
+            {
+                Ok(())
+            }
             _ => Err("exists with another kind or conflict mode; restore under a new name with `--as`".into()),
         }
     }
@@ -201,9 +208,10 @@ impl Plan {
     pub(super) fn next_command(&self, current: Option<&Definition>) -> Option<Command> {
         let Some(current) = current else {
             let (name, keyspace) = (self.name.clone(), self.settings.clone());
-            return Some(match self.source.kind.clone() {
-                Kind::Kv => Command::CreateKeyspace { name, keyspace },
-                kind => Command::CreateKeyspaceOfKind { name, keyspace, kind },
+            return Some(match (self.source.kind.clone(), &self.source.model) {
+                (_, Some(model)) => Command::create_keyspace_of_model(&name, keyspace, model),
+                (Kind::Kv, None) => Command::CreateKeyspace { name, keyspace },
+                (kind, None) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
             });
         };
         let keyspace = self.name.clone();

@@ -23,6 +23,8 @@ pub enum ErrorCode {
     SchemaViolation,
     /// The value exceeds the size limit.
     ValueTooLarge,
+    /// A row has too many cells for one page of a reverse read.
+    RowTooLarge,
     /// The keyspace's data model or conflict mode does not support the operation.
     UnsupportedOperation,
     /// The keyspace does not exist or was dropped.
@@ -45,6 +47,8 @@ pub enum ErrorCode {
     NoCluster,
     /// Too few replicas, or no metadata leader, could serve the request.
     Unavailable,
+    /// The coordinator's clock disagrees with those of the other nodes.
+    ClockSkew,
     /// The node rejected the request before starting it, to shed load.
     Overloaded,
     /// The timeout expired.
@@ -63,6 +67,7 @@ impl ErrorCode {
         Self::InvalidDocument,
         Self::SchemaViolation,
         Self::ValueTooLarge,
+        Self::RowTooLarge,
         Self::UnsupportedOperation,
         Self::KeyspaceNotFound,
         Self::IndexNotFound,
@@ -74,6 +79,7 @@ impl ErrorCode {
         Self::UpgradeRequired,
         Self::NoCluster,
         Self::Unavailable,
+        Self::ClockSkew,
         Self::Overloaded,
         Self::Timeout,
         Self::CorruptData,
@@ -88,6 +94,7 @@ impl ErrorCode {
             Self::InvalidDocument => "invalid_document",
             Self::SchemaViolation => "schema_violation",
             Self::ValueTooLarge => "value_too_large",
+            Self::RowTooLarge => "row_too_large",
             Self::UnsupportedOperation => "unsupported_operation",
             Self::KeyspaceNotFound => "keyspace_not_found",
             Self::IndexNotFound => "index_not_found",
@@ -99,6 +106,7 @@ impl ErrorCode {
             Self::UpgradeRequired => "upgrade_required",
             Self::NoCluster => "no_cluster",
             Self::Unavailable => "unavailable",
+            Self::ClockSkew => "clock_skew",
             Self::Overloaded => "overloaded",
             Self::Timeout => "timeout",
             Self::CorruptData => "corrupt_data",
@@ -114,11 +122,17 @@ impl ErrorCode {
                 | Self::UpgradeRequired
                 | Self::NoCluster
                 | Self::Unavailable
+                | Self::ClockSkew
                 | Self::Overloaded
                 | Self::Timeout
                 | Self::CorruptData
                 | Self::Internal
         )
+    }
+
+    /// The code at the end of a reason that is available only as text, such as a replica's refusal in a consistency report.
+    pub fn of_reason(reason: &str) -> Option<Self> {
+        Self::detach(reason).1
     }
 
     /// Appends this code to a message.

@@ -12,8 +12,6 @@ mod failure;
 mod level;
 mod report;
 
-use std::time::Duration;
-
 pub use code::ErrorCode;
 pub use failure::{Failure, FailureKind};
 pub use level::{Level, LevelError, majority};
@@ -29,11 +27,11 @@ pub struct Completed<T> {
 }
 
 impl<T> Completed<T> {
-    /// Adds the time spent queued before the coordinator started.
-    pub(crate) fn after(mut self, waited: Duration) -> Self {
-        if let Some(report) = &mut self.report {
-            report.took_micros += waited.as_micros() as u64;
-        }
-        self
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Completed<U> {
+        self.and_then(|value| Ok(convert(value)))
+    }
+
+    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Failure>) -> Completed<U> {
+        Completed { result: self.result.and_then(convert), report: self.report }
     }
 }

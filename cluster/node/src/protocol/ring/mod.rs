@@ -16,6 +16,7 @@
 
 mod balance;
 mod handover;
+mod partitioner;
 mod placement;
 mod shares;
 mod token;
@@ -23,7 +24,8 @@ mod zones;
 
 pub(crate) use balance::moves;
 pub(crate) use handover::{Backlogs, Factor, Handover};
-pub(crate) use placement::{Arrangement, DATA_KEYSPACE, KeyspaceGroup, is_wide, wide_keyspace};
+pub(crate) use partitioner::{Partitioner, has_partitioner, with_partitioner};
+pub(crate) use placement::{Arrangement, DATA_KEYSPACE, KeyspaceGroup};
 pub use placement::{KeyPlacement, MAX_PARTITIONS, Placement, PlacementError};
 pub use token::{PartitionId, Token};
 pub use zones::is_zone_name;

@@ -21,9 +21,9 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::sets::KeyspaceGroup;
 use super::handover::{Factor, Handover};
+use super::partitioner::{CustomPartitioner, Partitioner};
 use super::token::{PartitionId, Token};
 use super::zones::{Zones, data_centre, preference_lists};
-use crate::cells::{Layout, NotACell, Scopes};
 use crate::replica_set::{Disk, NewDisk, must_read_locally};
 use crate::world::NodeId;
 
@@ -32,20 +32,6 @@ pub const MAX_PARTITIONS: u32 = 65_536;
 
 /// The id of the default keyspace. Named keyspaces have higher ids.
 pub(crate) const DATA_KEYSPACE: u32 = 1;
-
-/// Flag in the id of a wide keyspace, so that a node without its layout does not place its keys by the ordinary rule. Higher bits
-/// mark the auxiliary data that replicas store beside the rows.
-const WIDE: u32 = 1 << 28;
-
-/// Sets the wide flag in a keyspace id.
-pub(crate) fn wide_keyspace(number: u32) -> u32 {
-    number | WIDE
-}
-
-/// Whether a keyspace is a wide one, whose keys can only be placed with its layout.
-pub(crate) fn is_wide(keyspace: u32) -> bool {
-    keyspace & WIDE != 0
-}
 
 /// Invalid placement parameters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -93,8 +79,8 @@ pub struct Placement {
     new_disks: BTreeMap<NodeId, NewDisk>,
     zones: Arc<Zones>,
     handover: Option<Arc<Handover>>,
-    /// The cell layout, for a wide keyspace.
-    layout: Option<Arc<Layout>>,
+    /// `None` if whole keys are hashed.
+    partitioner: Option<CustomPartitioner>,
 }
 
 /// How a placement differs from its initial assignment.
@@ -208,7 +194,7 @@ impl Placement {
             new_disks: BTreeMap::new(),
             zones: Arc::default(),
             handover: None,
-            layout: None,
+            partitioner: None,
         }
     }
 
@@ -231,23 +217,12 @@ impl Placement {
     /// The placement of a keyspace with its own replication factor: the same ring, with longer or shorter preference lists.
     pub fn of_keyspace(&self, keyspace: u32, replication: usize) -> Result<Self, PlacementError> {
         let (owners, next) = (self.owners.clone(), self.next.clone());
-        Self { keyspace, layout: None, ..self.clone() }.owned(owners, next, replication)
+        Self { keyspace, partitioner: None, ..self.clone() }.owned(owners, next, replication)
     }
 
-    /// Sets the cell layout of a wide keyspace.
-    pub(crate) fn laid_out(self, layout: Option<Arc<Layout>>) -> Self {
-        Self { layout, ..self }
-    }
-
-    /// The cell layout; `None` unless the keyspace is wide.
-    pub(crate) fn layout(&self) -> Option<&Arc<Layout>> {
-        self.layout.as_ref()
-    }
-
-    /// In a wide keyspace, rejects a malformed cell key and, if `is_value`, an unknown column family.
-    pub(crate) fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), NotACell> {
-        let Some(layout) = &self.layout else { return Ok(()) };
-        layout.check_key(key, is_value)
+    /// Sets the rule that assigns keys to partitions.
+    pub(crate) fn partitioned_by(self, partitioner: Option<Arc<dyn Partitioner>>) -> Self {
+        Self { partitioner: partitioner.map(CustomPartitioner), ..self }
     }
 
     /// The keyspace id that prefixes the keys.
@@ -297,17 +272,10 @@ impl Placement {
 
     /// The partition of a user key.
     pub fn partition_of(&self, key: &[u8]) -> PartitionId {
-        match &self.layout {
+        match &self.partitioner {
             None => Token::of(key).partition(self.partitions()),
-            Some(layout) if layout.is_ordered() => self.partition_of_range(layout.range_of(key)),
-            // Hash only the row key, so that a row's cells stay together.
-            Some(_) => Token::of(&key[..Scopes::of(key).row]).partition(self.partitions()),
+            Some(CustomPartitioner(partitioner)) => partitioner.partition_of(key, self.partitions()),
         }
-    }
-
-    /// The partition that holds a range of ordered rows.
-    pub(crate) fn partition_of_range(&self, range: usize) -> PartitionId {
-        PartitionId(self.layout.as_ref().map_or(0, |layout| layout.partition_of_range(range, self.partitions())))
     }
 
     /// The nodes that hold a partition, most preferred first: always `replication` distinct nodes.

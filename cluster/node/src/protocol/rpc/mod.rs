@@ -11,16 +11,16 @@
 //! request runs once ([`Duplicates`]), because each execution would get a new stamp. [`Slots`] bounds the work in progress. This module
 //! never retries; only the caller knows whether that is safe.
 
-mod answers;
 mod duplicates;
 mod exchange;
+mod join;
+mod memory_budget;
 mod recent;
 mod slots;
-mod together;
 
-pub(crate) use answers::Answers;
 pub(crate) use duplicates::Duplicates;
 pub(crate) use exchange::{Exchange, Exchanges};
+pub(crate) use join::together;
+pub(crate) use memory_budget::MemoryBudget;
 pub(crate) use recent::RecentRequests;
 pub(crate) use slots::{Slot, Slots};
-pub(crate) use together::together;

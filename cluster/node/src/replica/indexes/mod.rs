@@ -94,11 +94,6 @@ pub(crate) fn catalogue_key(keyspace: u32) -> Bytes {
 }
 
 impl<W: World> Replica<W> {
-    /// Enables secondary index maintenance.
-    pub(crate) fn with_indexes(self) -> Self {
-        Self { may_have_indexes: true, ..self }
-    }
-
     async fn catalogue(&self) -> Result<Catalogue, Refusal> {
         self.catalogue_at(&self.db.snapshot()).await
     }
@@ -124,7 +119,7 @@ impl<W: World> Replica<W> {
         held: Option<&ReadRow>,
         new: Option<&ReadRow>,
     ) -> Result<Batch, Refusal> {
-        if !self.may_have_indexes {
+        if !self.model.has_indexes() {
             return Ok(batch);
         }
         // Boxed to keep the write future small for keyspaces without indexes.

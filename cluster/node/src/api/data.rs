@@ -1,0 +1,159 @@
+//! Requests for keys, scans and cells, with their replies.
+//! The requests are the wire messages themselves.
+
+use bytes::Bytes;
+
+use super::{Rpc, malformed};
+use crate::outcome::Failure;
+use crate::versioning::Stamp;
+use crate::wire::{
+    Body, CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientReply, ClientScan,
+    DocumentReply, KeyValue, QueryCost, SiblingValues, Version,
+};
+
+/// The state of one key.
+#[derive(Default)]
+pub(crate) struct GetReply {
+    pub(crate) value: Option<Bytes>,
+    pub(crate) version: Option<Stamp>,
+    pub(crate) siblings: Option<Box<SiblingValues>>,
+    /// The schema version in which `value` is served.
+    pub(crate) schema_version: u64,
+}
+
+impl Rpc for ClientGet {
+    type Reply = GetReply;
+
+    fn into_body(self, _: u64) -> Body {
+        Body::ClientGet(self)
+    }
+
+    fn encode(GetReply { value, version, siblings, schema_version }: GetReply) -> ClientReply {
+        let documents = DocumentReply { shape: schema_version, ..Default::default() }.boxed();
+        ClientReply { value, version: version.map(Into::into), siblings, documents, ..Default::default() }
+    }
+
+    fn decode(ClientReply { value, version, siblings, documents, .. }: ClientReply) -> Result<GetReply, Failure> {
+        let schema_version = documents.map_or(0, |documents| documents.shape);
+        Ok(GetReply { value, version: stamp(version)?, siblings, schema_version })
+    }
+}
+
+/// An applied write.
+pub(crate) struct WriteReply {
+    pub(crate) version: Stamp,
+    /// Schema violations in a value that was written anyway.
+    pub(crate) warnings: Vec<String>,
+}
+
+impl Rpc for ClientPut {
+    type Reply = WriteReply;
+
+    fn into_body(self, _: u64) -> Body {
+        Body::ClientPut(self)
+    }
+
+    fn encode(WriteReply { version, warnings }: WriteReply) -> ClientReply {
+        let documents = DocumentReply { warnings, ..Default::default() }.boxed();
+        ClientReply { version: Some(version.into()), documents, ..Default::default() }
+    }
+
+    fn decode(ClientReply { version, documents, .. }: ClientReply) -> Result<WriteReply, Failure> {
+        let warnings = documents.map(|documents| documents.warnings).unwrap_or_default();
+        Ok(WriteReply { version: stamp(version)?.ok_or_else(malformed)?, warnings })
+    }
+}
+
+impl Rpc for ClientDelete {
+    type Reply = WriteReply;
+
+    fn into_body(self, _: u64) -> Body {
+        Body::ClientDelete(self)
+    }
+
+    fn encode(reply: WriteReply) -> ClientReply {
+        ClientPut::encode(reply)
+    }
+
+    fn decode(reply: ClientReply) -> Result<WriteReply, Failure> {
+        ClientPut::decode(reply)
+    }
+}
+
+/// The result of a conditional write.
+pub(crate) enum ChangeReply {
+    Applied(WriteReply),
+    /// The condition failed on this state of the key.
+    Differs(GetReply),
+}
+
+impl Rpc for Box<ClientChange> {
+    type Reply = ChangeReply;
+
+    fn into_body(self, _: u64) -> Body {
+        Body::ClientChange(self)
+    }
+
+    fn encode(reply: ChangeReply) -> ClientReply {
+        match reply {
+            ChangeReply::Applied(written) => ClientPut::encode(written),
+            ChangeReply::Differs(current) => ClientReply { differs: true, ..ClientGet::encode(current) },
+        }
+    }
+
+    fn decode(reply: ClientReply) -> Result<ChangeReply, Failure> {
+        match reply.differs {
+            true => ClientGet::decode(reply).map(ChangeReply::Differs),
+            false => ClientPut::decode(reply).map(ChangeReply::Applied),
+        }
+    }
+}
+
+/// One page of a scan or an index query.
+pub(crate) struct ScanReply {
+    pub(crate) rows: Vec<(Bytes, Bytes)>,
+    /// Where the next page begins; `None` after the last page.
+    pub(crate) next: Option<Bytes>,
+    /// Set for an index query.
+    pub(crate) cost: Option<QueryCost>,
+}
+
+impl Rpc for ClientScan {
+    type Reply = ScanReply;
+
+    fn into_body(self, _: u64) -> Body {
+        Body::ClientScan(self)
+    }
+
+    fn encode(ScanReply { rows, next, cost }: ScanReply) -> ClientReply {
+        let rows = rows.into_iter().map(|(key, value)| KeyValue { key, value }).collect();
+        let documents = DocumentReply { query_cost: cost, ..Default::default() }.boxed();
+        ClientReply { rows, next: next.unwrap_or_default(), documents, ..Default::default() }
+    }
+
+    fn decode(ClientReply { rows, next, documents, .. }: ClientReply) -> Result<ScanReply, Failure> {
+        let rows = rows.into_iter().map(|row| (row.key, row.value)).collect();
+        let cost = documents.and_then(|documents| documents.query_cost);
+        Ok(ScanReply { rows, next: (!next.is_empty()).then_some(next), cost })
+    }
+}
+
+impl Rpc for Box<ClientCells> {
+    type Reply = Box<CellsPage>;
+
+    fn into_body(self, _: u64) -> Body {
+        Body::ClientCells(self)
+    }
+
+    fn encode(page: Self::Reply) -> ClientReply {
+        ClientReply { cells: Some(page), ..Default::default() }
+    }
+
+    fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
+        reply.cells.ok_or_else(malformed)
+    }
+}
+
+fn stamp(version: Option<Version>) -> Result<Option<Stamp>, Failure> {
+    version.map(Stamp::try_from).transpose().map_err(|_| malformed())
+}

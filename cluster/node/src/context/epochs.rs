@@ -1,0 +1,108 @@
+//! Runs a coordinator's operation, and retries it when a replica reports a newer epoch.
+//!
+//! ```text
+//!   attempt in epoch 7 ─▶ a replica is in epoch 8 ─▶ fetch that placement ─▶ attempt in epoch 8
+//! ```
+//!
+//! A quorum therefore counts responses from a single epoch, and an epoch change costs a request one extra round trip. What survives
+//! between attempts is up to the [`Operation`]: a write keeps its row and timestamp, and a read starts from scratch.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::world::{Clock, Instant};
+
+use super::{NodeContext, Target};
+use crate::coordinator::{Coordinator, Late, Tried};
+use crate::metrics::Metrics;
+use crate::outcome::{Completed, Failure, Level};
+use crate::ring::DATA_KEYSPACE;
+use crate::world::ClusterWorld;
+
+/// A request that can be attempted once in each epoch.
+pub(crate) trait Operation<W: ClusterWorld>: Send {
+    /// The result of a successful attempt.
+    type Output: Send;
+
+    /// Runs in the epoch of `coordinator`, for at most `timeout`.
+    fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> impl Future<Output = (Tried<Self::Output>, Option<Late>)> + Send;
+}
+
+/// The read repair or hinting that remains after replying to a client.
+pub(crate) struct FollowUp<W: ClusterWorld> {
+    pub(crate) coordinator: Arc<Coordinator<W>>,
+    pub(crate) late: Late,
+}
+
+/// The result of a request, its consistency report, and any work that remains.
+pub(crate) struct Outcome<T, W: ClusterWorld> {
+    pub(crate) completed: Completed<T>,
+    pub(crate) follow_up: Option<FollowUp<W>>,
+}
+
+impl<T, W: ClusterWorld> Outcome<T, W> {
+    /// The outcome of a request that involved no quorum.
+    pub(crate) fn of(result: Result<T, Failure>) -> Self {
+        Self { completed: Completed { result, report: None }, follow_up: None }
+    }
+
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Outcome<U, W> {
+        self.and_then(|value| Ok(convert(value)))
+    }
+
+    pub(crate) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, Failure>) -> Outcome<U, W> {
+        Outcome { completed: self.completed.and_then(convert), follow_up: self.follow_up }
+    }
+}
+
+impl<W: ClusterWorld> NodeContext<W> {
+    /// Runs `operation` until an attempt ends within its epoch, or the target's timeout expires.
+    pub(crate) async fn across_epochs<O: Operation<W>>(
+        &self,
+        target: &Target<W>,
+        mut operation: O,
+    ) -> Outcome<O::Output, W> {
+        let (clock, mut coordinator) = (self.world.clock(), target.coordinator.clone());
+        let started = clock.now();
+        let (deadline, mut left) = (started + target.timeout, target.timeout);
+        loop {
+            let (Tried { mut completed, newer_epoch }, late) =
+                operation.attempt(&coordinator, target.level, left).await;
+            if let Some(next) = self.follow(&coordinator, newer_epoch, deadline).await {
+                (coordinator, left) = (next, deadline.saturating_since(clock.now()));
+                continue;
+            }
+            if let Some(report) = &mut completed.report {
+                report.took_micros = (target.waited + clock.now().saturating_since(started)).as_micros() as u64;
+            }
+            return Outcome { completed, follow_up: late.map(|late| FollowUp { coordinator, late }) };
+        }
+    }
+
+    /// Waits until this node knows `newer_epoch`, and returns the keyspace's coordinator in it. `None` if there is no newer epoch, or on
+    /// timeout.
+    async fn follow(
+        &self,
+        coordinator: &Coordinator<W>,
+        newer_epoch: Option<u64>,
+        deadline: Instant,
+    ) -> Option<Arc<Coordinator<W>>> {
+        let (group, epoch) = (self.group.as_ref()?, newer_epoch?);
+        tokio::select! {
+            biased;
+            () = group.knows_epoch(epoch) => {}
+            () = self.world.clock().sleep_until(deadline) => return None,
+        }
+        Metrics::add(&self.metrics.operations_begun_again, 1);
+        let placement = coordinator.placement();
+        match placement.keyspace() {
+            DATA_KEYSPACE => Some(self.coordinator()),
+            keyspace => self.coordinator_of(keyspace, placement.replication()).ok(),
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! Resolves a request's keyspace to a coordinator, a data model and a consistency level.
+//!
+//! ```text
+//!   client   "users" ──▶ number 2, 3 replicas ──▶ the keyspace's coordinator       known locally, or read from the metadata group
+//!   replica  (2, 3) ───────────────────────────▶ the keyspace's replica           rejected if keyspace 2 was dropped
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use super::NodeContext;
+use crate::coordinator::Coordinator;
+use crate::data_model::{DataModel, Definition, Provisional, SchemaVersion};
+use crate::metadata::{Conflict, Keyspaces, Kind};
+use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
+use crate::ring::{DATA_KEYSPACE, has_partitioner};
+use crate::world::ClusterWorld;
+
+/// The polling interval while waiting for metadata.
+const POLL: Duration = Duration::from_millis(5);
+
+/// Creates the data model of a kind, or of a registered name. Returns `None` for a name that this build lacks.
+pub(crate) type ModelFactory = fn(&Kind, Option<&str>) -> Option<Arc<dyn DataModel>>;
+
+/// Selects which of a keyspace's default consistency levels applies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    Read,
+    Write,
+}
+
+/// The routing parameters of a client request.
+#[derive(Clone)]
+pub(crate) struct Route {
+    /// The client id and request id, for a lookup in the metadata group.
+    pub(crate) caller: (u64, u64),
+    /// Empty for the default keyspace.
+    pub(crate) keyspace: String,
+    /// In wire format.
+    pub(crate) level: u32,
+    pub(crate) timeout: Duration,
+    pub(crate) access: Access,
+}
+
+/// A request resolved to its keyspace's coordinator and settings.
+pub(crate) struct Target<W: ClusterWorld> {
+    pub(crate) coordinator: Arc<Coordinator<W>>,
+    pub(crate) level: Level,
+    pub(crate) conflict: Conflict,
+    /// Empty for the default keyspace.
+    pub(crate) keyspace: String,
+    /// The remaining timeout.
+    pub(crate) timeout: Duration,
+    /// The time already spent waiting, such as for the keyspace lookup.
+    pub(crate) waited: Duration,
+    /// `None` for the default keyspace.
+    model: Option<Arc<dyn DataModel>>,
+}
+
+impl<W: ClusterWorld> Target<W> {
+    /// Charges a wait to the request's timeout.
+    pub(crate) fn spend(&mut self, time: Duration) {
+        (self.timeout, self.waited) = (self.timeout.saturating_sub(time), self.waited + time);
+    }
+
+    /// The form in which the client sees values now.
+    pub(crate) fn schema_version(&self, context: &NodeContext<W>) -> SchemaVersion {
+        let Some(model) = self.model.as_ref().filter(|model| model.has_schema_versions()) else {
+            return SchemaVersion::default();
+        };
+        model.schema_version(Definition { name: &self.keyspace, catalog: &context.keyspaces() })
+    }
+
+    /// Rejects a value that is invalid in the keyspace. Returns any warnings for the client.
+    pub(crate) fn validate(&self, context: &NodeContext<W>, value: Option<&Bytes>) -> Result<Vec<String>, Failure> {
+        let Some((model, value)) = self.model.as_ref().zip(value) else { return Ok(Vec::new()) };
+        model.validate(Definition { name: &self.keyspace, catalog: &context.keyspaces() }, value)
+    }
+}
+
+/// The coordinators of named keyspaces, created on demand in each epoch.
+pub(super) struct Coordinators<W: ClusterWorld> {
+    models: ModelFactory,
+    cached: Mutex<BTreeMap<u32, Cached<W>>>,
+}
+
+struct Cached<W: ClusterWorld> {
+    coordinator: Arc<Coordinator<W>>,
+    /// The kind that it was created for; `None` if the keyspace was unknown.
+    kind: Option<Kind>,
+    /// The last catalog in which `kind` was confirmed.
+    catalog: Arc<Keyspaces>,
+}
+
+impl<W: ClusterWorld> Coordinators<W> {
+    pub(super) fn new(models: ModelFactory) -> Self {
+        Self { models, cached: Mutex::default() }
+    }
+
+    /// A keyspace's coordinator in the epoch of `base`.
+    fn get(
+        &self,
+        base: &Coordinator<W>,
+        catalog: Arc<Keyspaces>,
+        (keyspace, replication): (u32, usize),
+    ) -> Result<Arc<Coordinator<W>>, Failure> {
+        let (epoch, mut cached) =
+            (base.placement().epoch(), self.cached.lock().unwrap_or_else(PoisonError::into_inner));
+        let kind = || catalog.name_of(keyspace).map(|name| catalog.kind(name));
+        if let Some(found) = cached.get_mut(&keyspace).filter(|found| found.coordinator.placement().epoch() == epoch)
+            && (Arc::ptr_eq(&found.catalog, &catalog) || found.kind == kind())
+        {
+            found.catalog = catalog;
+            return Ok(found.coordinator.clone());
+        }
+        let (kind, registered) = (kind(), catalog.name_of(keyspace).and_then(|name| catalog.model(name)));
+        let model = match &kind {
+            Some(kind) => self.model(kind, registered)?,
+            None if has_partitioner(keyspace) => {
+                let reason = format!("{} has not learned of the keyspace yet; try again", base.node());
+                return Err(Failure::not_applied(FailureKind::Refused, reason));
+            }
+            None => Arc::new(Provisional),
+        };
+        let coordinator = Arc::new(base.of_keyspace((keyspace, replication), model).map_err(Failure::bad_request)?);
+        cached.retain(|_, other| other.coordinator.placement().epoch() == epoch);
+        cached.insert(keyspace, Cached { coordinator: coordinator.clone(), kind, catalog });
+        Ok(coordinator)
+    }
+
+    fn model(&self, kind: &Kind, registered: Option<&str>) -> Result<Arc<dyn DataModel>, Failure> {
+        (self.models)(kind, registered).ok_or_else(|| {
+            let reason = format!("this build does not support the keyspace kind `{}`", registered.unwrap_or_default());
+            Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired)
+        })
+    }
+}
+
+impl<W: ClusterWorld> NodeContext<W> {
+    /// Resolves a client request, waiting within its timeout for metadata that this node lacks.
+    pub(crate) async fn resolve(&self, route: Route) -> Result<Target<W>, Failure> {
+        let level = match route.level {
+            Level::OF_KEYSPACE => None,
+            level => Some(Level::from_wire(level).map_err(invalid_level)?),
+        };
+        // Both futures are boxed to keep the future of every other request small.
+        let waited = match self.coordinator().placement().epoch() {
+            0 => Box::pin(self.wait_for_cluster(route.timeout)).await?,
+            _ => Duration::ZERO,
+        };
+        let route = Route { timeout: route.timeout.saturating_sub(waited), ..route };
+        if route.keyspace.is_empty() {
+            let (coordinator, level, conflict) = (self.coordinator(), level.unwrap_or_default(), Conflict::Lww);
+            let Route { keyspace, timeout, .. } = route;
+            return Ok(Target { coordinator, level, conflict, keyspace, timeout, waited, model: None });
+        }
+        let target = Box::pin(self.resolve_named(route, level)).await?;
+        Ok(Target { waited: target.waited + waited, ..target })
+    }
+
+    async fn resolve_named(&self, route: Route, level: Option<Level>) -> Result<Target<W>, Failure> {
+        let Some(group) = &self.group else {
+            let reason = "a cluster with static membership has no named keyspaces";
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::KeyspaceNotFound));
+        };
+        let started = self.world.clock().now();
+        let (keyspace, kind) = group.keyspace(&route.keyspace, route.caller, route.timeout).await?;
+        group.until_it_can_place(keyspace.id, self.world.clock(), route.timeout).await;
+        // The record may have come from the leader. The local coordinator then has only a provisional model.
+        let model = match group.keyspaces().name_of(keyspace.id) {
+            Some(_) => self.coordinator_of(keyspace.id, keyspace.replication)?.replica().model().clone(),
+            None => self.of_keyspaces.model(&kind, None)?,
+        };
+        if model.has_schema_versions() {
+            self.wait_for_metadata(started + route.timeout).await?;
+        }
+        let default = if route.access == Access::Write { &keyspace.write } else { &keyspace.read };
+        let level = level.map_or_else(|| default.parse().map_err(invalid_level), Ok)?;
+        let coordinator = self.coordinator_of(keyspace.id, keyspace.replication)?;
+        let waited = self.world.clock().now().saturating_since(started);
+        let (conflict, timeout) = (keyspace.conflict, route.timeout.saturating_sub(waited));
+        Ok(Target { coordinator, level, conflict, keyspace: route.keyspace, timeout, waited, model: Some(model) })
+    }
+
+    /// Waits until this node has applied the metadata of the epoch in which it serves.
+    async fn wait_for_metadata(&self, deadline: Instant) -> Result<(), Failure> {
+        while !self.knows_epoch() {
+            let now = self.world.clock().now();
+            if now >= deadline {
+                let reason = "this node has not applied the metadata of the current epoch yet; try again";
+                return Err(Failure::not_applied(FailureKind::Refused, reason));
+            }
+            self.world.clock().sleep_until(deadline.min(now + POLL)).await;
+        }
+        Ok(())
+    }
+
+    /// The coordinator of a locally known keyspace, by name; the empty name is the default keyspace.
+    pub(crate) fn coordinator_of_name(&self, name: &str) -> Result<Arc<Coordinator<W>>, Failure> {
+        if name.is_empty() {
+            return Ok(self.coordinator());
+        }
+        let unknown = || {
+            Failure::bad_request(format!("keyspace `{name}` is unknown to this node"))
+                .with_code(ErrorCode::KeyspaceNotFound)
+        };
+        let keyspaces = self.keyspaces();
+        let keyspace = keyspaces.get(name).ok_or_else(unknown)?;
+        self.coordinator_of(keyspace.id, keyspace.replication)
+    }
+
+    /// The coordinator of a locally known keyspace, by id. `None` before this node has joined a cluster.
+    pub(crate) fn coordinator_for(&self, keyspace: u32) -> Option<Arc<Coordinator<W>>> {
+        if keyspace == DATA_KEYSPACE {
+            return Some(self.coordinator()).filter(|coordinator| coordinator.placement().epoch() > 0);
+        }
+        let keyspaces = self.group.as_ref()?.keyspaces();
+        self.coordinator_of(keyspace, keyspaces.get(keyspaces.name_of(keyspace)?)?.replication).ok()
+    }
+
+    /// The coordinator of a keyspace in the current epoch. Fails if the keyspace was dropped.
+    pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Failure> {
+        let catalog = self.keyspaces();
+        if keyspace <= DATA_KEYSPACE || self.group.is_none() || catalog.is_removed(keyspace) {
+            let reason = format!("keyspace {keyspace} was dropped or truncated");
+            return Err(Failure::not_applied(FailureKind::Refused, reason));
+        }
+        self.of_keyspaces.get(&self.coordinator(), catalog, (keyspace, replication))
+    }
+}
+
+fn invalid_level(error: impl ToString) -> Failure {
+    Failure::bad_request(error).with_code(ErrorCode::InvalidConsistencyLevel)
+}

@@ -1,0 +1,149 @@
+//! What request handlers and workers share: the node's I/O, configuration, metadata, and a coordinator for each keyspace.
+//!
+//! `epochs.rs` retries operations across epoch changes, and `keyspaces.rs` resolves a request's keyspace. Everything else keeps its
+//! own state.
+
+mod epochs;
+mod keyspaces;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use engine::Db;
+use engine::world::{Clock, Tasks};
+
+pub(crate) use self::epochs::{FollowUp, Operation, Outcome};
+use self::keyspaces::Coordinators;
+pub(crate) use self::keyspaces::{Access, ModelFactory, Route, Target};
+use crate::config::NodeConfig;
+use crate::coordinator::Coordinator;
+use crate::limits::MAX_TIMEOUT_MICROS;
+use crate::metadata::{Group, Keyspaces};
+use crate::metrics::Metrics;
+use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::swim::DownNodes;
+use crate::world::{ClusterWorld, NodeId};
+
+/// See the module.
+pub(crate) struct NodeContext<W: ClusterWorld> {
+    pub(crate) world: W,
+    pub(crate) config: NodeConfig,
+    /// The source of epochs; `None` with static membership.
+    pub(crate) group: Option<Group<W>>,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) down: Arc<DownNodes>,
+    /// The coordinator of the default keyspace.
+    coordinator: ArcSwap<Coordinator<W>>,
+    of_keyspaces: Coordinators<W>,
+}
+
+impl<W: ClusterWorld> NodeContext<W> {
+    pub(crate) fn new(
+        config: NodeConfig,
+        group: Option<Group<W>>,
+        coordinator: Coordinator<W>,
+        models: ModelFactory,
+    ) -> Self {
+        Self {
+            world: coordinator.world().clone(),
+            config,
+            group,
+            metrics: coordinator.metrics().clone(),
+            down: coordinator.gone().clone(),
+            coordinator: ArcSwap::from_pointee(coordinator),
+            of_keyspaces: Coordinators::new(models),
+        }
+    }
+
+    /// The default keyspace's coordinator in the current epoch. The epoch never decreases, even across threads.
+    pub(crate) fn coordinator(&self) -> Arc<Coordinator<W>> {
+        let coordinator = self.coordinator.load_full();
+        let Some(group) = &self.group else { return coordinator };
+        let placement = group.placement();
+        if placement.epoch() <= coordinator.placement().epoch() {
+            return coordinator;
+        }
+        let next = Arc::new(coordinator.in_epoch_of(placement));
+        let is_newer = |present: &Coordinator<W>| next.placement().epoch() > present.placement().epoch();
+        self.coordinator.rcu(|present| if is_newer(present) { next.clone() } else { present.clone() });
+        self.coordinator.load_full()
+    }
+
+    /// The storage engine that holds this node's rows.
+    pub(crate) fn db(&self) -> Db<W> {
+        self.coordinator().replica().db().clone()
+    }
+
+    /// The catalog of named keyspaces that this node has applied.
+    pub(crate) fn keyspaces(&self) -> Arc<Keyspaces> {
+        self.group.as_ref().map(Group::keyspaces).unwrap_or_default()
+    }
+
+    /// The values for the envelope of an outgoing message.
+    pub(crate) fn cluster_and_epoch(&self) -> (u64, u64) {
+        let coordinator = self.coordinator.load();
+        (coordinator.placement().cluster(), coordinator.placement().epoch())
+    }
+
+    /// Observes a peer's epoch, and fetches its placement if it is a newer epoch of this cluster. Returns whether the peer is in this
+    /// cluster.
+    pub(crate) fn observe_epoch(&self, node: NodeId, cluster: u64, epoch: u64) -> bool {
+        let Some(group) = &self.group else { return cluster == 0 };
+        let known = group.placement();
+        // A node without a cluster does not join this way: its disk may be new and must be admitted first.
+        let is_ours = cluster != 0 && cluster == known.cluster();
+        if is_ours
+            && epoch > known.epoch()
+            && let Some(learning) = group.learn_placement(node)
+        {
+            drop(self.world.tasks().spawn("a newer placement", learning));
+        }
+        is_ours
+    }
+
+    /// Whether this node has applied the metadata of the epoch in which it serves.
+    pub(crate) fn knows_epoch(&self) -> bool {
+        let epoch = self.coordinator().placement().epoch();
+        self.group.as_ref().is_none_or(|group| group.view().status.epoch >= epoch)
+    }
+
+    /// Waits until this node has joined the cluster of its configured members. Returns the time waited.
+    pub(crate) async fn wait_for_cluster(&self, timeout: Duration) -> Result<Duration, Failure> {
+        let Some(group) = self.group.as_ref().filter(|group| group.placement().epoch() == 0) else {
+            return Ok(Duration::ZERO);
+        };
+        if !group.has_file() {
+            return Err(self.no_cluster());
+        }
+        let started = self.world.clock().now();
+        tokio::select! {
+            biased;
+            () = group.knows_epoch(1) => Ok(self.world.clock().now().saturating_since(started)),
+            () = self.sleep(timeout) => Err(self.no_cluster()),
+        }
+    }
+
+    /// The failure of a node that has not joined a cluster.
+    pub(crate) fn no_cluster(&self) -> Failure {
+        let reason = self.group.as_ref().and_then(Group::waits_for).map_or_else(
+            || "this node belongs to no cluster yet; create one with `stormglass cluster init`".to_string(),
+            |reason| reason.to_string(),
+        );
+        Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::NoCluster)
+    }
+
+    /// The timeout of a request that asks for this many microseconds; 0 selects the configured default.
+    pub(crate) fn timeout(&self, asked_micros: u64) -> Duration {
+        let asked = match asked_micros {
+            0 => self.config.request_timeout,
+            micros => Duration::from_micros(micros.min(MAX_TIMEOUT_MICROS)),
+        };
+        // A request must not outlive the tombstones that it could have missed.
+        asked.min(self.coordinator.load().replica().floors().kept() / 4)
+    }
+
+    pub(crate) async fn sleep(&self, time: Duration) {
+        self.world.clock().sleep_until(self.world.clock().now() + time).await;
+    }
+}

@@ -1,0 +1,446 @@
+//! Coordinates linearizable requests with CASPaxos: this node proposes, and the key's replicas are the acceptors (see `register`).
+//!
+//! ```text
+//!   read    look ─▶ a majority has the same row and ballot ───────────────────────────────▶ reply
+//!                   they differ ─▶ wait briefly for the rest ─▶ re-propose the newest row
+//!   change  prepare ─▶ promised by a majority ─▶ decide ─▶ accept ─▶ by a majority ──────▶ reply
+//!                   ╰─ preempted ─▶ back off ─▶ retry with a higher ballot
+//! ```
+//!
+//! This node serializes its proposals per key, and back-to-back proposals can skip the prepare phase (`turns.rs`).
+//!
+//! The protocol needs a majority to persist each decision, so lower consistency levels are raised to quorum.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use super::fail_fast::{Wanted as Asked, in_vain};
+use super::proposal_queue::Turn;
+use super::write::join;
+use super::{
+    Completed, ConsistencyReport, Coordinator, Counted, Failure, FailureKind, LateWrite, Level, Said, Tried, majority,
+};
+use crate::limits;
+use crate::metrics::Metrics;
+use crate::register::{Ballot, Decision, Ended, Proposer, Standing, Tally, Vote, Wanted};
+use crate::replica_set::Configuration;
+use crate::rpc::Exchange;
+use crate::versioning::{ReadRow, Stamp};
+use crate::wire::{Body, ReplicaReply, ReplicaVote, ReplicaVoted};
+use crate::world::{ClusterWorld, NodeId};
+
+/// The initial bound of the random backoff after a preemption. It doubles each time.
+const PAUSE: Duration = Duration::from_millis(2);
+const PAUSE_MAX: Duration = Duration::from_millis(200);
+
+/// The initial retransmission timeout. It doubles each time.
+const SILENCE: Duration = Duration::from_millis(100);
+
+/// The minimum time that a read waits for replicas that may still agree.
+const MOMENT: Duration = Duration::from_millis(1);
+
+/// A linearizable request, with the state that it keeps across ballots and epochs.
+pub(crate) struct Agreement {
+    key: Bytes,
+    level: Level,
+    started: Instant,
+    deadline: Instant,
+    proposer: Proposer,
+    /// What the next ballot must exceed.
+    ahead: Option<Stamp>,
+    /// The number of preemptions so far.
+    beaten: u32,
+    /// How long the last ballot took.
+    took: Duration,
+    /// The current retransmission timeout.
+    silence: Duration,
+}
+
+/// The result of one ballot.
+enum Round {
+    Ended(Ended, Option<Box<LateWrite>>),
+    /// Preempted by a higher ballot.
+    Beaten,
+    /// Too few responses; a request or reply may have been lost.
+    Silence,
+    Failed(Failure),
+    NewerEpoch(u64),
+}
+
+/// The replicas and quorum of a request in one epoch.
+struct Asking {
+    nodes: Vec<NodeId>,
+    counted: Counted,
+    required: usize,
+}
+
+impl Asking {
+    fn configuration(&self) -> &Configuration {
+        self.counted.quorum()
+    }
+}
+
+impl Agreement {
+    pub(crate) fn new(key: Bytes, wanted: Wanted, level: Level, (started, timeout): (Instant, Duration)) -> Self {
+        let (deadline, proposer) = (started + timeout, Proposer::new(wanted));
+        Self { key, level, started, deadline, proposer, ahead: None, beaten: 0, took: Duration::ZERO, silence: SILENCE }
+    }
+
+    /// Marks a failure as unknown if any proposal may have been accepted.
+    fn failed(&self, failure: Failure) -> Failure {
+        Failure { unknown: failure.unknown || self.proposer.may_have_applied(), ..failure }
+    }
+
+    fn pause(&self, stamp: Stamp) -> Duration {
+        let longest = PAUSE.max(self.took).saturating_mul(1 << self.beaten.min(10)).min(PAUSE_MAX);
+        // Per-proposer jitter, so that two proposers do not collide again.
+        let mixed = (stamp.time ^ (u64::from(stamp.node.0) << 48)).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+        Duration::from_micros(mixed % (longest.as_micros() as u64).max(1))
+    }
+}
+
+impl<W: ClusterWorld> Coordinator<W> {
+    /// Runs a linearizable request in the current epoch. Pass the second result, if any, to
+    /// [`Coordinator::await_late`].
+    pub(crate) async fn agree(&self, agreement: &mut Agreement) -> (Tried<Ended>, Option<LateWrite>) {
+        let asking = match self.asking(agreement) {
+            Ok(asking) => asking,
+            Err(failure) => return (Tried::refused(agreement.failed(failure)), None),
+        };
+        let mut report = self.report_of(agreement, &asking);
+        if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
+            return (Tried::given_up(agreement.failed(failure), report), None);
+        }
+        let mut round = None;
+        if agreement.proposer.looks_first() && !agreement.proposer.may_have_applied() {
+            round = self.look(agreement, &asking, &mut report).await;
+        }
+        let clock = self.world.clock();
+        let turn = self.turns.wait(self.placement.keyspace(), agreement.key.clone());
+        let mut turn = match &round {
+            Some(_) => None,
+            None => tokio::select! {
+                biased;
+                turn = turn => Some(turn),
+                () = clock.sleep_until(agreement.deadline) => None,
+            },
+        };
+        loop {
+            let round = match (round.take(), &mut turn) {
+                (Some(round), _) => round,
+                (None, Some(turn)) => self.propose(agreement, &asking, &mut report, turn).await,
+                (None, None) => Round::Failed(not_its_turn()),
+            };
+            let (result, newer_epoch, late) = match round {
+                Round::Beaten => {
+                    Metrics::add(&self.metrics.proposals_beaten, 1);
+                    agreement.beaten += 1;
+                    continue;
+                }
+                Round::Silence => {
+                    agreement.silence *= 2;
+                    continue;
+                }
+                Round::Ended(ended, late) => (Ok(ended), None, late.map(|late| *late)),
+                Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
+                Round::NewerEpoch(epoch) => {
+                    let reason = format!("epoch {epoch} began, and this node does not know it yet: try again");
+                    let failure = Failure::not_applied(FailureKind::Refused, reason);
+                    (Err(agreement.failed(failure)), Some(epoch), None)
+                }
+            };
+            report.took_micros = self.micros_since(agreement.started);
+            return (Tried { completed: Completed { result, report: Some(report) }, newer_epoch }, late);
+        }
+    }
+
+    fn report_of(&self, agreement: &Agreement, asking: &Asking) -> ConsistencyReport {
+        ConsistencyReport::new(self.node, agreement.level, asking.required, &asking.nodes)
+    }
+
+    fn asking(&self, agreement: &mut Agreement) -> Result<Asking, Failure> {
+        let Agreement { key, level, proposer, .. } = agreement;
+        if let Wanted::Change(Some(value), _) = &proposer.wanted {
+            limits::check_value(value).map_err(Failure::bad_request)?;
+        }
+        // Validate the level before raising it.
+        let replication = self.placement.replication();
+        let asked = level.required(replication).map_err(Failure::bad_request)?;
+        if *level == Level::LocalQuorum || asked < majority(replication) {
+            *level = Level::Quorum;
+        }
+        let (nodes, required, counted) = self.plan(key, *level)?;
+        Ok(Asking { nodes: nodes.into_owned(), counted, required })
+    }
+
+    /// Reads without proposing anything; `None` when the replicas do not agree.
+    async fn look(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Option<Round> {
+        let (epoch, clock) = (self.placement.epoch(), self.world.clock());
+        let counted = (asking.configuration(), asking.required);
+        let look = ReplicaVote { key: agreement.key.clone(), ..Default::default() };
+        let mut votes = Votes::ask(self, asking, look);
+        let (mut patience, silence) = (None, clock.now() + agreement.silence);
+        loop {
+            let until = patience.unwrap_or(silence).min(agreement.deadline);
+            match self.next_vote(&mut votes, agreement, report, until).await {
+                Ok(true) => {}
+                Ok(false) if until < agreement.deadline => return None,
+                Ok(false) => return Some(Round::Failed(timed_out(report))),
+                Err(round) => return Some(round),
+            }
+            let heard = votes.tally(counted).standing();
+            match Proposer::look(&votes.held, counted, epoch) {
+                _ if heard == Standing::InVain && report.silent().is_empty() => {
+                    return Some(Round::Failed(refused(report)));
+                }
+                _ if heard == Standing::InVain => {}
+                Some((row, true)) => return agreement.proposer.seen(row).map(|ended| Round::Ended(ended, None)),
+                Some((_, false)) => return None,
+                None if heard == Standing::Enough && patience.is_none() => {
+                    // Wait as long again as the request has taken so far.
+                    let now = clock.now();
+                    let moment = now.saturating_since(agreement.started).max(MOMENT);
+                    patience = Some((now + moment).min(agreement.deadline));
+                }
+                None => {}
+            }
+        }
+    }
+
+    /// One ballot: prepare, decide, accept.
+    async fn propose(
+        &self,
+        agreement: &mut Agreement,
+        asking: &Asking,
+        report: &mut ConsistencyReport,
+        turn: &mut Turn,
+    ) -> Round {
+        if let Some(ahead) = agreement.ahead.filter(|_| agreement.beaten > 0) {
+            let clock = self.world.clock();
+            let until = clock.now() + agreement.pause(Stamp { node: self.node, ..ahead });
+            clock.sleep_until(until.min(agreement.deadline)).await;
+        }
+        // Reset the report: responses to an earlier ballot do not explain this one.
+        *report = self.report_of(agreement, asking);
+        let began = self.world.clock().now();
+        if began >= agreement.deadline {
+            return Round::Failed(not_its_turn());
+        }
+        let promised = turn.take(self.placement.epoch(), began).filter(|_| agreement.beaten == 0);
+        let prepared = match promised {
+            // The cached row has not been reconfirmed, so it does not count as chosen.
+            Some((row, ballot)) => Ok((ballot, Some(row), false)),
+            None => self.prepare(agreement, asking, report).await,
+        };
+        agreement.took = self.world.clock().now().saturating_since(began);
+        let (ballot, newest, is_chosen) = match prepared {
+            Ok(prepared) => prepared,
+            Err(round) => return round,
+        };
+        let (row, ended) = match agreement.proposer.decide(ballot, newest, is_chosen) {
+            Decision::Propose(row, ended) => (row, ended),
+            Decision::Answer(ended) => return Round::Ended(ended, None),
+            Decision::Unclear => {
+                let reason = "other writes came between, and hide whether this one was made: read the key to find out";
+                return Round::Failed(Failure::unknown(FailureKind::Refused, reason));
+            }
+        };
+        let at = self.world.clock().now();
+        let next = turn.expects_another(&row, at).then(|| self.ballot_above(Some(ballot.stamp)));
+        let (key, new) = (agreement.key.clone(), Some(row.stored.clone()));
+        let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: new };
+        match self.gather_votes(accept, agreement, (asking, asking.required), report).await {
+            Ok(Votes { exchange, held, .. }) => {
+                let has_it = |node: &NodeId| held.get(node).is_some_and(Option::is_some);
+                let missed: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !has_it(node)).collect();
+                let awaited = missed.iter().copied().filter(|node| !held.contains_key(node)).collect();
+                let late = LateWrite::missed((missed, awaited), exchange, (key, &row), agreement.deadline);
+                turn.note(row, next, at);
+                Round::Ended(ended, late.map(Box::new))
+            }
+            Err(round) => round,
+        }
+    }
+
+    /// Runs the prepare phase. Returns the ballot, the newest row, and whether that row is chosen.
+    async fn prepare(
+        &self,
+        agreement: &mut Agreement,
+        asking: &Asking,
+        report: &mut ConsistencyReport,
+    ) -> Result<(Ballot, Option<ReadRow>, bool), Round> {
+        let stamp = self.ballot(agreement.ahead, agreement.deadline).await;
+        let (key, ballot) = (agreement.key.clone(), Ballot { epoch: self.placement.epoch(), stamp });
+        // A majority is enough to learn the current value at any level.
+        let majority = majority(asking.configuration().size());
+        let prepare = ReplicaVote { key, ballot: Some(stamp.into()), row: None };
+        let prepared = self.gather_votes(prepare, agreement, (asking, majority), report).await?;
+        let counted = (asking.configuration(), asking.required);
+        // The remaining replicas might show that the row is chosen, but re-proposing it is harmless.
+        let (newest, is_chosen) = Proposer::look(&prepared.held, counted, ballot.epoch)
+            .unwrap_or_else(|| (Proposer::newest(&prepared.held).cloned(), false));
+        Ok((ballot, newest, is_chosen))
+    }
+
+    /// Sends a request to all replicas and waits for `required` votes in each replica set.
+    async fn gather_votes(
+        &self,
+        ask: ReplicaVote,
+        agreement: &mut Agreement,
+        (asking, required): (&Asking, usize),
+        report: &mut ConsistencyReport,
+    ) -> Result<Votes, Round> {
+        *report = self.report_of(agreement, asking);
+        let clock = self.world.clock();
+        let (mut votes, asked) = (Votes::ask(self, asking, ask.clone()), clock.now());
+        let mut silence = asked + agreement.silence;
+        loop {
+            if !self.next_vote(&mut votes, agreement, report, silence.min(agreement.deadline)).await? {
+                match &ask.row {
+                    _ if clock.now() >= agreement.deadline => break,
+                    // No ballot is promised twice.
+                    None => return Err(Round::Silence),
+                    // The silent replicas may be down, leaving no quorum without those that promised a higher ballot.
+                    Some(_) if votes.is_beaten => return Err(Round::Beaten),
+                    Some(_) => votes.ask_again(self, asking, ask.clone()),
+                }
+                agreement.silence *= 2;
+                silence = clock.now() + agreement.silence;
+                continue;
+            }
+            match votes.tally((asking.configuration(), required)).standing() {
+                Standing::Enough => return Ok(votes),
+                Standing::InVain if votes.is_beaten => return Err(Round::Beaten),
+                Standing::InVain if report.silent().is_empty() => return Err(Round::Failed(refused(report))),
+                // The rest may be down while the other proposer advances, so wait only as long again.
+                Standing::Open if votes.is_beaten => {
+                    let now = clock.now();
+                    silence = silence.min(now + now.saturating_since(asked).max(MOMENT));
+                }
+                // Further replies may report a newer epoch or a higher ballot.
+                Standing::InVain | Standing::Open => {}
+            }
+        }
+        let failure = timed_out(report);
+        // A promise alone changes nothing.
+        let unknown = agreement.proposer.wanted == Wanted::Read || agreement.proposer.may_have_applied();
+        Err(Round::Failed(Failure { unknown, ..failure }))
+    }
+
+    /// Handles the next reply; `false` on timeout.
+    async fn next_vote(
+        &self,
+        votes: &mut Votes,
+        agreement: &mut Agreement,
+        report: &mut ConsistencyReport,
+        until: Instant,
+    ) -> Result<bool, Round> {
+        let clock = self.world.clock();
+        let (from, reply) = tokio::select! {
+            biased;
+            reply = votes.exchange.reply() => reply,
+            () = clock.sleep_until(until) => return Ok(false),
+        };
+        // After a process pause, the reply may be stale.
+        if clock.now() > agreement.deadline {
+            return Ok(false);
+        }
+        self.watch_clock(from, &reply, agreement.started);
+        if reply.newer_epoch > self.placement.epoch() {
+            return Err(Round::NewerEpoch(reply.newer_epoch));
+        }
+        let (said, vote) = match read_vote(reply) {
+            Answer::Given(vote, said) => (said, Some(vote)),
+            Answer::Beaten(ahead) => {
+                agreement.ahead = agreement.ahead.max(Some(ahead));
+                votes.is_beaten = true;
+                (Said::Refused(format!("another proposer is ahead, with {ahead}")), None)
+            }
+            Answer::Refused(reason) => (Said::Refused(reason), None),
+        };
+        report.note(from, said, self.micros_since(agreement.started));
+        votes.held.entry(from).or_insert(vote);
+        Ok(true)
+    }
+}
+
+/// A request to all replicas of a key and their votes. A refusal is recorded as `None`.
+struct Votes {
+    exchange: Exchange,
+    held: BTreeMap<NodeId, Option<Vote>>,
+    /// Whether a replica reported a higher ballot.
+    is_beaten: bool,
+}
+
+impl Votes {
+    fn ask<W: ClusterWorld>(coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) -> Self {
+        let exchange = coordinator.exchanges.open();
+        coordinator.ask(&exchange, &asking.nodes, &Body::ReplicaVote(ask));
+        Self { exchange, held: BTreeMap::new(), is_beaten: false }
+    }
+
+    /// Resends the request to the replicas that have not responded.
+    fn ask_again<W: ClusterWorld>(&mut self, coordinator: &Coordinator<W>, asking: &Asking, ask: ReplicaVote) {
+        let silent: Vec<NodeId> = asking.nodes.iter().copied().filter(|node| !self.held.contains_key(node)).collect();
+        self.exchange = coordinator.exchanges.open();
+        coordinator.ask(&self.exchange, &silent, &Body::ReplicaVote(ask));
+    }
+
+    fn tally<'c>(&self, (configuration, required): (&'c Configuration, usize)) -> Tally<'c> {
+        let mut tally = Tally::new(configuration, required);
+        self.held.iter().for_each(|(node, vote)| tally.note(*node, vote.is_some()));
+        tally
+    }
+}
+
+enum Answer {
+    Given(Vote, Said),
+    Beaten(Stamp),
+    Refused(String),
+}
+
+fn read_vote(reply: ReplicaReply) -> Answer {
+    let makes_no_sense = || Answer::Refused("its answer makes no sense: do all nodes run the same build?".to_string());
+    let ReplicaReply { refused, row, version, voted, .. } = reply;
+    if let Some(refused) = refused {
+        return Answer::Refused(refused.reason);
+    }
+    let Some(ReplicaVoted { is_refused, ahead, is_vote }) = voted.map(|voted| *voted) else { return makes_no_sense() };
+    let (Ok(ahead), Ok(row)) = (ahead.map(Stamp::try_from).transpose(), row.map(ReadRow::decode).transpose()) else {
+        return makes_no_sense();
+    };
+    match (is_refused, ahead) {
+        (true, Some(ahead)) => Answer::Beaten(ahead),
+        (true, None) => makes_no_sense(),
+        (false, _) => {
+            let holds = Said::Holds(row.as_ref().map(ReadRow::version));
+            let said = if version.is_some() { Said::Applied } else { holds };
+            Answer::Given(Vote { row, is_vote }, said)
+        }
+    }
+}
+
+fn not_its_turn() -> Failure {
+    let reason = "other proposers of this key were ahead all the time: try again";
+    Failure::not_applied(FailureKind::Timeout, reason)
+}
+
+fn timed_out(report: &ConsistencyReport) -> Failure {
+    let answered = report.answers.len() - report.silent().len();
+    let silent = join(&report.silent());
+    let reason = format!("{answered} of {} replicas answered in time, none from {silent}: try again", report.required);
+    Failure::unknown(FailureKind::Timeout, reason)
+}
+
+fn refused(report: &ConsistencyReport) -> Failure {
+    let refusal = |(node, answer): (&NodeId, &crate::outcome::Answer)| match &answer.said {
+        Said::Refused(reason) => Some(format!("{node}: {reason}")),
+        _ => None,
+    };
+    let refusals: Vec<String> = report.answers.iter().filter_map(refusal).collect();
+    let reason = format!("too few of {} replicas agree; {}", report.answers.len(), refusals.join("; "));
+    Failure::not_applied(FailureKind::Refused, reason)
+}

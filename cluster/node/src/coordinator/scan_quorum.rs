@@ -1,0 +1,56 @@
+//! Quorum tracking for scans: which replicas count, and when every partition has enough responses.
+//!
+//! ```text
+//!   partition 7   n1 n2 n3   quorum     pages from n1 and n3 cover it; while it moves, some next replicas must respond too
+//! ```
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use super::quorum::{Counted, wanted};
+use super::read::ReadOperation;
+use super::{Failure, FailureKind, Level};
+use crate::ring::{PartitionId, Placement};
+use crate::world::NodeId;
+
+/// The quorum rules of a multi-key read.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Through<'p> {
+    pub(crate) placement: &'p Placement,
+    pub(crate) level: Level,
+    /// The coordinator.
+    pub(crate) node: NodeId,
+}
+
+impl Through<'_> {
+    /// The replicas that count and how many must respond; empty if none counts.
+    pub(crate) fn wanted<'r>(self, replicas: &'r [NodeId]) -> (Cow<'r, [NodeId]>, usize) {
+        wanted(self.placement, replicas, self.level, self.node).unwrap_or_default()
+    }
+
+    /// The failure of a read that has no quorum after all nodes responded. Lists their refusals and any pending sources.
+    pub(crate) fn refusal(self, refused: &BTreeMap<NodeId, String>) -> Failure {
+        let pending = self.placement.all().find(|partition| self.placement.has_backlog(*partition));
+        let pending =
+            pending.map(|partition| Counted::from(self.placement.configuration(partition)).transfer_obstacle());
+        let reasons: Vec<String> =
+            refused.iter().map(|(node, reason)| format!("{node}: {reason}")).chain(pending).collect();
+        Failure::not_applied(FailureKind::Refused, reasons.join("; "))
+    }
+
+    /// Whether enough replicas of a partition are among those that have sent a page.
+    pub(crate) fn covers<P>(self, partition: PartitionId, pages: &BTreeMap<NodeId, P>) -> bool {
+        let placement = self.placement;
+        let answered = |replicas: &[NodeId]| replicas.iter().filter(|node| pages.contains_key(node)).count();
+        let (replicas, required) = self.wanted(placement.replicas(partition));
+        let (next, of_next) = self.wanted(placement.next_replicas(partition));
+        let is_read = |counted: Counted| counted.is_read(|node| pages.contains_key(&node), required);
+        let is_changing = placement.is_moving() || placement.has_backlog(partition);
+        if is_changing && !Counted::of(placement, partition, self.level, self.node).is_ok_and(is_read) {
+            return false;
+        }
+        // The next replicas must confirm that they have not taken over yet, or the scan could miss newer writes.
+        let confirmed = if next.is_empty() { 0 } else { ReadOperation::holders_required(next.len(), of_next) };
+        answered(&replicas) >= required && (!placement.is_moving() || answered(&next) >= confirmed)
+    }
+}

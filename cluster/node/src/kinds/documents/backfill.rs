@@ -1,0 +1,189 @@
+//! Online document migrations. Readers see the new schema version immediately, while a backfill rewrites the stored documents.
+//!
+//! ```text
+//!   read    {"town": "Oslo"} ─▶ migration 3 is active ─▶ {"address": {"city": "Oslo"}}         whichever version is stored
+//!   write   either version ─▶ the new one is stored
+//!   pass    the metadata leader scans all documents and rewrites old ones with compare-and-set
+//! ```
+//!
+//! Another proposer may complete a write that began before the migration, storing an old document where the scan has already passed.
+//! So the migration ends only after a pass that started late enough and rewrote nothing.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use crate::context::{Access, NodeContext, Route};
+use crate::coordinator::{Failure, Level, Listed, Listing};
+use crate::documents::reshaped;
+use crate::limits::MAX_TIMEOUT_MICROS;
+use crate::metadata::{Group, Keyspaces};
+use crate::register::{Condition, Wanted};
+use crate::replication::propose;
+use crate::rpc::together;
+use crate::wire::MigrationState;
+use crate::workers::{Next, Worker};
+use crate::world::ClusterWorld;
+
+/// Documents per scan page.
+const PAGE: usize = 200;
+
+/// Documents rewritten concurrently. Each rewrite mostly waits for disk I/O.
+const AT_ONCE: usize = 32;
+
+/// The timeout for reading a page or rewriting a document.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long requests from before a migration may still store documents: the maximum request timeout.
+const SETTLED: Duration = Duration::from_micros(MAX_TIMEOUT_MICROS);
+
+/// The minimum pause between pages, which take almost no time when the data is in memory.
+const PAUSE_MIN: Duration = Duration::from_millis(2);
+
+/// The polling interval, and the retry delay after a failure.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// The progress of active migrations, by keyspace.
+#[derive(Debug, Default)]
+pub(crate) struct Migrations(Mutex<BTreeMap<String, Progress>>);
+
+#[derive(Debug, Clone)]
+struct Progress {
+    /// The Raft log index of the migration's last change. Progress resets when it changes.
+    id: u64,
+    known_since: Instant,
+    pass_began: Instant,
+    /// The scan cursor.
+    from: Bytes,
+    /// Documents scanned in this pass, and documents rewritten in all passes.
+    seen: u64,
+    rewritten: u64,
+    rewritten_before: u64,
+    passes: u64,
+    is_done: bool,
+}
+
+impl Progress {
+    fn new(id: u64, now: Instant) -> Self {
+        let (seen, rewritten, rewritten_before, passes) = (0, 0, 0, 0);
+        let from = Bytes::new();
+        Self { id, known_since: now, pass_began: now, from, seen, rewritten, rewritten_before, passes, is_done: false }
+    }
+
+    /// Advances past a page. The pass ends if there is no `next` page.
+    fn advance(&mut self, next: Option<Bytes>, now: Instant) {
+        if let Some(next) = next {
+            self.from = next;
+            return;
+        }
+        self.passes += 1;
+        self.is_done = self.rewritten == self.rewritten_before && self.pass_began >= self.known_since + SETTLED;
+        if !self.is_done {
+            (self.from, self.seen, self.rewritten_before, self.pass_began) = (Bytes::new(), 0, self.rewritten, now);
+        }
+    }
+}
+
+impl Migrations {
+    /// This node's progress on a keyspace's active migration.
+    pub(crate) fn status(&self, keyspaces: &Keyspaces, name: &str) -> Option<MigrationState> {
+        let migration = keyspaces.migration(name)?;
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let progress = all.get(name).filter(|progress| progress.id == migration.id);
+        Some(MigrationState {
+            number: migration.number,
+            is_undone: migration.is_undone,
+            is_paused: migration.is_paused,
+            is_rewriting: progress.is_some(),
+            seen: progress.map_or(0, |progress| progress.seen),
+            rewritten: progress.map_or(0, |progress| progress.rewritten),
+            is_done: progress.is_some_and(|progress| progress.is_done),
+            passes: progress.map_or(0, |progress| progress.passes),
+        })
+    }
+}
+
+/// Runs backfills while this node is the metadata leader. It sleeps as long as it works, leaving half of the disk time to clients.
+pub(crate) struct Backfill<W: ClusterWorld> {
+    pub(crate) context: Arc<NodeContext<W>>,
+    pub(crate) group: Group<W>,
+    pub(crate) migrations: Arc<Migrations>,
+}
+
+impl<W: ClusterWorld> Worker for Backfill<W> {
+    const NAME: &str = "backfill";
+
+    async fn step(&mut self) -> Next {
+        let clock = self.context.world.clock();
+        let (keyspaces, began) = (self.group.keyspaces(), clock.now());
+        let open: Vec<&str> = keyspaces.names().filter(|name| keyspaces.migration(name).is_some()).collect();
+        if open.is_empty() {
+            self.group.keyspaces_changed(&keyspaces).await;
+            return Next::Continue;
+        }
+        let mut pause = PAUSE;
+        if self.group.view().status.role == "leader" {
+            for name in open {
+                if let Ok(true) = Box::pin(self.reshape_page(name, &keyspaces)).await {
+                    pause = clock.now().saturating_since(began).max(PAUSE_MIN);
+                }
+            }
+        }
+        Next::Sleep(pause)
+    }
+}
+
+impl<W: ClusterWorld> Backfill<W> {
+    /// Scans a page and rewrites its old documents. Returns whether there is more to do.
+    async fn reshape_page(&self, name: &str, keyspaces: &Keyspaces) -> Result<bool, Failure> {
+        let Some(migration) = keyspaces.migration(name).filter(|migration| !migration.is_paused) else {
+            return Ok(false);
+        };
+        let now = self.context.world.clock().now();
+        let mut progress = {
+            let mut all = self.migrations.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let known = all.entry(name.to_string()).or_insert_with(|| Progress::new(migration.id, now));
+            if known.id != migration.id {
+                *known = Progress::new(migration.id, now);
+            }
+            known.clone()
+        };
+        if progress.is_done {
+            return Ok(false);
+        }
+        let resolve = || {
+            let (keyspace, level) = (name.to_string(), Level::OF_KEYSPACE);
+            self.context.resolve(Route { caller: (0, 0), keyspace, level, timeout: TIMEOUT, access: Access::Write })
+        };
+        let from = progress.from.clone();
+        let is_small = self.context.world.buggify().fires_one_in(2, "a migration looks at a few documents at a time");
+        let limit = if is_small { 2 } else { PAGE };
+        let listing = Listing { from, until: Bytes::new(), limit, by: None, is_agreed: true };
+        let Listed { rows, next, .. } =
+            self.context.across_epochs(&resolve().await?, &listing).await.completed.result?;
+        progress.seen += rows.len() as u64;
+        let changes = migration.wanted();
+        let old = rows.into_iter().filter_map(|(key, document)| Some((key, reshaped(&document, &changes)?, document)));
+        let mut old = old.peekable();
+        while old.peek().is_some() {
+            let rewriting = old.by_ref().take(AT_ONCE).map(|(key, new, document)| {
+                Box::pin(async {
+                    // If the condition fails, a concurrent write has already stored the new version.
+                    let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
+                    propose(&self.context, &resolve().await?, key, wanted).await.completed.result
+                })
+            });
+            for written in together(rewriting.collect()).await {
+                written?;
+                progress.rewritten += 1;
+            }
+        }
+        progress.advance(next, self.context.world.clock().now());
+        let mut all = self.migrations.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.insert(name.to_string(), progress);
+        Ok(true)
+    }
+}

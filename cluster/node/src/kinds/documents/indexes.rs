@@ -1,0 +1,151 @@
+//! Secondary index queries, and the worker that builds and drops this node's indexes.
+//!
+//! ```text
+//!   query    "address.city" ─▶ index by-city, number 41 ─▶ a scan in the order of its entries (coordinator/scan.rs)
+//!   worker   the keyspaces have changed ─▶ replica/indexes/build.rs, a page at a time ─▶ until done
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::Clock;
+
+use crate::context::NodeContext;
+use crate::coordinator::{Listed, ScanOrder};
+use crate::data_model::Definition;
+use crate::documents::{Query, key_of};
+use crate::metadata::{Group, Index, Kind};
+use crate::outcome::{ErrorCode, Failure};
+use crate::replica::IndexWork;
+use crate::wire::{FoundBy, IndexQuery, IndexState, QueryCost};
+use crate::workers::{Next, Worker};
+use crate::world::ClusterWorld;
+
+/// The retry delay after an index build or drop fails.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// The minimum pause between two pages of a build.
+const PAUSE_MIN: Duration = Duration::from_millis(1);
+
+/// A query, and the index chosen for it.
+#[derive(Debug)]
+pub(crate) struct IndexScan {
+    name: String,
+    index: Index,
+    query: Query,
+}
+
+impl IndexScan {
+    /// Chooses the index by name, or else by path.
+    pub(crate) fn plan(
+        Definition { name: keyspace, catalog }: Definition<'_>,
+        query: &IndexQuery,
+    ) -> Result<Self, Failure> {
+        let known = catalog.indexes(keyspace);
+        let by_name = known.iter().find(|(name, _)| *name == query.on);
+        let needs_range = query.equals.is_none();
+        let by_path = || {
+            let mut on_path = known.iter().filter(|(_, index)| index.on.is_on(&query.on));
+            let first = on_path.clone().next();
+            on_path.find(|(_, index)| index.on.range == needs_range).or(first)
+        };
+        let Some((name, index)) = by_name.or_else(by_path).cloned() else {
+            let on = &query.on;
+            let reason = format!(
+                "`{keyspace}` has no index on `{on}`; create one with `stormglass keyspace index create {keyspace} NAME --on {on}`"
+            );
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::IndexNotFound));
+        };
+        let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
+        let query = Query::new(index.on.clone(), equals, from, until).map_err(Failure::bad_request)?;
+        Ok(Self { name, index, query })
+    }
+
+    /// The cost of a page.
+    pub(crate) fn cost(&self, listed: &Listed) -> QueryCost {
+        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+        QueryCost {
+            index: self.name.clone(),
+            path: self.index.on.path.clone(),
+            nodes: count(listed.nodes),
+            sent: count(listed.sent),
+            read_again: count(listed.read_again),
+        }
+    }
+}
+
+impl ScanOrder for IndexScan {
+    fn key_at(&self, position: &Bytes) -> Bytes {
+        // Nodes are trusted to send valid entries. A malformed one matches no document.
+        key_of(position).unwrap_or_default()
+    }
+
+    fn position_of(&self, key: &Bytes, value: &[u8]) -> Option<Bytes> {
+        self.query.place(key, value)
+    }
+
+    fn to_wire(&self) -> FoundBy {
+        let (first, behind) = self.query.bounds();
+        FoundBy { index: self.index.id, first, behind }
+    }
+}
+
+/// The status of a keyspace's indexes on this node.
+pub(crate) fn index_status<W: ClusterWorld>(context: &NodeContext<W>, keyspace: &str) -> Vec<IndexState> {
+    let coordinator = context.coordinator();
+    let usage = coordinator.replica().index_usage();
+    let state = |(name, index): &(String, Index)| {
+        let usage = usage.of(index.id);
+        // A build that has not started counts as entirely pending.
+        let (built, partitions) = usage.built.unwrap_or((0, 1));
+        let (built, partitions) = if built == partitions { (0, 0) } else { (built, partitions) };
+        IndexState {
+            name: name.clone(),
+            path: index.on.path.clone(),
+            range: index.on.range,
+            each: index.on.each,
+            partitions_built: built as u32,
+            partitions_to_build: partitions as u32,
+            pages: usage.pages,
+            rows: usage.rows,
+            row_bytes: usage.row_bytes,
+            entries: usage.entries,
+            entry_bytes: usage.entry_bytes,
+        }
+    };
+    context.keyspaces().indexes(keyspace).iter().map(state).collect()
+}
+
+/// Builds and drops local indexes to match the cluster metadata. It sleeps as long as it works, leaving half of the disk time to clients.
+pub(crate) struct IndexBuilder<W: ClusterWorld> {
+    pub(crate) context: Arc<NodeContext<W>>,
+    pub(crate) group: Group<W>,
+}
+
+impl<W: ClusterWorld> Worker for IndexBuilder<W> {
+    const NAME: &str = "indexes";
+
+    async fn step(&mut self) -> Next {
+        let clock = self.context.world.clock();
+        let (keyspaces, began) = (self.group.keyspaces(), clock.now());
+        let (mut is_more, mut has_failed) = (false, false);
+        for (name, keyspace) in keyspaces.names().filter_map(|name| Some((name, keyspaces.get(name)?))) {
+            let Ok(coordinator) = self.context.coordinator_of(keyspace.id, keyspace.replication) else { continue };
+            if keyspaces.kind(name) == Kind::Document {
+                let wanted = keyspaces.indexes(name).iter().map(|(_, index)| (index.id, index.on.clone()));
+                let work = coordinator.replica().keep_indexes(&wanted.collect::<Vec<_>>()).await;
+                is_more |= work == Ok(IndexWork::More);
+                has_failed |= work.is_err();
+            }
+        }
+        match (is_more, has_failed) {
+            (_, true) => Next::Sleep(RETRY),
+            (true, _) => Next::Sleep(clock.now().saturating_since(began).max(PAUSE_MIN)),
+            (false, _) => {
+                self.group.keyspaces_changed(&keyspaces).await;
+                Next::Continue
+            }
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! Wide-column keyspaces: each cell is a key, the cells of a row share a partition, and one tombstone can delete a row or a column.
+//!
+//! `read.rs` and `merge.rs` coordinate reads of many cells, and `reclaim.rs` removes expired ones. The key format is in `model/cells`.
+
+mod merge;
+mod read;
+mod reclaim;
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+pub(crate) use self::read::{CellsFound, read_cells, read_local};
+pub(crate) use self::reclaim::CellReclaimer;
+use crate::cells::{Deleted, Layout, Scopes, row_of};
+use crate::data_model::DataModel;
+use crate::outcome::Failure;
+use crate::ring::{PartitionId, Partitioner, Token};
+
+impl Partitioner for Layout {
+    fn partition_of(&self, key: &[u8], partitions: u32) -> PartitionId {
+        if self.is_ordered() {
+            PartitionId(self.partition_of_range(self.range_of(key), partitions))
+        } else {
+            // Hash only the row key, so that a row's cells stay together.
+            Token::of(&key[..Scopes::of(key).row]).partition(partitions)
+        }
+    }
+}
+
+impl DataModel for Layout {
+    fn partitioner(self: Arc<Self>) -> Option<Arc<dyn Partitioner>> {
+        Some(self)
+    }
+
+    fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), Failure> {
+        Layout::check_key(self, key, is_value).map_err(Failure::bad_request)
+    }
+
+    fn has_covering_tombstones(&self) -> bool {
+        true
+    }
+
+    fn covering_tombstones(&self, key: &Bytes) -> Vec<Bytes> {
+        let scopes = Scopes::of(key);
+        if scopes.row == 0 || scopes.row == key.len() {
+            return Vec::new();
+        }
+        let mut marks = vec![Deleted::Row(row_of(key)).key()];
+        if scopes.family > 0 {
+            marks.push([&key[..scopes.family], &[0, 0]].concat().into());
+        }
+        if scopes.column > 0 {
+            marks.push([&key[..scopes.column], &[0; 8]].concat().into());
+        }
+        marks.retain(|mark| mark < key);
+        marks
+    }
+
+    fn hot_key(&self, key: &Bytes) -> Bytes {
+        Deleted::Row(row_of(key)).key()
+    }
+
+    fn hot_key_name(&self, hot_key: Bytes) -> Bytes {
+        row_of(&hot_key)
+    }
+}

@@ -1,0 +1,466 @@
+//! Coordinates wide-column reads. A single row is read from its replicas, and a row range from all nodes that hold part of it. The
+//! consistency level applies to each cell.
+//!
+//! ```text
+//!   n1  13:05  13:00           latest 2 ─▶ merge both responses: a tombstone (†) on either deletes the cell
+//!   n2  13:05† 13:00           latest 2 ─▶ 13:00, but 12:55 is missing: short read, retry with the whole column
+//! ```
+//!
+//! A cell or tombstone that too few replicas hold is re-read individually, which writes it back. A reverse read first finds the rows and
+//! then reads them forwards.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
+use crate::cells::{Layout, Picked, Picker, Resume, Scopes, Selection};
+use crate::context::{NodeContext, Operation, Outcome, Target};
+use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
+use crate::limits::MAX_SCAN_ROWS;
+use crate::metrics::Metrics;
+use crate::outcome::{Completed, ErrorCode, Failure, FailureKind, Level};
+use crate::replica::{Origin, PAGE_BYTES};
+use crate::ring::{PartitionId, Placement};
+use crate::rpc::together;
+use crate::versioning::Row;
+use crate::wire::{Body, CellsCost, ReplicaCells, ReplicaPut, ReplicaRow};
+use crate::world::{ClusterWorld, NodeId};
+
+/// Cells re-read concurrently.
+const READ_AT_ONCE: usize = 16;
+
+/// Rows located per step of a reverse read.
+const ROWS_BACK: usize = 64;
+
+/// A page of cells for the client.
+#[derive(Debug, Default)]
+pub(crate) struct CellsFound {
+    pub(crate) cells: Vec<(Bytes, Bytes)>,
+    pub(crate) next: Option<Resume>,
+    pub(crate) costs: BTreeMap<NodeId, CellsCost>,
+}
+
+/// The parameters of a read. Retention is evaluated at `now_micros`.
+#[derive(Debug, Clone, Copy)]
+struct Terms {
+    level: Level,
+    deadline: Instant,
+    now_micros: u64,
+}
+
+/// The part of a selection that is read together.
+#[derive(Debug, PartialEq)]
+struct Section {
+    /// `None` if it may span all partitions.
+    partition: Option<PartitionId>,
+    selection: Selection,
+    /// The start of the next section, or its end in a reverse read.
+    next: Option<Bytes>,
+}
+
+impl Section {
+    fn first_of(placement: &Placement, layout: &Layout, selection: &Selection) -> Self {
+        let (mut selection, mut next) = (selection.clone(), None);
+        let Selection { from, until, .. } = &selection;
+        let row = Scopes::of(from).row;
+        if row > 0 && !until.is_empty() && until[..] <= next_row(from, row)[..] {
+            let partition = Some(placement.partition_of(from));
+            // A single row is always read forwards.
+            selection.backwards = false;
+            return Self { partition, selection, next };
+        }
+        if !layout.is_ordered() {
+            return Self { partition: None, selection, next };
+        }
+        let range = if selection.backwards { layout.range_before(until) } else { layout.range_of(from) };
+        if selection.backwards {
+            let start = range.checked_sub(1).map(|before| Bytes::from(layout.splits[before].clone()));
+            if let Some(start) = start.filter(|start| start > from) {
+                selection.from = start.clone();
+                next = Some(start);
+            }
+        } else if let Some(end) = layout.splits.get(range).filter(|end| until.is_empty() || end.as_bytes() < until) {
+            selection.until = Bytes::from(end.clone());
+            next = Some(selection.until.clone());
+        }
+        Self { partition: Some(PartitionId(layout.partition_of_range(range, placement.partitions()))), selection, next }
+    }
+
+    fn partitions<'p>(&self, placement: &'p Placement) -> Box<dyn Iterator<Item = PartitionId> + Send + 'p> {
+        match self.partition {
+            Some(partition) => Box::new(std::iter::once(partition)),
+            None => Box::new(placement.all()),
+        }
+    }
+}
+
+/// The first key after a row.
+fn next_row(key: &[u8], row: usize) -> Vec<u8> {
+    let mut next = key[..row].to_vec();
+    next[row - 1] += 1;
+    next
+}
+
+/// Reads a page of cells for a client.
+pub(crate) async fn read_cells<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    selection: &Selection,
+) -> Outcome<CellsFound, W> {
+    context.across_epochs(target, selection).await
+}
+
+impl<W: ClusterWorld> Operation<W> for &Selection {
+    type Output = CellsFound;
+
+    async fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> (Tried<CellsFound>, Option<Late>) {
+        let (world, placement, node) = (coordinator.world(), &**coordinator.placement(), coordinator.node());
+        let deadline = world.clock().now() + timeout;
+        coordinator.refresh_clocks(deadline).await;
+        let (mut newer_epoch, now_micros) = (None, coordinator.time_of_most().micros);
+        let (reader, terms) =
+            (CellReader { coordinator, world, placement, node }, Terms { level, deadline, now_micros });
+        let result = reader.cells_in_epoch(Selection::clone(self).ordered(), terms, &mut newer_epoch).await;
+        (Tried { completed: Completed { result, report: None }, newer_epoch }, None)
+    }
+}
+
+/// One attempt of a read, in the epoch of its coordinator.
+struct CellReader<'c, W: ClusterWorld> {
+    coordinator: &'c Coordinator<W>,
+    world: &'c W,
+    placement: &'c Placement,
+    node: NodeId,
+}
+
+impl<W: ClusterWorld> CellReader<'_, W> {
+    async fn cells_in_epoch(
+        &self,
+        mut selection: Selection,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<CellsFound, Failure> {
+        let layout = self.coordinator.replica().layout().ok_or_else(|| {
+            Failure::bad_request("cells need a keyspace created with `--kind wide`")
+                .with_code(ErrorCode::UnsupportedOperation)
+        })?;
+        selection.check().map_err(Failure::bad_request)?;
+        let began = self.world.clock().now();
+        let half = began + terms.deadline.saturating_since(began) / 2;
+        let (limit, mut found, mut bytes) = (selection.limit as usize, CellsFound::default(), 0);
+        loop {
+            let section = Section::first_of(self.placement, &layout, &selection);
+            for partition in section.partitions(self.placement) {
+                wanted(self.placement, self.placement.replicas(partition), terms.level, self.node)?;
+            }
+            let page = if section.selection.backwards {
+                Box::pin(self.backwards(&section, &layout, terms, newer_epoch)).await?
+            } else {
+                self.forwards(&section, &layout, terms, newer_epoch).await?
+            };
+            bytes += page.cells.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
+            found.cells.extend(page.cells);
+            add_costs(&mut found.costs, page.costs);
+            let next = page.next.or(section.next.map(|key| Resume { key, ..Resume::default() }));
+            let Some(next) = next else { return Ok(found) };
+            selection.backwards = section.selection.backwards;
+            // A long range may be empty, so return a partial page before the timeout.
+            if found.cells.len() >= limit || bytes >= PAGE_BYTES || self.world.clock().now() >= half {
+                found.next = Some(next);
+                return Ok(found);
+            }
+            selection = selection.after(next);
+            selection.limit = (limit - found.cells.len()) as u32;
+        }
+    }
+
+    async fn forwards(
+        &self,
+        section: &Section,
+        layout: &Layout,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<CellsFound, Failure> {
+        loop {
+            let (found, has_vanished) = self.forwards_once(section, layout, terms, newer_epoch).await?;
+            // Retry if a cell was deleted concurrently (an older one may now qualify) or a tombstone could not be confirmed.
+            if !has_vanished {
+                return Ok(found);
+            }
+            if self.world.clock().now() >= terms.deadline {
+                let reason = "cells were deleted again and again while they were read: try again";
+                return Err(Failure::not_applied(FailureKind::Timeout, reason));
+            }
+        }
+    }
+
+    /// One attempt. The flag is set if a selected cell has since been deleted or a tombstone is not on enough replicas.
+    async fn forwards_once(
+        &self,
+        section: &Section,
+        layout: &Layout,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<(CellsFound, bool), Failure> {
+        let (mut costs, mut whole) = (BTreeMap::new(), false);
+        let Answers { cells: merged, next, behind, .. } = loop {
+            let pages = self.gather_cells(section, whole, terms, newer_epoch).await?;
+            add_costs(&mut costs, pages.iter().map(|(node, page)| (*node, page.cost)).collect());
+            let picker = || Picker::new(&section.selection, layout, terms.now_micros, false);
+            let through = Through { placement: self.placement, level: terms.level, node: self.node };
+            let stops = if whole { BTreeMap::new() } else { stops(&pages, picker) };
+            let answers = merge(through, &pages, &stops, picker(), section.selection.limit as usize);
+            if whole || !answers.is_short {
+                break answers;
+            }
+            whole = true;
+        };
+        self.bring_up_to_date(behind);
+        let (mut cells, mut has_vanished) = (Vec::with_capacity(merged.len()), false);
+        let mut merged = merged.into_iter().peekable();
+        while merged.peek().is_some() {
+            let several: Vec<Merged> = merged.by_ref().take(READ_AT_ONCE).collect();
+            let left = terms.deadline.saturating_since(self.world.clock().now());
+            let read = several.iter().filter_map(|cell| match cell {
+                Merged::Differs(key) | Merged::Hides(key, _) => {
+                    Some(Box::pin(self.coordinator.get(key.clone(), terms.level, left, None)))
+                }
+                Merged::Agreed(..) => None,
+            });
+            let mut read = together(read.collect()).await.into_iter();
+            for cell in several {
+                let (key, hidden_by) = match cell {
+                    Merged::Agreed(key, value) => {
+                        cells.push((key, value));
+                        continue;
+                    }
+                    Merged::Differs(key) => (key, None),
+                    Merged::Hides(key, stamp) => (key, Some(stamp)),
+                };
+                let Some((read, late)) = read.next() else { continue };
+                drop(late);
+                *newer_epoch = (*newer_epoch).max(read.newer_epoch);
+                let row = read.completed.result?.map(|read| read.row);
+                if let Some(stamp) = hidden_by {
+                    // This quorum may lack the tombstone, so the cells that it hides could reappear for the next reader.
+                    has_vanished |= row.is_none_or(|row| row.stamp < stamp);
+                } else {
+                    let value = row.and_then(|row| row.value);
+                    has_vanished |= value.is_none();
+                    cells.extend(value.map(|value| (key, value)));
+                }
+            }
+        }
+        Ok((CellsFound { cells, next, costs }, has_vanished))
+    }
+
+    /// Best-effort background read repair.
+    fn bring_up_to_date(&self, behind: Vec<Behind>) {
+        Metrics::add(&self.coordinator.metrics().read_repairs_late, behind.len() as u64);
+        for Behind { key, row, nodes } in behind {
+            let put = ReplicaPut { key, row, origin: Origin::Repair.to_wire() };
+            self.coordinator.ask(&self.coordinator.exchanges().open(), &nodes, &Body::ReplicaPut(put));
+        }
+    }
+
+    /// Fills a page, continuing if replicas end their pages early after skipping many unselected cells.
+    async fn forwards_on(
+        &self,
+        mut section: Section,
+        layout: &Layout,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<CellsFound, Failure> {
+        let (mut all, mut bytes) = (CellsFound::default(), 0);
+        loop {
+            let found = self.forwards(&section, layout, terms, newer_epoch).await?;
+            bytes += found.cells.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
+            all.cells.extend(found.cells);
+            add_costs(&mut all.costs, found.costs);
+            let left = MAX_SCAN_ROWS.saturating_sub(all.cells.len());
+            match found.next {
+                Some(next) if left > 0 && bytes < PAGE_BYTES => {
+                    section.selection = Selection { limit: left as u32, ..section.selection.after(next) };
+                }
+                next => return Ok(CellsFound { next, ..all }),
+            }
+        }
+    }
+
+    /// Reads the last rows of a section in reverse row order. Cells within a row stay in forward order.
+    async fn backwards(
+        &self,
+        section: &Section,
+        layout: &Layout,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<CellsFound, Failure> {
+        let Selection { from, until, limit, .. } = &section.selection;
+        let mut count = ROWS_BACK.min(*limit as usize);
+        let ask = Selection { limit: count as u32, ..section.selection.clone() };
+        let ask = Section { partition: section.partition, selection: ask, next: None };
+        let pages = self.gather_cells(&ask, false, terms, newer_epoch).await?;
+        let mut costs = BTreeMap::new();
+        add_costs(&mut costs, pages.iter().map(|(node, page)| (*node, page.cost)).collect());
+        // A replica that returned a full page may have more rows before it.
+        let told = pages.values().filter(|page| page.rows.len() >= count);
+        let told_from = told.filter_map(|page| page.rows.keys().next()).max();
+        let (known_from, has_more) = (told_from.unwrap_or(from).clone(), told_from.is_some());
+        let mut rows: Vec<Bytes> = pages.values().flat_map(|page| page.rows.keys().cloned()).collect();
+        rows.retain(|row| *row >= known_from);
+        rows.sort_unstable_by(|one, other| other.cmp(one));
+        rows.dedup();
+        if rows.is_empty() {
+            return Ok(CellsFound { costs, ..CellsFound::default() });
+        }
+        loop {
+            count = count.min(rows.len());
+            let start = rows[count - 1].clone();
+            let forwards = Selection {
+                from: start.clone(),
+                until: until.clone(),
+                backwards: false,
+                limit: MAX_SCAN_ROWS as u32,
+                ..section.selection.clone()
+            };
+            let forwards = Section { partition: section.partition, selection: forwards, next: None };
+            let found = self.forwards_on(forwards, layout, terms, newer_epoch).await?;
+            add_costs(&mut costs, found.costs);
+            if found.next.is_some() {
+                if count == 1 {
+                    let row = crate::cells::row_of(&start).escape_ascii().to_string();
+                    let reason = format!(
+                        "row {row} has more cells than fit one page of a reverse read; limit the versions, or read the row alone"
+                    );
+                    return Err(Failure::bad_request(reason).with_code(ErrorCode::RowTooLarge));
+                }
+                count /= 4;
+                count = count.max(1);
+                continue;
+            }
+            let row_of = |cell: &(Bytes, Bytes)| Scopes::of(&cell.0).row;
+            let by_row = found.cells.chunk_by(|one, other| one.0[..row_of(one)] == other.0[..row_of(other)]);
+            let mut cells: Vec<(Bytes, Bytes)> = Vec::new();
+            let mut reached = start.clone();
+            for row in by_row.rev() {
+                if !cells.is_empty() && cells.len() + row.len() > *limit as usize {
+                    // The page ends with the previous row.
+                    let (last, _) = &cells[cells.len() - 1];
+                    reached = last.slice(..Scopes::of(last).row);
+                    break;
+                }
+                cells.extend_from_slice(row);
+            }
+            let is_first = !has_more && count == rows.len() && reached == start;
+            let next = (!is_first).then(|| Resume { key: reached, ..Resume::default() });
+            return Ok(CellsFound { cells, next, costs });
+        }
+    }
+
+    /// Collects responses until every partition of the section has a quorum.
+    async fn gather_cells(
+        &self,
+        section: &Section,
+        whole: bool,
+        terms: Terms,
+        newer_epoch: &mut Option<u64>,
+    ) -> Result<BTreeMap<NodeId, NodePage>, Failure> {
+        let through = Through { placement: self.placement, level: terms.level, node: self.node };
+        let concerned = match section.partition {
+            Some(partition) => self.placement.concerned(partition).into_owned(),
+            None => self.placement.members().to_vec(),
+        };
+        let is_asked = |node: &NodeId| terms.level != Level::LocalQuorum || self.placement.is_near(*node, self.node);
+        let members: Vec<NodeId> = concerned.into_iter().filter(is_asked).collect();
+        let ask = ReplicaCells {
+            selection: Some(section.selection.clone()),
+            partition: section.partition.map(|partition| u32::from(partition.0)),
+            now_micros: terms.now_micros,
+            whole,
+        };
+        let (mut exchange, asked) = (self.coordinator.exchanges().open(), self.world.clock().now());
+        self.coordinator.ask(&exchange, &members, &Body::ReplicaCells(Box::new(ask)));
+        let deadline = self.world.clock().sleep_until(terms.deadline);
+        tokio::pin!(deadline);
+        let (mut pages, mut refused) = (BTreeMap::new(), BTreeMap::new());
+        loop {
+            let (node, reply) = tokio::select! {
+                biased;
+                reply = exchange.reply() => reply,
+                () = &mut deadline => {
+                    let silent: Vec<NodeId> = members.iter().filter(|node| !pages.contains_key(*node)).copied().collect();
+                    let silent = join(&silent);
+                    let reason = format!("no cells in time from {silent}, and some need them: try a lower level");
+                    return Err(Failure::unknown(FailureKind::Timeout, reason));
+                }
+            };
+            self.coordinator.watch_clock(node, &reply, asked);
+            if reply.newer_epoch > self.placement.epoch() {
+                *newer_epoch = Some(reply.newer_epoch);
+                let reason =
+                    format!("epoch {} began, and this node does not know it yet: try again", reply.newer_epoch);
+                return Err(Failure::not_applied(FailureKind::Refused, reason));
+            }
+            match decode_page(reply) {
+                Ok(page) => {
+                    refused.remove(&node);
+                    pages.insert(node, page);
+                }
+                // If the request was duplicated, a page takes precedence over a refusal.
+                Err(reason) if !pages.contains_key(&node) => _ = refused.insert(node, reason),
+                Err(_) => {}
+            }
+            if section.partitions(self.placement).all(|partition| through.covers(partition, &pages)) {
+                return Ok(pages);
+            }
+            if pages.len() + refused.len() == members.len() {
+                return Err(through.refusal(&refused));
+            }
+        }
+    }
+}
+
+/// Reads a selection from the local replica only, as keys and stored rows.
+pub(crate) async fn read_local<W: ClusterWorld>(
+    coordinator: &Coordinator<W>,
+    selection: &Selection,
+) -> Result<Vec<(Bytes, Row)>, String> {
+    let layout = coordinator.replica().layout().ok_or("the keyspace is not wide")?;
+    let now_micros = coordinator.time_of_most().micros;
+    let mut picker = Picker::new(selection, &layout, now_micros, false);
+    let (mut cells, mut page) = (Vec::new(), selection.clone());
+    loop {
+        let ask = ReplicaCells { selection: Some(page.clone()), partition: None, now_micros, whole: false };
+        let held = coordinator.replica().cells(ask).await.map_err(|refusal| refusal.reason)?;
+        for ReplicaRow { key, row } in held.rows {
+            let row = Row::decode(row).map_err(|error| error.to_string())?;
+            if picker.pick(&key, row.stamp, row.value.is_none()) == Picked::Taken {
+                cells.push((key, row));
+            }
+        }
+        let key = held.complete_until;
+        if key.is_empty() || cells.len() >= selection.limit as usize {
+            return Ok(cells);
+        }
+        let (newer, taken) = picker.counted_before(&key);
+        page = page.after(Resume { key, newer, taken });
+    }
+}
+
+fn add_costs(costs: &mut BTreeMap<NodeId, CellsCost>, more: BTreeMap<NodeId, CellsCost>) {
+    for (node, cost) in more {
+        costs.entry(node).and_modify(|before| *before = before.and(cost)).or_insert(cost);
+    }
+}
+
+#[cfg(test)]
+#[path = "read_tests.rs"]
+mod tests;

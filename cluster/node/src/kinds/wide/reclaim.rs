@@ -1,0 +1,79 @@
+//! Removes expired and deleted cells from this node's disk.
+//!
+//! ```text
+//!   every minute  each local partition ─▶ a page ─▶ sleep 10 times as long as it took ─▶ the next page
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::Clock;
+
+use crate::context::NodeContext;
+use crate::ring::has_partitioner;
+use crate::workers::{Next, Repairs, Worker};
+use crate::world::ClusterWorld;
+
+/// The pause between passes.
+const INTERVAL: Duration = Duration::from_secs(60);
+
+/// The pause after each page as a multiple of its duration: normally, and while a client waits for a repair.
+const THROTTLE: [u32; 2] = [10, 1];
+
+/// See the module. A repair that an operator starts also starts a pass.
+pub(crate) struct CellReclaimer<W: ClusterWorld> {
+    pub(crate) context: Arc<NodeContext<W>>,
+    pub(crate) repairs: Arc<Repairs>,
+}
+
+impl<W: ClusterWorld> Worker for CellReclaimer<W> {
+    const NAME: &str = "reclaiming cells";
+
+    async fn step(&mut self) -> Next {
+        let begun = self.repairs.begun();
+        let is_restless = self.context.world.buggify().fires_one_in(2, "cells are reclaimed again at once");
+        tokio::select! {
+            biased;
+            () = self.repairs.is_begun_after(begun) => {}
+            () = self.context.sleep(if is_restless { INTERVAL / 60 } else { INTERVAL }) => {}
+        }
+        self.reclaim_all().await;
+        Next::Continue
+    }
+}
+
+impl<W: ClusterWorld> CellReclaimer<W> {
+    /// One pass over all cells of this node.
+    async fn reclaim_all(&self) {
+        let (context, keyspaces) = (&self.context, self.context.keyspaces());
+        for (keyspace, _) in keyspaces.numbers().filter(|(number, _)| has_partitioner(*number)) {
+            let Some(coordinator) = context.coordinator_for(keyspace) else { continue };
+            for partition in coordinator.placement().held_by(context.config.node) {
+                // With a wrong clock, cells could be removed before they expire.
+                if !coordinator.knows_time().await {
+                    return;
+                }
+                let replica = coordinator.replica();
+                let Some(mut reclaimer) = replica.reclaimer(partition) else { continue };
+                let mut from = Some(Bytes::new());
+                while let Some(next) = from.take() {
+                    // The retention rules may have changed during the pause.
+                    let is_present = |now: &Arc<_>| Arc::ptr_eq(now, &coordinator);
+                    if !context.coordinator_for(keyspace).as_ref().is_some_and(is_present) || !context.knows_epoch() {
+                        break;
+                    }
+                    let (clock, began) = (context.world.clock(), context.world.clock().now());
+                    // If the disk is full or unreadable, a later pass retries.
+                    let Ok(page) = replica.reclaim_page(partition, &mut reclaimer, &next).await else { break };
+                    from = page;
+                    let throttle = THROTTLE[usize::from(self.repairs.is_awaited())];
+                    context.sleep(clock.now().saturating_since(began) * throttle).await;
+                    if replica.newer_epoch().is_some() {
+                        break;
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! A node's read-only accessors, for metrics, logs and tests.
+//! None of them contacts another node.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use engine::{BacklogPart, Recovery};
+
+use super::Node;
+use crate::cells::Selection;
+use crate::kinds::wide;
+use crate::metadata::Group;
+use crate::metrics::Metrics;
+use crate::system::LatencyHistogram;
+use crate::transfer::Progress;
+use crate::versioning::{ReadRow, Row};
+use crate::world::{ClusterWorld, NodeId};
+
+impl<W: ClusterWorld> Node<W> {
+    /// The result of the engine's recovery at startup.
+    pub fn recovery(&self) -> &Recovery {
+        &self.recovery
+    }
+
+    /// The node's counters.
+    pub fn metrics(&self) -> &Metrics {
+        &self.context().metrics
+    }
+
+    /// Engine statistics since it was opened.
+    pub fn engine_statistics(&self) -> engine::Statistics {
+        self.context().coordinator().replica().db().statistics()
+    }
+
+    /// Memory in use: memtables, cached blocks, and the rows of requests in progress.
+    pub fn memory_bytes(&self) -> u64 {
+        let coordinator = self.context().coordinator();
+        let engines = [Some(coordinator.replica().db()), self.group().map(Group::db)];
+        let in_engines = engines.into_iter().flatten().map(|db| {
+            let engine::Statistics { memtable_bytes, cache, .. } = db.statistics();
+            memtable_bytes + cache.resident_bytes
+        });
+        in_engines.sum::<u64>() + (coordinator.replica().load().bytes() + self.parts.service.memory_bytes()) as u64
+    }
+
+    /// Reads a key's row from the local replica only, for tests and tools that inspect individual replicas. `keyspace` is empty for the
+    /// default keyspace. The error says why the row cannot be read.
+    pub async fn local_row(&self, keyspace: &str, key: &[u8]) -> Result<Option<Row>, String> {
+        Ok(self.local(keyspace, key).await?.map(|read| read.row))
+    }
+
+    /// Like `local_row`, but returns the encoded row, including all siblings.
+    pub async fn local_bytes(&self, keyspace: &str, key: &[u8]) -> Result<Option<Bytes>, String> {
+        Ok(self.local(keyspace, key).await?.map(|read| read.stored))
+    }
+
+    /// Checks the local indexes of a keyspace. Returns the number of entries checked and the faults found, or `None` while an index is
+    /// being built. For tests and tools only: it holds all entries in memory.
+    pub async fn check_indexes(&self, keyspace: &str) -> Result<Option<(usize, Vec<String>)>, String> {
+        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
+        coordinator.replica().check_indexes().await.map_err(|refusal| refusal.reason)
+    }
+
+    async fn local(&self, keyspace: &str, key: &[u8]) -> Result<Option<ReadRow>, String> {
+        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
+        coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
+    }
+
+    /// The error that makes the engine reject writes until the node restarts; `None` if it is healthy.
+    pub fn poisoned(&self) -> Option<String> {
+        let stopped = self.group().and_then(|group| group.view().status.stopped.clone());
+        self.engine_statistics().poisoned.or(stopped)
+    }
+
+    /// Takes the row read failures since the last call, for logging. Each failure is reported once per process.
+    pub fn take_read_failures(&self) -> Vec<String> {
+        self.context().coordinator().replica().take_failures()
+    }
+
+    /// What this node is waiting for, while the nodes listed in its configuration have not yet bootstrapped the cluster.
+    pub fn waits_for(&self) -> Option<Arc<String>> {
+        self.group().and_then(Group::waits_for)
+    }
+
+    /// Progress of this node's replica rebuild; `None` if none is needed.
+    pub fn filling(&self) -> Option<Progress> {
+        self.parts.workers.streaming.progress()
+    }
+
+    /// This node's member of the metadata group, if the cluster has one.
+    pub fn group(&self) -> Option<&Group<W>> {
+        self.context().group.as_ref()
+    }
+
+    /// Reads a selection from the local replica only, as keys and stored rows, for tests and tools that inspect individual replicas. The
+    /// error says why it cannot be read.
+    pub async fn local_cells(&self, keyspace: &str, selection: &Selection) -> Result<Vec<(Bytes, Row)>, String> {
+        let coordinator = self.context().coordinator_of_name(keyspace).map_err(|failure| failure.reason)?;
+        wide::read_local(&coordinator, selection).await
+    }
+
+    /// Adds a sample to the last hour's metrics. Call it every five seconds.
+    pub fn take_sample(&self) {
+        self.parts.service.handlers.monitor.take_sample(self.memory_bytes());
+    }
+
+    /// How close the engine is to throttling writes, by cause.
+    pub fn pressure(&self) -> [BacklogPart; 3] {
+        self.context().coordinator().replica().db().pressure()
+    }
+
+    /// The latencies of clients' reads and writes through this node.
+    pub fn latencies(&self) -> (LatencyHistogram, LatencyHistogram) {
+        self.parts.service.handlers.monitor.statistics.requests.histograms()
+    }
+
+    /// Bytes of hints held for each node.
+    pub fn hints(&self) -> Vec<(NodeId, u64)> {
+        self.parts.workers.hints.nodes()
+    }
+
+    /// Partitions for which hints to this node were dropped, and that have not been repaired yet.
+    pub fn partitions_behind(&self) -> usize {
+        self.parts.workers.repairs.hasty()
+    }
+
+    /// Whether this node leads the metadata group.
+    pub fn is_leader(&self) -> bool {
+        self.context().group.as_ref().is_some_and(|group: &Group<W>| group.view().status.role == "leader")
+    }
+}

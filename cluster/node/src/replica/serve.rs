@@ -1,0 +1,168 @@
+//! Executes a coordinator's request on this replica, and encodes the reply. Local and remote coordinators both use it.
+//!
+//! The epoch is checked before and after the work; see `epochs.rs`.
+
+use bytes::Bytes;
+use engine::world::World;
+
+use super::{INVENTORY, Origin, Refusal, Replica, ReplicaPage};
+use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::register::{Refused, Vote};
+use crate::repair::Missing;
+use crate::versioning::Stamp;
+use crate::wire::{
+    Body, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaReply, ReplicaRow,
+    ReplicaScan, ReplicaUpdate, ReplicaVote, ReplicaVoted,
+};
+
+/// A replica's reply to a request from an older epoch.
+pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
+    let reason = format!("the request is for epoch {asked}, but the replica is in epoch {own}");
+    let refused = Failure::not_applied(FailureKind::Refused, reason).to_wire();
+    ReplicaReply { refused: Some(refused), newer_epoch: own, ..Default::default() }
+}
+
+/// Serves a coordinator's request on a replica. If the epoch changes meanwhile, the reply reports the newer epoch instead.
+///
+/// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
+pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) -> ReplicaReply {
+    let (own, mut answer) = (replica.placement().epoch(), Ok(ReplicaReply::default()));
+    let mut has_made_dot = false;
+    if replica.newer_epoch().is_none() {
+        let is_update = matches!(body, Body::ReplicaUpdate(_));
+        let held = match &body {
+            Body::ReplicaPut(put) => put.key.len() + put.row.len(),
+            Body::ReplicaVote(vote) => vote.key.len() + vote.row.as_ref().map_or(0, Bytes::len),
+            _ => 0,
+        };
+        answer = match (replica.load().hold(held), replica.enter().await) {
+            (Ok(_held), Ok(())) => answer_replica(replica, body).await,
+            (Err(refusal), _) | (_, Err(refusal)) => Err(refusal),
+        };
+        has_made_dot = is_update && answer.as_ref().err().is_none_or(|refusal| refusal.may_have_applied);
+    }
+    if let Some(newer) = replica.newer_epoch().filter(|_| !has_made_dot) {
+        answer = Ok(outdated(own, newer));
+    }
+    let reply = answer.unwrap_or_else(|refusal| {
+        replica.note(&refusal);
+        let failure = Failure { unknown: refusal.may_have_applied, kind: FailureKind::Refused, reason: refusal.reason };
+        let failure = if refusal.is_damage { failure.with_code(ErrorCode::CorruptData) } else { failure };
+        ReplicaReply { refused: Some(failure.to_wire()), ..Default::default() }
+    });
+    ReplicaReply { wall_micros: replica.wall().micros, ..reply }
+}
+
+async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
+    match body {
+        Body::ReplicaGet(get) => {
+            replica.get(&get.key).await.map(|row| ReplicaReply { row: row.map(|row| row.stored), ..Default::default() })
+        }
+        Body::ReplicaPut(put) => {
+            let stored = match Origin::from_wire(put.origin) {
+                Ok(origin) => replica.put(&put.key, put.row, origin).await,
+                Err(refusal) => Err(refusal),
+            };
+            let stored = match stored {
+                Ok(stamp) if replica.model().has_covering_tombstones() => {
+                    Box::pin(replica.beaten(&put.key, stamp)).await
+                }
+                stored => stored,
+            };
+            stored.map(|stamp| ReplicaReply { version: Some(stamp.into()), ..Default::default() })
+        }
+        Body::ReplicaUpdate(update) => {
+            let ReplicaUpdate { key, knowing, value, time } = update;
+            let row = Box::pin(replica.update(&key, knowing, value, time)).await?;
+            Ok(ReplicaReply { row: Some(row), ..Default::default() })
+        }
+        Body::ReplicaVote(vote) => Box::pin(answer_vote(replica, vote)).await,
+        Body::ReplicaScan(scan) if scan.is_probe => {
+            replica.takes_writes().and_then(|()| replica.answers_reads()).map(|()| ReplicaReply::default())
+        }
+        // Boxed to keep the future of every read and write small.
+        Body::ReplicaScan(scan) => {
+            let ReplicaScan { from, until, limit, is_agreed, found_by, .. } = scan;
+            let page = match found_by {
+                Some(by) => Box::pin(replica.scan_index(by.index, (by.first, by.behind), &from, limit as usize)).await,
+                None => Box::pin(replica.scan(&from, &until, limit as usize, is_agreed)).await,
+            };
+            page.map(page_reply)
+        }
+        Body::ReplicaFill(fill) if fill.partition == INVENTORY => {
+            Box::pin(replica.inventory(fill.from)).await.map(page_reply)
+        }
+        Body::ReplicaFill(fill) => {
+            let (page, closed) = Box::pin(replica.page_of(fill.partition, &fill.from)).await?;
+            let compared = (closed > 0).then(|| Box::new(ReplicaCompared { closed, ..Default::default() }));
+            Ok(ReplicaReply { compared, ..page_reply(page) })
+        }
+        Body::ReplicaCells(ask) => Box::pin(replica.cells(*ask)).await,
+        Body::ReplicaCompare(_)
+        | Body::ReplicaMissing(_)
+        | Body::ReplicaHeal(_)
+        | Body::ReplicaSettle(_)
+        | Body::ReplicaHints(_) => Box::pin(answer_repair(replica, body)).await,
+        _ => Err(Refusal::definite("this message type is not a replica request")),
+    }
+}
+
+fn page_reply(page: ReplicaPage) -> ReplicaReply {
+    let rows = page.rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
+    let (complete_until, undecided) = (page.complete_until.unwrap_or_default(), page.undecided);
+    ReplicaReply { rows, complete_until, undecided, ..Default::default() }
+}
+
+/// Handles a vote request on a replica.
+async fn answer_vote<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Result<ReplicaReply, Refusal> {
+    let no_ballot = || Refusal::definite("malformed ballot");
+    let holds = |vote: Vote| {
+        let voted = ReplicaVoted { is_vote: vote.is_vote, ..Default::default() };
+        ReplicaReply { row: vote.row.map(|row| row.stored), voted: Some(Box::new(voted)), ..Default::default() }
+    };
+    let answered = match vote {
+        ReplicaVote { key, ballot: None, row: None } => Ok(holds(replica.look(&key).await?)),
+        ReplicaVote { key, ballot: Some(ballot), row: None } => {
+            let ballot = Stamp::try_from(ballot).map_err(|_| no_ballot())?;
+            replica.promise(&key, ballot).await?.map(holds)
+        }
+        ReplicaVote { key, ballot, row: Some(row) } => {
+            let next = ballot.map(Stamp::try_from).transpose().map_err(|_| no_ballot())?;
+            replica.accept(&key, row, next).await?.map(|stamp| {
+                let voted = Some(Box::default());
+                ReplicaReply { version: Some(stamp.into()), voted, ..Default::default() }
+            })
+        }
+    };
+    Ok(answered.unwrap_or_else(|Refused(ahead)| {
+        let voted = ReplicaVoted { is_refused: true, ahead: Some(ahead.into()), is_vote: false };
+        ReplicaReply { voted: Some(Box::new(voted)), ..Default::default() }
+    }))
+}
+
+/// Handles a repair or hint request on a replica.
+async fn answer_repair<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
+    let (rows, compared) = match body {
+        Body::ReplicaCompare(ReplicaCompare { range: Some(range), root }) => {
+            (Vec::new(), replica.compare(&range, root).await?)
+        }
+        Body::ReplicaMissing(ReplicaMissing { range: Some(range), leaves, digests }) => {
+            let (Missing { rows, lacks }, complete_until) = replica.missing(&range, &leaves, &digests).await?;
+            let rows = rows.into_iter().map(|(key, row)| ReplicaRow { key, row }).collect();
+            (rows, ReplicaCompared { lacks, complete_until, ..Default::default() })
+        }
+        Body::ReplicaHeal(ReplicaHeal { rows }) | Body::ReplicaHints(ReplicaHints { rows, .. }) => {
+            let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
+            let stored = replica.take_in(&rows).await? as u32;
+            // The sender may delete its own copy after this reply.
+            replica.sync_relaxed_writes().await?;
+            (Vec::new(), ReplicaCompared { stored, ..Default::default() })
+        }
+        Body::ReplicaSettle(step) => {
+            replica.settle(&step).await?;
+            (Vec::new(), ReplicaCompared::default())
+        }
+        _ => return Err(Refusal::definite("malformed repair request")),
+    };
+    Ok(ReplicaReply { rows, compared: Some(Box::new(compared)), ..Default::default() })
+}

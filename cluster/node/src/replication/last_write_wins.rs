@@ -1,0 +1,73 @@
+//! Last-write-wins replication: the row with the greatest timestamp survives on every replica.
+//!
+//! A write keeps its timestamp when it is retried in a newer epoch, so storing it twice is harmless.
+
+use std::time::Duration;
+
+use super::{Read, Replication, Write};
+use crate::context::{NodeContext, Operation, Outcome, Target};
+use crate::coordinator::{Coordinator, Late, NewWrite, Tried};
+use crate::outcome::Level;
+use crate::versioning::{ReadRow, Stamp};
+use crate::world::ClusterWorld;
+
+pub(super) struct LastWriteWins;
+
+impl Replication for LastWriteWins {
+    async fn read<W: ClusterWorld>(
+        context: &NodeContext<W>,
+        target: &Target<W>,
+        read: Read,
+    ) -> Outcome<Option<ReadRow>, W> {
+        context.across_epochs(target, read).await
+    }
+
+    async fn write<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, write: Write) -> Outcome<Stamp, W> {
+        context.across_epochs(target, TimestampedWrite { write, stamped: None }).await
+    }
+}
+
+impl<W: ClusterWorld> Operation<W> for Read {
+    type Output = Option<ReadRow>;
+
+    async fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> (Tried<Self::Output>, Option<Late>) {
+        let (tried, late) = coordinator.get(self.key.clone(), level, timeout, self.token).await;
+        (tried, late.map(|late| Late::Read(Box::new(late))))
+    }
+}
+
+struct TimestampedWrite {
+    write: Write,
+    /// Set by the first attempt.
+    stamped: Option<NewWrite>,
+}
+
+impl<W: ClusterWorld> Operation<W> for TimestampedWrite {
+    type Output = Stamp;
+
+    async fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> (Tried<Stamp>, Option<Late>) {
+        let may_be_stored = self.stamped.is_some();
+        let stamped = match &mut self.stamped {
+            Some(stamped) => stamped,
+            none => {
+                let Write { key, value, token, .. } = &mut self.write;
+                match coordinator.begin_write(std::mem::take(key), value.take(), level, timeout, *token).await {
+                    Ok(stamped) => none.insert(stamped),
+                    Err(failure) => return (Tried::refused(failure), None),
+                }
+            }
+        };
+        let (tried, late) = coordinator.store(stamped).await;
+        (tried.unknown_if(may_be_stored), late.map(Late::Write))
+    }
+}

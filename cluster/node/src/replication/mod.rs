@@ -1,0 +1,96 @@
+//! The replication protocols for single keys, selected by a keyspace's conflict mode.
+//!
+//! | mode | read | write |
+//! |---|---|---|
+//! | last-write-wins | quorum read with write-back | one timestamped row to all replicas |
+//! | siblings | the same | one replica derives the row, then the same |
+//! | linearizable | CASPaxos | CASPaxos |
+//!
+//! Each protocol is made of the coordinator's steps, and is retried across epochs by `context/epochs.rs`.
+
+mod last_write_wins;
+mod linearizable;
+mod siblings;
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use self::last_write_wins::LastWriteWins;
+use self::linearizable::Linearizable;
+pub(crate) use self::linearizable::propose;
+use self::siblings::Siblings;
+use crate::context::{NodeContext, Operation, Outcome, Target};
+use crate::coordinator::{Coordinator, Late, Listed, Listing, Tried};
+use crate::metadata::Conflict;
+use crate::outcome::Level;
+use crate::versioning::{ReadRow, Stamp};
+use crate::world::ClusterWorld;
+
+/// A client's read of one key.
+pub(crate) struct Read {
+    pub(crate) key: Bytes,
+    /// The session token: the newest version of the key that the client has seen.
+    pub(crate) token: Option<Stamp>,
+}
+
+/// A client's write of one key.
+pub(crate) struct Write {
+    pub(crate) key: Bytes,
+    /// `None` deletes.
+    pub(crate) value: Option<Bytes>,
+    pub(crate) token: Option<Stamp>,
+    /// The causal context, in keyspaces that keep siblings.
+    pub(crate) causal_context: Bytes,
+}
+
+/// A way to keep the replicas of a key consistent.
+trait Replication {
+    async fn read<W: ClusterWorld>(
+        context: &NodeContext<W>,
+        target: &Target<W>,
+        read: Read,
+    ) -> Outcome<Option<ReadRow>, W>;
+
+    async fn write<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, write: Write) -> Outcome<Stamp, W>;
+}
+
+/// Reads a key. The less common protocols are boxed to keep the future of every other request small.
+pub(crate) async fn read<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    read: Read,
+) -> Outcome<Option<ReadRow>, W> {
+    match target.conflict {
+        Conflict::Lww => LastWriteWins::read(context, target, read).await,
+        Conflict::Siblings => Box::pin(Siblings::read(context, target, read)).await,
+        Conflict::Linearizable => Box::pin(Linearizable::read(context, target, read)).await,
+    }
+}
+
+/// Writes or deletes a key, and returns the new version.
+pub(crate) async fn write<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    write: Write,
+) -> Outcome<Stamp, W> {
+    match target.conflict {
+        Conflict::Lww => LastWriteWins::write(context, target, write).await,
+        Conflict::Siblings => Box::pin(Siblings::write(context, target, write)).await,
+        Conflict::Linearizable => Box::pin(Linearizable::write(context, target, write)).await,
+    }
+}
+
+/// A scan reads one page in every conflict mode.
+impl<W: ClusterWorld> Operation<W> for &Listing {
+    type Output = Listed;
+
+    async fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> (Tried<Listed>, Option<Late>) {
+        (coordinator.scan(self, level, timeout).await, None)
+    }
+}

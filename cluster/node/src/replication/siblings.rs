@@ -1,0 +1,71 @@
+//! Replication with siblings: one replica derives the new row from the client's causal context, and the coordinator replicates that row.
+//!
+//! The first step must happen at most once; see `coordinator/siblings.rs`. Replicas merge rows, so reads need no protocol of their own.
+
+use std::time::Duration;
+
+use super::{Read, Replication, Write};
+use crate::context::{NodeContext, Operation, Outcome, Target};
+use crate::coordinator::{Coordinator, Late, NewWrite, NotBegun, Tried};
+use crate::outcome::Level;
+use crate::versioning::{ReadRow, Stamp};
+use crate::world::{ClusterWorld, NodeId};
+
+pub(super) struct Siblings;
+
+impl Replication for Siblings {
+    async fn read<W: ClusterWorld>(
+        context: &NodeContext<W>,
+        target: &Target<W>,
+        read: Read,
+    ) -> Outcome<Option<ReadRow>, W> {
+        context.across_epochs(target, read).await
+    }
+
+    async fn write<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, write: Write) -> Outcome<Stamp, W> {
+        match target.coordinator.time_of_update() {
+            Ok(time) => context.across_epochs(target, SiblingWrite { write, time, pinned: None, derived: None }).await,
+            Err(failure) => Outcome::of(Err(failure)),
+        }
+    }
+}
+
+struct SiblingWrite {
+    write: Write,
+    time: u64,
+    /// A replica that may have applied the update in an earlier attempt.
+    pinned: Option<NodeId>,
+    /// The row that one replica has derived and stored.
+    derived: Option<NewWrite>,
+}
+
+impl<W: ClusterWorld> Operation<W> for SiblingWrite {
+    type Output = Stamp;
+
+    async fn attempt(
+        &mut self,
+        coordinator: &Coordinator<W>,
+        level: Level,
+        timeout: Duration,
+    ) -> (Tried<Stamp>, Option<Late>) {
+        let derived = match &mut self.derived {
+            Some(derived) => derived,
+            none => {
+                let Write { key, value, causal_context, .. } = &self.write;
+                let known = (causal_context.clone(), self.time, self.pinned);
+                match coordinator.begin_update(key.clone(), value.clone(), known, level, timeout).await {
+                    Ok(derived) => none.insert(derived),
+                    Err(NotBegun { failure, newer_epoch, pinned }) => {
+                        self.pinned = self.pinned.or(pinned);
+                        return (
+                            Tried { newer_epoch, ..Tried::refused(failure) }.unknown_if(self.pinned.is_some()),
+                            None,
+                        );
+                    }
+                }
+            }
+        };
+        let (tried, late) = coordinator.store(derived).await;
+        (tried.unknown_if(true), late.map(Late::Write))
+    }
+}

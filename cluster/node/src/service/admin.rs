@@ -1,0 +1,53 @@
+//! Handles operator commands: metadata reads and changes, repair, compaction and scrubbing.
+//! The long-running ones only start or poll a worker.
+
+use std::sync::Arc;
+
+use super::{Call, Handler};
+use crate::context::{NodeContext, Outcome};
+use crate::kinds;
+use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
+use crate::metadata::{Answer, Request};
+use crate::outcome::{ErrorCode, Failure};
+use crate::wire::{ClientRepair, RepairState};
+use crate::workers::WorkerStatus;
+use crate::world::ClusterWorld;
+
+pub(super) struct Admin<W: ClusterWorld> {
+    pub(super) context: Arc<NodeContext<W>>,
+    pub(super) workers: WorkerStatus<W>,
+}
+
+impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
+    async fn handle(&self, call: Call, request: Request) -> Result<Outcome<Answer, W>, Failure> {
+        let Some(group) = &self.context.group else {
+            let reason = "a cluster with static membership has no metadata group";
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+        };
+        kinds::documents::check_command(&request)?;
+        if let Request::Change(command) = &request
+            && let Some(model) = command.registered_model()
+            && !kinds::registered_models().any(|known| known == model)
+        {
+            return Err(Failure::bad_request(format!(
+                "unknown keyspace kind `{model}`; see `stormglass keyspace create --help`"
+            )));
+        }
+        Ok(Outcome::of(group.request(request, (call.client.0, call.request), call.timeout).await))
+    }
+}
+
+impl<W: ClusterWorld> Handler<ClientRepair, W> for Admin<W> {
+    async fn handle(&self, _: Call, request: ClientRepair) -> Result<Outcome<RepairState, W>, Failure> {
+        if request.begin {
+            self.workers.repairs.request_pass();
+        }
+        Ok(Outcome::of(Ok(self.workers.repairs.report(&self.context.keyspaces()))))
+    }
+}
+
+impl<W: ClusterWorld> Handler<MaintenanceRequest, W> for Admin<W> {
+    async fn handle(&self, _: Call, request: MaintenanceRequest) -> Result<Outcome<MaintenanceReply, W>, Failure> {
+        Ok(Outcome::of(Ok(self.workers.maintenance.poll(request))))
+    }
+}

@@ -1,0 +1,108 @@
+//! Admission control and graceful shutdown. A request is rejected before any work starts, so it is certainly not applied.
+//!
+//! ```text
+//!   stop ─▶ new requests: rejected ─▶ requests in progress: finish or time out ─▶ close
+//! ```
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::metrics::Metrics;
+use crate::outcome::{Failure, FailureKind};
+use crate::rpc::{Slot, Slots};
+
+/// Maximum concurrent requests from clients, and from other coordinators.
+const CLIENT_REQUESTS_MAX: usize = 4_096;
+const REPLICA_REQUESTS_MAX: usize = 16_384;
+
+/// Replaces both limits when buggify injects overload.
+const FEW_REQUESTS: usize = 6;
+
+/// Which limits apply to a client request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Class {
+    /// Always admitted, so that an overloaded or stopping node can be diagnosed.
+    Status,
+    /// Starts or polls background work that has its own limit. Rejected only during shutdown.
+    Control,
+    /// Needs a slot.
+    Limited,
+}
+
+/// The requests in progress on a node.
+#[derive(Debug)]
+pub(crate) struct Admission {
+    clients: Slots,
+    replicas: Slots,
+    is_stopping: AtomicBool,
+}
+
+impl Admission {
+    pub(crate) fn new(has_few_slots: bool) -> Self {
+        let slots = |most| Slots::new(if has_few_slots { FEW_REQUESTS } else { most });
+        Self { clients: slots(CLIENT_REQUESTS_MAX), replicas: slots(REPLICA_REQUESTS_MAX), is_stopping: false.into() }
+    }
+
+    /// Rejects all further requests except those for the status.
+    pub(crate) fn stop(&self) {
+        self.is_stopping.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn in_progress(&self) -> usize {
+        self.clients.taken() + self.replicas.taken()
+    }
+
+    /// Admits a client request. Any slot must be held until the reply is sent.
+    pub(super) fn admit(&self, class: Class, metrics: &Metrics) -> Result<Option<Slot>, Failure> {
+        if class != Class::Status {
+            self.check_running()?;
+        }
+        if class != Class::Limited {
+            return Ok(None);
+        }
+        let slot = self.client_slot();
+        Metrics::add(if slot.is_ok() { &metrics.client_requests } else { &metrics.client_overloaded }, 1);
+        slot.map(Some)
+    }
+
+    /// Admits a request from another coordinator. `is_forced_out` simulates overload.
+    pub(super) fn admit_replica(&self, is_forced_out: bool, metrics: &Metrics) -> Result<Slot, Failure> {
+        self.check_running()?;
+        self.replicas.take().filter(|_| !is_forced_out).ok_or_else(|| {
+            Metrics::add(&metrics.replica_overloaded, 1);
+            let reason = format!("the replica is overloaded ({} requests in progress)", self.replicas.most());
+            Failure::not_applied(FailureKind::Overloaded, reason)
+        })
+    }
+
+    pub(super) fn check_running(&self) -> Result<(), Failure> {
+        match self.is_stopping.load(Ordering::Acquire) {
+            true => Err(Failure::not_applied(FailureKind::Refused, "this node is stopping; use another node")),
+            false => Ok(()),
+        }
+    }
+
+    pub(super) fn client_slot(&self) -> Result<Slot, Failure> {
+        self.clients.take().ok_or_else(|| {
+            let reason =
+                format!("the node is overloaded ({} requests in progress); try again later", self.clients.most());
+            Failure::not_applied(FailureKind::Overloaded, reason)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn status_requests_are_admitted_during_overload_and_shutdown() {
+        let (admission, metrics) = (Admission::new(true), Metrics::default());
+        let kind = |class| admission.admit(class, &metrics).err().map(|failure| failure.kind);
+        let slots: Vec<_> = (0..FEW_REQUESTS).map(|_| admission.admit(Class::Limited, &metrics).unwrap()).collect();
+        let classes = [Class::Status, Class::Control, Class::Limited];
+        assert_eq!(classes.map(kind), [None, None, Some(FailureKind::Overloaded)]);
+        drop(slots);
+        admission.stop();
+        assert_eq!(classes.map(kind), [None, Some(FailureKind::Refused), Some(FailureKind::Refused)]);
+    }
+}

@@ -1,0 +1,273 @@
+//! This node's part in an online backup. The client chooses the backup number, so that all nodes use the same one.
+//!
+//! ```text
+//!   BackupRequest       checkpoint ─▶ wait for Copy ─▶ copy ─▶ wait for Commit ─▶ commit the manifest
+//!   ClientBackup { 7 }  checkpoint ─▶ copy                     a backup of this node alone, without a manifest
+//!   ClientBackup { 0 }  the last number, and the progress of a running backup
+//! ```
+
+mod job;
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use engine::Error;
+use engine::backup::Checkpoint;
+use engine::world::{Clock, Disk, DiskError, DiskErrorKind, Tasks};
+
+use self::job::{Job, Stage};
+use super::{Call, Handler};
+use crate::backup::{self, BackupReply, BackupRequest, Manifest, NodeCheckpoint};
+use crate::context::{NodeContext, Outcome};
+use crate::coordinator::Failure;
+use crate::wire::{BackupState, ClientBackup};
+use crate::world::ClusterWorld;
+
+/// How often a job checks whether it may enter its next stage.
+const POLL: Duration = Duration::from_millis(20);
+
+/// The folder beside the data directories of a machine, with one folder of backups for each node.
+const FOLDER: &str = "backups";
+
+/// How long a backup waits to catch up with metadata changes committed before it.
+const AGREED: Duration = Duration::from_secs(2);
+
+/// The default backup directory, next to the data directory.
+pub fn usual_folder(data: &Path) -> PathBuf {
+    data.parent().unwrap_or(data).join(FOLDER)
+}
+
+/// Makes this node's backups, one at a time.
+pub(crate) struct Backups<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    inner: Mutex<Inner>,
+}
+
+struct Inner {
+    folder: PathBuf,
+    state: BackupState,
+    /// The latest cluster backup.
+    job: Option<Job>,
+}
+
+impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
+    async fn handle(&self, _: Call, ClientBackup { number }: ClientBackup) -> Result<Outcome<BackupState, W>, Failure> {
+        if number == 0 {
+            return Ok(Outcome::of(self.backup_state().await.map_err(Failure::bad_request)));
+        }
+        let (state, backups) = (self.begin_backup(number).await.map_err(Failure::bad_request)?, self.clone());
+        drop(self.context.world.tasks().spawn("a backup", async move {
+            let made = backups.back_up_alone(number).await;
+            backups.end_backup(made);
+        }));
+        Ok(Outcome::of(Ok(state)))
+    }
+}
+
+impl<W: ClusterWorld> Handler<BackupRequest, W> for Arc<Backups<W>> {
+    async fn handle(&self, _: Call, request: BackupRequest) -> Result<Outcome<(BackupReply, BackupState), W>, Failure> {
+        Ok(Outcome::of(Ok(self.serve_backup(request))))
+    }
+}
+
+impl<W: ClusterWorld> Backups<W> {
+    pub(super) fn new(context: Arc<NodeContext<W>>) -> Self {
+        let inner = Inner { folder: usual_folder(&context.config.data), state: BackupState::default(), job: None };
+        Self { context, inner: Mutex::new(inner) }
+    }
+
+    pub(crate) fn set_folder(&self, folder: &Path) {
+        self.backups().folder = folder.to_path_buf();
+    }
+
+    fn backups(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Starts or advances a cluster backup, and reports its progress.
+    fn serve_backup(self: &Arc<Self>, request: BackupRequest) -> (BackupReply, BackupState) {
+        let (now, mut guard) = (self.context.world.clock().now(), self.backups());
+        let backups = &mut *guard;
+        let reply = match (&mut backups.job, request) {
+            (Some(job), request) if job.id() == request.id() => job.ask(Stage::of(&request), now),
+            (job, BackupRequest::Checkpoint { manifest }) => {
+                if backups.state.making != 0 || job.as_ref().is_some_and(Job::is_writing) {
+                    BackupReply::Failed("another backup is running; wait for it to finish".to_string())
+                } else {
+                    *job = Some(Job::new(manifest.id, now));
+                    drop(self.context.world.tasks().spawn("a cluster backup", Arc::clone(self).run_job(manifest)));
+                    BackupReply::Working
+                }
+            }
+            _ => BackupReply::Failed("the node restarted, or another backup began".to_string()),
+        };
+        (reply, backups.state.clone())
+    }
+
+    async fn run_job(self: Arc<Self>, manifest: Manifest) {
+        let id = manifest.id;
+        if let Err(reply) = self.run_stages(manifest).await {
+            self.with_job(id, |job| job.fail(reply));
+        }
+    }
+
+    async fn run_stages(&self, manifest: Manifest) -> Result<(), BackupReply> {
+        let (id, number) = (manifest.id, manifest.number);
+        self.require_placement(&manifest)?;
+        let checkpoint = self.checkpoint().await.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        self.require_placement(&manifest)?;
+        self.finish_stage(id, Stage::Checkpoint).await?;
+
+        self.begin_backup(number).await.map_err(BackupReply::Failed)?;
+        let pending = Manifest { is_committed: false, ..manifest };
+        let made = self.copy(checkpoint, number, Some(&pending)).await.map_err(|error| error.to_string());
+        self.end_backup(made.clone());
+        made.map_err(BackupReply::Failed)?;
+        self.finish_stage(id, Stage::Copy).await?;
+
+        let committed = Manifest { is_committed: true, ..pending };
+        let stored = committed.store(self.context.world.disk(), &self.own_backups()).await;
+        stored.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        self.with_job(id, |job| job.finish(Stage::Commit));
+        Ok(())
+    }
+
+    /// Both the applied metadata and the placement that decides which rows are deleted must be those of the manifest.
+    fn require_placement(&self, manifest: &Manifest) -> Result<(), BackupReply> {
+        let agrees = self.context.group.as_ref().is_some_and(|group| {
+            let status = &group.view().status;
+            status.cluster == manifest.cluster
+                && manifest.nodes.get(&status.node) == Some(&status.disk)
+                && status.epoch == manifest.epoch
+                && group.placement().epoch() == manifest.epoch
+        });
+        if agrees { Ok(()) } else { Err(BackupReply::PlacementChanged) }
+    }
+
+    /// Records that a stage is done, and waits until the client asks for the next one.
+    async fn finish_stage(&self, id: u64, stage: Stage) -> Result<(), BackupReply> {
+        let clock = self.context.world.clock();
+        self.with_job(id, |job| job.finish(stage));
+        loop {
+            match self.with_job(id, |job| (job.is_writing(), job.is_abandoned(clock.now()))) {
+                Some((true, _)) => return Ok(()),
+                Some((false, false)) => clock.sleep_until(clock.now() + POLL).await,
+                _ => return Err(BackupReply::Failed("the node timed out waiting for the client".to_string())),
+            }
+        }
+    }
+
+    /// `None` if another job has replaced this one.
+    fn with_job<T>(&self, id: u64, action: impl FnOnce(&mut Job) -> T) -> Option<T> {
+        self.backups().job.as_mut().filter(|job| job.id() == id).map(action)
+    }
+
+    fn own_backups(&self) -> PathBuf {
+        self.backups().folder.join(self.context.config.node.to_string())
+    }
+
+    /// Fails if another backup is running or `number` is not above the last backup's.
+    async fn begin_backup(&self, number: u32) -> Result<BackupState, String> {
+        let before = {
+            let state = &mut self.backups().state;
+            if state.making != 0 {
+                return Err(format!("backup {} is running; wait for it to finish", state.making));
+            }
+            std::mem::replace(state, BackupState { making: number, ..state.clone() })
+        };
+        let begun = match self.list_backups().await {
+            Ok(listed) if listed.last < number => Ok(BackupState { making: number, failure: String::new(), ..listed }),
+            Ok(BackupState { last, .. }) => {
+                Err(format!("invalid backup number {number}: it must be greater than {last}, the last one"))
+            }
+            Err(error) => Err(error.to_string()),
+        };
+        self.backups().state = begun.clone().unwrap_or(before);
+        begun
+    }
+
+    pub(super) async fn backup_state(&self) -> Result<BackupState, Error> {
+        let state = self.backups().state.clone();
+        // The directory of a running backup may be incomplete.
+        if state.making != 0 {
+            return Ok(state);
+        }
+        let BackupState { last, folder, failure, .. } = self.list_backups().await?;
+        let failure = if state.failure.is_empty() { failure } else { state.failure };
+        Ok(BackupState { last, folder, failure, ..state })
+    }
+
+    /// The folder, its last backup, and why that cannot be restored, if it cannot.
+    async fn list_backups(&self) -> Result<BackupState, Error> {
+        let folder = self.own_backups();
+        let listed = match backup::list(&self.context.world, &folder, false).await {
+            Err(Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Vec::new(),
+            listed => listed?,
+        };
+        let last = listed.last().map_or(0, |listed| listed.number);
+        let failure = listed.last().and_then(|listed| listed.backup.as_ref().err());
+        let failure = failure.map(ToString::to_string).unwrap_or_default();
+        Ok(BackupState { last, folder: folder.display().to_string(), failure, ..Default::default() })
+    }
+
+    fn end_backup(&self, made: Result<backup::Made, String>) {
+        let state = &mut self.backups().state;
+        state.making = 0;
+        match made {
+            Ok(made) => {
+                let metadata = |part: fn(&engine::backup::Made) -> u64| made.metadata.as_ref().map_or(0, part);
+                state.bytes_copied = made.rows.bytes_copied + metadata(|made| made.bytes_copied);
+                state.bytes_total = made.rows.backup.bytes + metadata(|made| made.backup.bytes);
+                state.bytes_done = state.bytes_total;
+            }
+            Err(reason) => state.failure = reason,
+        }
+    }
+
+    async fn back_up_alone(&self, number: u32) -> Result<backup::Made, String> {
+        let epoch = self.context.coordinator().placement().epoch();
+        let checkpoint = self.checkpoint().await.map_err(|error| error.to_string())?;
+        if self.context.coordinator().placement().epoch() != epoch {
+            return Err("the placement changed during the checkpoint; run the backup again".to_string());
+        }
+        self.copy(checkpoint, number, None).await.map_err(|error| error.to_string())
+    }
+
+    async fn checkpoint(&self) -> Result<NodeCheckpoint<W>, Error> {
+        let rows = Checkpoint::of(self.context.coordinator().replica().db()).await?;
+        if let Some(group) = &self.context.group {
+            group.keep_agreed(AGREED).await;
+        }
+        NodeCheckpoint::of(rows, self.context.group.as_ref().map(|group| group.db())).await
+    }
+
+    async fn copy(
+        &self,
+        checkpoint: NodeCheckpoint<W>,
+        number: u32,
+        manifest: Option<&Manifest>,
+    ) -> Result<backup::Made, Error> {
+        let folder = self.backups().folder.clone();
+        create_dir_durably(self.context.world.disk(), &folder).await?;
+        let progress = |done, all| {
+            let state = &mut self.backups().state;
+            (state.bytes_done, state.bytes_total) = (done, all);
+        };
+        checkpoint.back_up(&self.context.world, &self.own_backups(), Some(number), manifest, progress).await
+    }
+}
+
+/// Creates a directory if it is missing, and syncs its parent so that it survives a power failure.
+async fn create_dir_durably<D: Disk>(disk: &D, folder: &Path) -> Result<(), DiskError> {
+    match disk.create_dir(folder).await {
+        Err(error) if error.kind != DiskErrorKind::AlreadyExists => return Err(error),
+        _ => {}
+    }
+    let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    match disk.sync_dir(parent).await {
+        // Without access to the parent, this process cannot have created the directory.
+        Err(error) if error.kind == DiskErrorKind::PermissionDenied => Ok(()),
+        synced => synced,
+    }
+}

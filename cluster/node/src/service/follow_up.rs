@@ -1,0 +1,79 @@
+//! The work that remains after replying to a client: read repair of replicas that responded late, and hints for those that missed a write.
+//! `workers/hinted_handoff.rs` stores and replays the hints.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::context::{FollowUp, NodeContext};
+use crate::coordinator::{Coordinator, Late, LateWrite, majority};
+use crate::hints::{Hint, Hints};
+use crate::metrics::Metrics;
+use crate::rpc::Slots;
+use crate::world::{ClusterWorld, NodeId};
+
+/// Limits on the requests that still wait for slow replicas. Beyond them, read repair is left to the next read.
+const WAITING_MAX: usize = 1_024;
+const WAITING_BYTES_MAX: usize = 16 << 20;
+
+/// How often an under-replicated row is forwarded. The partition may move again during a replay.
+const PASSES: u32 = 2;
+
+pub(super) struct FollowUps<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    hints: Arc<Hints>,
+    slots: Slots,
+}
+
+impl<W: ClusterWorld> FollowUps<W> {
+    pub(super) fn new(context: Arc<NodeContext<W>>, hints: Arc<Hints>) -> Self {
+        Self { context, hints, slots: Slots::within(WAITING_MAX, WAITING_BYTES_MAX) }
+    }
+
+    /// The memory held by follow-ups in progress.
+    pub(super) fn bytes(&self) -> usize {
+        self.slots.bytes()
+    }
+
+    pub(super) async fn run(&self, FollowUp { coordinator, late }: FollowUp<W>) {
+        let slot = self.slots.take_with(late.bytes());
+        match late {
+            Late::Read(late) => {
+                if slot.is_some() && !self.context.world.buggify().fires("a read leaves late repairs to the next") {
+                    coordinator.repair_late(late).await;
+                }
+            }
+            Late::Write(mut late) => {
+                // Without a slot, store the hints immediately. A redundant hint is harmless.
+                if slot.is_some() {
+                    coordinator.await_late(&mut late).await;
+                }
+                self.remember(&coordinator, late);
+            }
+        }
+    }
+
+    fn remember(&self, coordinator: &Coordinator<W>, LateWrite { missed, key, row, is_acknowledged, .. }: LateWrite) {
+        if missed.is_empty() {
+            return;
+        }
+        let (placement, own) = (coordinator.placement(), self.context.config.node);
+        let partition = placement.partition_of(&key);
+        let replicas = placement.replicas(partition);
+        let has_row = replicas.contains(&own) && !missed.contains(&own);
+        let holders = replicas.iter().filter(|node| !missed.contains(node)).count();
+        let passes = if is_acknowledged && holders < majority(replicas.len()) { PASSES } else { 0 };
+        // The partition may have other replicas in a newer epoch.
+        let present = (passes > 0).then(|| self.context.coordinator_for(placement.keyspace())).flatten();
+        let holders_now = present.map(|coordinator| coordinator.placement().concerned(partition).into_owned());
+        let nodes: BTreeSet<NodeId> = missed.into_iter().chain(holders_now.into_iter().flatten()).collect();
+        for node in nodes.into_iter().filter(|node| *node != own || (passes > 0 && !has_row)) {
+            let (key, row) = (key.clone(), (passes > 0 || !has_row).then(|| row.clone()));
+            let hint = Hint { keyspace: placement.keyspace(), key, row, passes };
+            let is_kept = self.hints.note(node, partition, hint);
+            Metrics::add(
+                if is_kept { &self.context.metrics.hints_kept } else { &self.context.metrics.hints_beyond_room },
+                1,
+            );
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! The node's request service. Every client request passes through [`Service::submit`], whether it came over the network or from an
+//! in-process front end such as HTTP.
+//!
+//! ```text
+//!   decode ─▶ admit ─▶ route to a Handler ─▶ encode ─▶ reply ─▶ follow-up: read repair, hints
+//! ```
+//!
+//! A handler returns a result and never sends a reply. Each owns its state:
+//!
+//! | handler | requests |
+//! |---|---|
+//! | `data.rs` | get, put, delete, conditional writes, scans, cells |
+//! | `monitor.rs`, `system_tables.rs` | status, health, hot keys, system tables |
+//! | `admin.rs` | metadata commands, repair, compaction, scrubbing |
+//! | `backups.rs` | online backups |
+//!
+//! `replicas.rs` is the counterpart for requests from other coordinators.
+
+mod admin;
+mod admission;
+mod backups;
+mod data;
+mod follow_up;
+mod monitor;
+mod replicas;
+mod router;
+mod statistics;
+mod system_tables;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::world::{Clock, Tasks};
+use tokio::sync::oneshot;
+
+pub(crate) use self::admission::Admission;
+pub use self::backups::usual_folder;
+use self::follow_up::FollowUps;
+pub(crate) use self::replicas::ReplicaService;
+use self::router::{Handlers, Request};
+use crate::api::Rpc;
+use crate::context::{FollowUp, NodeContext, Outcome};
+use crate::kinds::documents::Migrations;
+use crate::metrics::Metrics;
+use crate::outcome::Failure;
+use crate::wire::{self, Body, ClientReply};
+use crate::workers::WorkerStatus;
+use crate::world::{ClientId, ClusterWorld, Network, Peer};
+
+/// Who is calling, and how long the call may take.
+#[derive(Debug, Clone, Copy)]
+struct Call {
+    client: ClientId,
+    request: u64,
+    timeout: Duration,
+}
+
+/// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.
+trait Handler<R: Rpc, W: ClusterWorld> {
+    fn handle(&self, call: Call, request: R) -> impl Future<Output = Result<Outcome<R::Reply, W>, Failure>> + Send;
+}
+
+/// An encoded reply, and the work that remains after sending it.
+struct Response<W: ClusterWorld> {
+    reply: ClientReply,
+    follow_up: Option<FollowUp<W>>,
+}
+
+/// Where a reply goes.
+pub(crate) enum ReplyTo {
+    Network,
+    InProcess(oneshot::Sender<ClientReply>),
+}
+
+/// See the module.
+pub(crate) struct Service<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    admission: Arc<Admission>,
+    pub(crate) handlers: Handlers<W>,
+    follow_ups: FollowUps<W>,
+}
+
+impl<W: ClusterWorld> Service<W> {
+    pub(crate) fn new(
+        context: Arc<NodeContext<W>>,
+        admission: Arc<Admission>,
+        workers: &WorkerStatus<W>,
+        migrations: Arc<Migrations>,
+    ) -> Self {
+        let handlers = Handlers::new(&context, &admission, workers, migrations);
+        let follow_ups = FollowUps::new(context.clone(), workers.hints.clone());
+        Self { context, admission, handlers, follow_ups }
+    }
+
+    /// Starts a request in its own task, or rejects it at once. Either way the client gets exactly one reply.
+    pub(crate) fn submit(self: &Arc<Self>, (client, request): (ClientId, u64), body: Body, reply_to: ReplyTo) {
+        let admitted = Request::decode(body).and_then(|(decoded, timeout_micros)| {
+            let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
+            Ok((decoded, Call { client, request, timeout: self.context.timeout(timeout_micros) }, slot))
+        });
+        let (decoded, call, slot) = match admitted {
+            Ok(admitted) => admitted,
+            Err(failure) => return self.reply((client, request), failed(&failure), reply_to),
+        };
+        let service = self.clone();
+        drop(self.context.world.tasks().spawn("coordinator", async move {
+            let Response { reply, follow_up } = service.handlers.call(call, decoded).await;
+            service.reply((client, request), reply, reply_to);
+            drop(slot);
+            if let Some(follow_up) = follow_up {
+                service.follow_ups.run(follow_up).await;
+            }
+        }));
+    }
+
+    /// The memory held by requests in progress and their follow-ups.
+    pub(crate) fn memory_bytes(&self) -> usize {
+        self.follow_ups.bytes() + self.handlers.data.bytes()
+    }
+
+    fn reply(&self, (client, request): (ClientId, u64), reply: ClientReply, reply_to: ReplyTo) {
+        let context = &self.context;
+        let counter = match &reply.failure {
+            None => &context.metrics.operations_ok,
+            Some(failure) if !failure.certainly_not_applied => &context.metrics.operations_unknown,
+            Some(_) => &context.metrics.operations_not_applied,
+        };
+        Metrics::add(counter, 1);
+        if let Some(failure) = &reply.failure {
+            self.handlers.monitor.statistics.requests.note_failure(&failure.reason, context.world.clock().wall());
+        }
+        match reply_to {
+            // The receiver is gone if the caller timed out.
+            ReplyTo::InProcess(sender) => drop(sender.send(reply)),
+            ReplyTo::Network => {
+                let (cluster, epoch) = context.cluster_and_epoch();
+                let frame = wire::encode_in(cluster, request, epoch, Body::ClientReply(reply));
+                context.world.network().send(Peer::Client(client), frame);
+            }
+        }
+    }
+}
+
+fn failed(failure: &Failure) -> ClientReply {
+    ClientReply { failure: Some(failure.to_wire()), ..Default::default() }
+}

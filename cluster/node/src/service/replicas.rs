@@ -1,0 +1,139 @@
+//! Serves the requests that other coordinators send to this node's replica.
+//!
+//! ```text
+//!   deduplicate ─▶ admit ─▶ wait for metadata that the sender already has ─▶ same cluster and epoch? ─▶ replica ─▶ reply
+//! ```
+//!
+//! A replica that is ahead rejects the request with its epoch, and the coordinator retries there. A replica that is behind fetches the
+//! placement from the coordinator first.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use engine::world::{Clock, Tasks, linger};
+
+use super::Admission;
+use crate::context::NodeContext;
+use crate::metadata::Group;
+use crate::metrics::Metrics;
+use crate::outcome::{Failure, FailureKind};
+use crate::replica::{outdated, serve_replica};
+use crate::ring::{DATA_KEYSPACE, PartitionId};
+use crate::rpc::RecentRequests;
+use crate::wire::{self, Body, Message, ReplicaReply};
+use crate::workers::Repairs;
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+/// How long a request waits for this node to learn of the cluster, the keyspace or the epoch that it names.
+const METADATA_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// See the module.
+pub(crate) struct ReplicaService<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    admission: Arc<Admission>,
+    repairs: Arc<Repairs>,
+    recent_writes: Mutex<RecentRequests>,
+}
+
+impl<W: ClusterWorld> ReplicaService<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>, admission: Arc<Admission>, repairs: Arc<Repairs>) -> Self {
+        Self { context, admission, repairs, recent_writes: Mutex::default() }
+    }
+
+    /// Starts a request in its own task, or rejects it at once. A duplicate of a write gets no reply.
+    pub(crate) fn submit(self: &Arc<Self>, from: NodeId, message: Message) {
+        let (context, request) = (&self.context, message.request);
+        Metrics::add(&context.metrics.replica_requests, 1);
+        if matches!(message.body, Body::ReplicaPut(_) | Body::ReplicaUpdate(_) | Body::ReplicaVote(_)) {
+            let mut recent = self.recent_writes.lock().unwrap_or_else(PoisonError::into_inner);
+            if !recent.is_first(from, request) {
+                return Metrics::add(&context.metrics.replica_duplicates, 1);
+            }
+        }
+        let refuses = context.world.buggify().fires_one_in(50, "a replica refuses although it has room");
+        let slot = match self.admission.admit_replica(refuses, &context.metrics) {
+            Ok(slot) => slot,
+            Err(failure) => return self.reply(from, request, self.refusal(&failure)),
+        };
+        let service = self.clone();
+        drop(context.world.tasks().spawn("replica", async move {
+            let reply = service.serve(from, message).await.unwrap_or_else(|failure| service.refusal(&failure));
+            service.reply(from, request, reply);
+            drop(slot);
+        }));
+    }
+
+    async fn serve(&self, from: NodeId, message: Message) -> Result<ReplicaReply, Failure> {
+        let context = &self.context;
+        if let Some(group) = context.group.as_ref().filter(|group| is_behind(group, &message)) {
+            // Boxed to keep the future of every other request small.
+            Box::pin(self.catch_up(group, from, &message)).await;
+        }
+        let coordinator = context.coordinator();
+        let (own_cluster, own_epoch) = (coordinator.placement().cluster(), coordinator.placement().epoch());
+        if !context.observe_epoch(from, message.cluster, message.epoch) {
+            Metrics::add(&context.metrics.replica_epoch_refused, 1);
+            let own = if own_cluster == 0 { "none".to_string() } else { format!("{own_cluster:016x}") };
+            let reason =
+                format!("the request is from cluster {:016x}, but this node belongs to {own}", message.cluster);
+            return Err(Failure::not_applied(FailureKind::Refused, reason));
+        }
+        if let Body::ReplicaHints(hints) = &message.body
+            && !hints.beyond.is_empty()
+        {
+            let keyspace = message.keyspace.map_or(DATA_KEYSPACE, |(keyspace, _)| keyspace);
+            self.repairs.hasten(hints.beyond.iter().map(|partition| (keyspace, PartitionId(*partition as u16))));
+        }
+        let coordinator = match message.keyspace {
+            Some((keyspace, count)) if message.epoch == own_epoch => context.coordinator_of(keyspace, count)?,
+            _ => coordinator,
+        };
+        // Compare with the coordinator that serves: another thread may have advanced the epoch just now.
+        let own_epoch = coordinator.placement().epoch();
+        if message.epoch != own_epoch {
+            Metrics::add(&context.metrics.replica_epoch_refused, 1);
+            return Ok(ReplicaReply {
+                wall_micros: context.world.clock().wall().micros,
+                ..outdated(message.epoch, own_epoch)
+            });
+        }
+        let reply = serve_replica(coordinator.replica(), message.body).await;
+        linger(&context.world, "a replica answers late").await;
+        Ok(reply)
+    }
+
+    /// Waits briefly for the metadata that the sender has. The request is answered either way.
+    async fn catch_up(&self, group: &Group<W>, from: NodeId, message: &Message) {
+        let context = &self.context;
+        let _ = context.wait_for_cluster(METADATA_TIMEOUT).await;
+        if !context.observe_epoch(from, message.cluster, message.epoch) {
+            return;
+        }
+        if let Some((keyspace, _)) = message.keyspace {
+            group.until_it_can_place(keyspace, context.world.clock(), METADATA_TIMEOUT).await;
+        }
+        tokio::select! {
+            biased;
+            () = group.knows_epoch(message.epoch) => {}
+            () = context.sleep(METADATA_TIMEOUT) => {}
+        }
+    }
+
+    fn refusal(&self, failure: &Failure) -> ReplicaReply {
+        let wall_micros = self.context.world.clock().wall().micros;
+        ReplicaReply { refused: Some(failure.to_wire()), wall_micros, ..Default::default() }
+    }
+
+    fn reply(&self, to: NodeId, request: u64, reply: ReplicaReply) {
+        let (cluster, epoch) = self.context.cluster_and_epoch();
+        // Advertise a newer epoch, so that the coordinator fetches its placement and retries.
+        let frame = wire::encode_in(cluster, request, epoch.max(reply.newer_epoch), Body::ReplicaReply(reply));
+        self.context.world.network().send(Peer::Node(to), frame);
+    }
+}
+
+/// Whether the sender knows of a cluster, an epoch or a keyspace that this node does not.
+fn is_behind<W: ClusterWorld>(group: &Group<W>, message: &Message) -> bool {
+    message.epoch > group.placement().epoch()
+        || message.keyspace.is_some_and(|(keyspace, _)| !group.can_place(keyspace))
+}

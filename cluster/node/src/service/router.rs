@@ -1,0 +1,154 @@
+//! The table of client requests: how each is recognized, admitted and handled.
+//!
+//! A new request type gets a variant of [`Request`], a line in `decode_json` and a line in [`Handlers::call`].
+
+use std::sync::Arc;
+
+use super::admin::Admin;
+use super::admission::Class;
+use super::backups::Backups;
+use super::data::DataService;
+use super::monitor::Monitor;
+use super::statistics::RequestStatistics;
+use super::{Admission, Call, Handler, Response, failed};
+use crate::api::{IndexStatus, NodeStatus, Rpc, SystemTable};
+use crate::backup::BackupRequest;
+use crate::context::{NodeContext, Outcome};
+use crate::kinds::documents::Migrations;
+use crate::maintenance::MaintenanceRequest;
+use crate::metadata;
+use crate::outcome::{Completed, Failure};
+use crate::wire::{
+    Body, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot, ClientPut, ClientRepair,
+    ClientScan, ClientStatus,
+};
+use crate::workers::WorkerStatus;
+use crate::world::ClusterWorld;
+
+/// A decoded client request.
+pub(super) enum Request {
+    Get(ClientGet),
+    Put(ClientPut),
+    Delete(ClientDelete),
+    Change(Box<ClientChange>),
+    Scan(ClientScan),
+    Cells(Box<ClientCells>),
+    Metadata(Box<metadata::Request>),
+    NodeStatus(NodeStatus),
+    IndexStatus(IndexStatus),
+    SystemTable(SystemTable),
+    Hot(ClientHot),
+    Repair(ClientRepair),
+    NodeBackup(ClientBackup),
+    ClusterBackup(Box<BackupRequest>),
+    Maintenance(MaintenanceRequest),
+}
+
+impl Request {
+    /// Returns the request and the timeout that it asks for, in microseconds.
+    pub(super) fn decode(body: Body) -> Result<(Self, u64), Failure> {
+        let (timeout_micros, request) = match body {
+            Body::ClientGet(get) => (get.timeout_micros, Self::Get(get)),
+            Body::ClientPut(put) => (put.timeout_micros, Self::Put(put)),
+            Body::ClientDelete(delete) => (delete.timeout_micros, Self::Delete(delete)),
+            Body::ClientChange(change) => (change.timeout_micros, Self::Change(change)),
+            Body::ClientScan(scan) => (scan.timeout_micros, Self::Scan(scan)),
+            Body::ClientCells(cells) => (cells.timeout_micros, Self::Cells(cells)),
+            Body::ClientMetadata(json) => (json.timeout_micros, Self::decode_json(&json.request)?),
+            Body::ClientStatus(status) => (0, Self::decode_status(status)),
+            Body::ClientHot(hot) => (0, Self::Hot(hot)),
+            Body::ClientRepair(repair) => (0, Self::Repair(repair)),
+            Body::ClientBackup(backup) => (0, Self::NodeBackup(backup)),
+            _ => return Err(Failure::bad_request("this message type is not a client request")),
+        };
+        Ok((request, timeout_micros))
+    }
+
+    fn decode_json(json: &[u8]) -> Result<Self, Failure> {
+        (serde_json::from_slice(json).map(Self::ClusterBackup))
+            .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
+            .or_else(|_| serde_json::from_slice(json).map(Self::Metadata))
+            .map_err(|error| Failure::bad_request(format!("malformed request: {error}")))
+    }
+
+    fn decode_status(ClientStatus { patience_micros, indexes_of, table, key, keyspace }: ClientStatus) -> Self {
+        if !indexes_of.is_empty() {
+            Self::IndexStatus(IndexStatus { keyspace: indexes_of })
+        } else if !table.is_empty() {
+            Self::SystemTable(SystemTable { table, key, keyspace })
+        } else {
+            Self::NodeStatus(NodeStatus { probe_micros: patience_micros })
+        }
+    }
+
+    pub(super) fn class(&self) -> Class {
+        match self {
+            Self::NodeStatus(_) | Self::IndexStatus(_) | Self::SystemTable(_) => Class::Status,
+            Self::Hot(_) | Self::Repair(_) | Self::NodeBackup(_) | Self::ClusterBackup(_) | Self::Maintenance(_) => {
+                Class::Control
+            }
+            _ => Class::Limited,
+        }
+    }
+}
+
+/// One handler for each group of requests.
+pub(crate) struct Handlers<W: ClusterWorld> {
+    pub(super) data: DataService<W>,
+    pub(crate) monitor: Monitor<W>,
+    pub(crate) backups: Arc<Backups<W>>,
+    admin: Admin<W>,
+}
+
+impl<W: ClusterWorld> Handlers<W> {
+    pub(super) fn new(
+        context: &Arc<NodeContext<W>>,
+        admission: &Arc<Admission>,
+        workers: &WorkerStatus<W>,
+        migrations: Arc<Migrations>,
+    ) -> Self {
+        let (statistics, backups) = (Arc::new(RequestStatistics::default()), Arc::new(Backups::new(context.clone())));
+        Self {
+            data: DataService::new(context.clone(), statistics.clone()),
+            monitor: Monitor {
+                context: context.clone(),
+                admission: admission.clone(),
+                workers: workers.clone(),
+                backups: backups.clone(),
+                migrations,
+                statistics,
+            },
+            backups,
+            admin: Admin { context: context.clone(), workers: workers.clone() },
+        }
+    }
+
+    /// Executes a request. All but the most frequent are boxed, to keep their future small.
+    pub(super) async fn call(&self, call: Call, request: Request) -> Response<W> {
+        match request {
+            Request::Get(request) => dispatch(&self.data, call, request).await,
+            Request::Put(request) => dispatch(&self.data, call, request).await,
+            Request::Delete(request) => dispatch(&self.data, call, request).await,
+            Request::Change(request) => Box::pin(dispatch(&self.data, call, request)).await,
+            Request::Scan(request) => Box::pin(dispatch(&self.data, call, request)).await,
+            Request::Cells(request) => Box::pin(dispatch(&self.data, call, request)).await,
+            Request::NodeStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
+            Request::IndexStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
+            Request::SystemTable(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
+            Request::Hot(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
+            Request::Metadata(request) => Box::pin(dispatch(&self.admin, call, *request)).await,
+            Request::Repair(request) => Box::pin(dispatch(&self.admin, call, request)).await,
+            Request::Maintenance(request) => Box::pin(dispatch(&self.admin, call, request)).await,
+            Request::NodeBackup(request) => Box::pin(dispatch(&self.backups, call, request)).await,
+            Request::ClusterBackup(request) => Box::pin(dispatch(&self.backups, call, *request)).await,
+        }
+    }
+}
+
+async fn dispatch<R: Rpc, W: ClusterWorld>(handler: &impl Handler<R, W>, call: Call, request: R) -> Response<W> {
+    let outcome = handler.handle(call, request).await.unwrap_or_else(|failure| Outcome::of(Err(failure)));
+    let Outcome { completed: Completed { result, report }, follow_up } = outcome;
+    let mut reply = result.map_or_else(|failure| failed(&failure), R::encode);
+    reply.report = report.map(|report| report.to_wire());
+    Response { reply, follow_up }
+}

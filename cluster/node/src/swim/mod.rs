@@ -1,0 +1,268 @@
+//! The failure detector. Each node probes one peer per second and gossips the results (SWIM: Das, Gupta and Motivala, DSN 2002, as
+//! implemented by `foca`). It only guides request routing; the metadata group decides membership.
+//!
+//! ```text
+//!   n1 ── ping ──▶ n3, no ack ── "probe n3" ──▶ n2 ── ping ──▶ n3, no ack     suspected ── not refuted in 3 s ──▶ down
+//!   n3 or the link recovers: any message from n3 marks it up
+//! ```
+//!
+//! A node considers a peer down only if it has seen that peer up since starting. Peers of unknown state are treated as up.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::num::{NonZeroU8, NonZeroUsize};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use arc_swap::{ArcSwap, Guard};
+use bytes::Bytes;
+use engine::world::{Instant, Rng};
+use foca::{AccumulatingRuntime, Config, Foca, NoCustomBroadcast, PostcardCodec, Timer};
+use rand_chacha::ChaCha8Rng;
+use rand_chacha::rand_core::SeedableRng;
+use serde::{Deserialize, Serialize};
+
+use crate::world::NodeId;
+
+/// The probe interval.
+const PERIOD: Duration = Duration::from_secs(1);
+
+/// The probe timeout.
+const ANSWER: Duration = Duration::from_millis(500);
+
+/// How long a suspected node has to refute the suspicion.
+const SUSPECTED: Duration = Duration::from_secs(3);
+
+/// How long a direct message keeps its sender marked up, regardless of gossip.
+const HEARD: Duration = Duration::from_secs(2);
+
+/// The nodes that this node considers down.
+#[derive(Debug, Default)]
+pub(crate) struct DownNodes {
+    nodes: ArcSwap<BTreeSet<NodeId>>,
+    /// When each node that was marked down last sent a message.
+    heard: Mutex<BTreeMap<NodeId, Instant>>,
+}
+
+impl DownNodes {
+    pub(crate) fn load(&self) -> Guard<Arc<BTreeSet<NodeId>>> {
+        self.nodes.load()
+    }
+
+    /// Whether `node` is down. Must be fast: it is called for every frame.
+    pub(crate) fn has(&self, node: NodeId) -> bool {
+        let gone = self.nodes.load();
+        !gone.is_empty() && gone.contains(&node)
+    }
+
+    pub(crate) fn set(&self, mut gone: BTreeSet<NodeId>, now: Instant) {
+        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.retain(|_, at| *at + HEARD > now);
+        gone.retain(|node| !heard.contains_key(node));
+        if **self.load() != gone {
+            self.nodes.store(Arc::new(gone));
+        }
+    }
+
+    /// Marks `node` up after a message from it.
+    pub(crate) fn is_there(&self, node: NodeId, now: Instant) {
+        self.heard.lock().unwrap_or_else(PoisonError::into_inner).insert(node, now);
+        self.set(BTreeSet::clone(&self.load()), now);
+    }
+}
+
+/// A node's SWIM identity for one run; the later start time wins. If the clock stepped back, peers keep the previous identity. The node
+/// then learns that it is considered down and advances its start time by one second, then two, four and so on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Life {
+    node: u16,
+    began_micros: u64,
+    renewed: u8,
+}
+
+impl foca::Identity for Life {
+    type Addr = u16;
+
+    fn renew(&self) -> Option<Self> {
+        let later_micros = 1_000_000 << self.renewed.min(40);
+        let began_micros = self.began_micros.saturating_add(later_micros);
+        Some(Self { began_micros, renewed: self.renewed.saturating_add(1), ..*self })
+    }
+
+    fn addr(&self) -> u16 {
+        self.node
+    }
+
+    fn win_addr_conflict(&self, adversary: &Self) -> bool {
+        (self.began_micros, self.renewed) > (adversary.began_micros, adversary.renewed)
+    }
+}
+
+/// SWIM as a state machine without I/O or a clock. It outputs the messages to send and its next wakeup time.
+pub(crate) struct Swim {
+    foca: Foca<Life, PostcardCodec, ChaCha8Rng, NoCustomBroadcast>,
+    timers: BTreeMap<(Instant, u64), Timer<Life>>,
+    last_timer: u64,
+    /// All nodes seen up since this node started.
+    known: BTreeSet<NodeId>,
+}
+
+impl fmt::Debug for Swim {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Swim").field("known", &self.known).finish_non_exhaustive()
+    }
+}
+
+impl Swim {
+    /// Creates the state of a node that started at wall time `began_micros`.
+    pub(crate) fn new(node: NodeId, began_micros: u64, rng: &mut Rng) -> Self {
+        let config = Config {
+            probe_period: PERIOD,
+            probe_rtt: ANSWER,
+            num_indirect_probes: NonZeroUsize::new(3).expect("it is three"),
+            max_transmissions: NonZeroU8::new(10).expect("it is ten"),
+            suspect_to_down_after: SUSPECTED,
+            notify_down_members: true,
+            ..Config::simple()
+        };
+        let stream = ChaCha8Rng::seed_from_u64(rng.next_u64());
+        let foca = Foca::new(Life { node: node.0, began_micros, renewed: 0 }, config, stream, PostcardCodec);
+        Self { foca, timers: BTreeMap::new(), last_timer: 0, known: BTreeSet::new() }
+    }
+
+    /// Handles a SWIM message and returns the messages to send.
+    pub(crate) fn hear(&mut self, said: &[u8], now: Instant) -> Vec<(NodeId, Bytes)> {
+        let mut runtime = AccumulatingRuntime::new();
+        // Ignore invalid messages; gossip will repeat the information.
+        let _ = self.foca.handle_data(said, &mut runtime);
+        self.done(runtime, now)
+    }
+
+    /// Announces this node to members not known to be up, and forgets nodes that are no longer members.
+    pub(crate) fn greet(&mut self, members: &[NodeId], now: Instant) -> Vec<(NodeId, Bytes)> {
+        self.known.retain(|node| members.contains(node));
+        let (mut runtime, there) = (AccumulatingRuntime::new(), self.there());
+        let own = self.foca.identity().node;
+        for member in members.iter().filter(|member| member.0 != own && !there.contains(member)) {
+            let _ = self.foca.announce(Life { node: member.0, began_micros: 0, renewed: 0 }, &mut runtime);
+        }
+        self.done(runtime, now)
+    }
+
+    /// The time of the next timer.
+    pub(crate) fn wakes_at(&self) -> Option<Instant> {
+        self.timers.first_key_value().map(|((at, _), _)| *at)
+    }
+
+    pub(crate) fn wake(&mut self, now: Instant) -> Vec<(NodeId, Bytes)> {
+        let mut send = Vec::new();
+        while let Some(due) = self.timers.first_entry().filter(|first| first.key().0 <= now) {
+            let mut runtime = AccumulatingRuntime::new();
+            let _ = self.foca.handle_timer(due.remove(), &mut runtime);
+            send.extend(self.done(runtime, now));
+        }
+        send
+    }
+
+    /// The nodes that were up earlier and are now down.
+    pub(crate) fn gone(&mut self) -> BTreeSet<NodeId> {
+        let there = self.there();
+        self.known.extend(&there);
+        self.known.difference(&there).copied().collect()
+    }
+
+    fn there(&self) -> BTreeSet<NodeId> {
+        self.foca.iter_members().map(|member| NodeId(member.id().node)).collect()
+    }
+
+    fn done(&mut self, mut runtime: AccumulatingRuntime<Life>, now: Instant) -> Vec<(NodeId, Bytes)> {
+        while let Some((after, timer)) = runtime.to_schedule() {
+            self.last_timer += 1;
+            self.timers.insert((now + after, self.last_timer), timer);
+        }
+        std::iter::from_fn(|| runtime.to_send()).map(|(to, said)| (NodeId(to.node), said)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOBODY: [Vec<u16>; 3] = [Vec::new(), Vec::new(), Vec::new()];
+
+    /// Three nodes whose messages arrive at once, except to and from whoever is cut off.
+    struct Group {
+        nodes: Vec<Swim>,
+        now: Instant,
+    }
+
+    impl Group {
+        fn new() -> Self {
+            let swim = |number: u16| Swim::new(NodeId(number), 1, &mut Rng::from_seed(u64::from(number)));
+            Self { nodes: (1..=3).map(swim).collect(), now: Instant::from_micros(0) }
+        }
+
+        fn run(&mut self, seconds: u64, cut_off: Option<u16>) {
+            let members: Vec<NodeId> = (1..=3).map(NodeId).collect();
+            for _ in 0..seconds * 10 {
+                self.now = self.now + Duration::from_millis(100);
+                let mut said = Vec::new();
+                for (number, node) in (1..).zip(&mut self.nodes) {
+                    let sent = node.greet(&members, self.now).into_iter().chain(node.wake(self.now));
+                    said.extend(sent.map(|(to, data)| (number, to, data)));
+                }
+                while let Some((from, to, data)) = said.pop() {
+                    if cut_off != Some(from) && cut_off != Some(to.0) {
+                        let answers = self.nodes[usize::from(to.0) - 1].hear(&data, self.now);
+                        said.extend(answers.into_iter().map(|(next, data)| (to.0, next, data)));
+                    }
+                }
+                self.nodes.iter_mut().for_each(|node| drop(node.gone()));
+            }
+        }
+
+        fn gone(&mut self) -> [Vec<u16>; 3] {
+            [0, 1, 2].map(|place: usize| self.nodes[place].gone().into_iter().map(|node| node.0).collect())
+        }
+    }
+
+    #[test]
+    fn whoever_is_cut_off_is_gone_for_the_others_and_they_for_it_until_the_link_is_back() {
+        let mut group = Group::new();
+        group.run(5, None);
+        assert_eq!(group.gone(), NOBODY);
+        group.run(10, Some(3));
+        assert_eq!(group.gone(), [vec![3], vec![3], vec![1, 2]]);
+        group.run(5, None);
+        assert_eq!(group.gone(), NOBODY);
+    }
+
+    #[test]
+    fn a_node_whose_clock_was_set_back_by_a_day_is_there_again_soon() {
+        let mut group = Group::new();
+        group.nodes[2] = Swim::new(NodeId(3), 86_400_000_000, &mut Rng::from_seed(3));
+        group.run(5, None);
+        group.nodes[2] = Swim::new(NodeId(3), 1, &mut Rng::from_seed(4));
+        group.run(60, None);
+        assert_eq!(group.gone(), NOBODY);
+    }
+
+    #[test]
+    fn whoever_speaks_is_not_gone() {
+        let (gone, at) = (DownNodes::default(), Instant::from_micros);
+        gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(0));
+        gone.is_there(NodeId(2), at(0));
+        gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(1_000_000));
+        assert!(!gone.has(NodeId(2)) && gone.has(NodeId(3)));
+        gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(9_000_000));
+        assert!(gone.has(NodeId(2)));
+    }
+
+    #[test]
+    fn nobody_is_gone_who_was_never_there_and_garbage_is_no_message() {
+        let mut group = Group::new();
+        group.run(10, Some(3));
+        assert_eq!(group.gone(), NOBODY);
+        assert_eq!(group.nodes[0].hear(b"garbage", group.now), []);
+    }
+}

@@ -1,0 +1,128 @@
+//! Detects at startup whether this node's disk is the one that the cluster knows or a stale copy of it.
+//!
+//! ```text
+//!   n1, disk 7, incarnation 5 ─▶ the group has seen 4 ─▶ the disk is current
+//!                                          already 5 ─▶ a copy from before incarnation 5: it gets a new disk id and is rebuilt,
+//!                                                       with most of its rows already in place
+//! ```
+//!
+//! Requests wait briefly for the confirmation and are then rejected until it arrives, because a stale copy must not count in any quorum.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::incarnation::Incarnation;
+use super::{Next, Worker};
+use crate::context::NodeContext;
+use crate::metadata::{Answer, Command, Group, Request, Started};
+use crate::outcome::FailureKind;
+use crate::wire::SPEAK_VERSION;
+use crate::world::ClusterWorld;
+
+/// How long requests wait for the metadata group to confirm the disk after startup. An election takes up to two seconds.
+pub(crate) const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The timeout of each request to the metadata group.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The retry delay, which grows after each refusal: a removed node keeps retrying for as long as it runs.
+const PAUSE: Duration = Duration::from_millis(200);
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+
+/// The placeholder id of a disk that has none yet.
+const NO_DISK: u64 = u64::MAX;
+
+/// Gives address changes a different client id from the startup announcement that follows them.
+const MOVE: u64 = 1;
+
+/// Chooses the incarnation to announce, and persists it first.
+async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, token: u64) -> Incarnation {
+    group.knows_epoch(1).await;
+    let db = context.coordinator().replica().db().clone();
+    let opening = Incarnation { disk: group.view().status.disk, number: group.starts(), token, is_recorded: false };
+    let start = opening.after(Incarnation::load(&db).await, group.placement().handover().is_none());
+    while start.store(&db).await.is_err() {
+        context.sleep(PAUSE).await;
+    }
+    start
+}
+
+/// Announces this incarnation to the metadata group, and retries until it is recorded.
+pub(crate) struct DiskCheck<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    group: Group<W>,
+    /// The client id for requests to the group, and the request numbers of announcements and of address changes.
+    client: u64,
+    number: u64,
+    moves: u64,
+    pause: Duration,
+    start: Option<Incarnation>,
+}
+
+impl<W: ClusterWorld> DiskCheck<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+        let client = context.world.rng("started").next_u64();
+        Self { context, group, client, number: 1, moves: 0, pause: PAUSE, start: None }
+    }
+
+    /// Reports a changed listen address. Returns whether the group has the current one.
+    async fn report_address(&mut self) -> bool {
+        // Each address change is a new request: it may be refused while another node is still registered at that address.
+        self.moves += 1;
+        let Some((address, instead_of)) = self.group.moved().as_deref().cloned() else { return true };
+        let command = Command::MoveNode { node: self.context.config.node, address, instead_of };
+        self.group.request(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.is_ok()
+    }
+
+    /// Takes a new disk id if the group has recorded a later incarnation of this disk.
+    async fn replace_if_stale(&mut self, Incarnation { disk, number: starts, token: by, .. }: Incarnation) {
+        let name = format!("start/{}", self.context.config.node);
+        let read = Request::Read { prefix: name.clone(), after: String::new(), stale: false };
+        if let Ok(Answer::Documents { mut documents, .. }) =
+            self.group.request(read, (self.client, 0), REQUEST_TIMEOUT).await
+            && let Some(known) = documents.remove(&name).and_then(|known| serde_json::from_value::<Started>(known).ok())
+            && known.is_later(disk, starts, by)
+        {
+            tracing::warn!(
+                "the data directory is an old copy; it gets a new disk id and is rebuilt from the other replicas"
+            );
+            // Stop serving as the old disk before the new id is known.
+            self.context.coordinator().replica().becomes(NO_DISK);
+            if let Some(disk) = self.group.begin_anew().await {
+                self.context.coordinator().replica().becomes(disk);
+                self.number += 1;
+            }
+        }
+    }
+}
+
+impl<W: ClusterWorld> Worker for DiskCheck<W> {
+    const NAME: &str = "disk check";
+
+    async fn step(&mut self) -> Next {
+        let start = match self.start.filter(|start| start.disk == self.group.view().status.disk) {
+            Some(start) => start,
+            None => *self.start.insert(begin(&self.context, &self.group, self.client).await),
+        };
+        let is_known_here = self.report_address().await;
+        let (node, Incarnation { disk, number: starts, token: by, .. }) = (self.context.config.node, start);
+        // Reuse the request number on retry, so that a lost reply does not count as another start.
+        let command = Command::DiskStarted { node, disk, starts, by, speaks: SPEAK_VERSION };
+        let answer = self.group.request(Request::Change(command), (self.client, self.number), REQUEST_TIMEOUT).await;
+        let is_answered = !answer.as_ref().is_err_and(|failure| failure.kind == FailureKind::Timeout);
+        // The group caches refusals, which may predate its knowledge of this disk, so use a new number after any reply.
+        self.number += u64::from(is_answered);
+        if answer.is_ok() {
+            self.context.coordinator().replica().epochs().is_known();
+            // If the write fails, the next start announces this incarnation again.
+            let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;
+            // The node may have learned its listen address only just now.
+            if is_known_here && self.group.moved().is_none() {
+                return Next::Stop;
+            }
+        }
+        self.replace_if_stale(start).await;
+        let next = if is_answered { (self.pause * 3 / 2).min(PAUSE_MAX) } else { PAUSE };
+        Next::Sleep(std::mem::replace(&mut self.pause, next))
+    }
+}

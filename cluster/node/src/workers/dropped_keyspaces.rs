@@ -1,0 +1,60 @@
+//! Deletes the data of dropped keyspaces, at startup and after each drop.
+//! Rows that arrive after the deletion are removed at the next restart.
+
+use std::collections::BTreeSet;
+use std::ops::Bound;
+use std::time::Duration;
+
+use engine::world::World;
+use engine::{Batch, Db, ScanLimits};
+
+use super::{Next, Worker};
+use crate::metadata::Group;
+use crate::replica::{Floors, catalogue_key, engine_key, forget_entries_of_keyspace, forget_promises_of_keyspace};
+use crate::ring::PartitionId;
+use crate::world::ClusterWorld;
+
+/// The retry delay after a failed deletion. A full disk may regain space, and a corrupt block may be rebuilt.
+const RETRY: Duration = Duration::from_secs(1);
+
+/// See the module.
+pub(crate) struct DroppedKeyspaces<W: ClusterWorld> {
+    db: Db<W>,
+    group: Group<W>,
+    deleted: BTreeSet<u32>,
+}
+
+impl<W: ClusterWorld> DroppedKeyspaces<W> {
+    pub(crate) fn new(db: Db<W>, group: Group<W>) -> Self {
+        Self { db, group, deleted: BTreeSet::new() }
+    }
+}
+
+impl<W: ClusterWorld> Worker for DroppedKeyspaces<W> {
+    const NAME: &str = "dropped keyspaces";
+
+    async fn step(&mut self) -> Next {
+        let keyspaces = self.group.keyspaces();
+        for keyspace in keyspaces.removed() {
+            if !self.deleted.contains(&keyspace) && forget(&self.db, keyspace).await.is_err() {
+                return Next::Sleep(RETRY);
+            }
+            self.deleted.insert(keyspace);
+        }
+        self.group.keyspaces_changed(&keyspaces).await;
+        Next::Continue
+    }
+}
+
+async fn forget<W: World>(db: &Db<W>, keyspace: u32) -> Result<(), engine::Error> {
+    let first = |keyspace| engine_key(keyspace, PartitionId(0), &[]);
+    let (from, until) = (first(keyspace), first(keyspace + 1));
+    let range = (Bound::Included(from.clone()), Bound::Excluded(until.clone()));
+    let page = db.scan(range, ScanLimits { entries: 1, bytes: 1 }, &db.snapshot()).await?;
+    if !page.entries.is_empty() || db.get(&catalogue_key(keyspace)).await?.is_some() {
+        let batch = forget_promises_of_keyspace(keyspace, Batch::new().delete_range(from, Some(&until)));
+        let batch = forget_entries_of_keyspace(keyspace, batch);
+        db.write(Floors::forget_keyspace(keyspace, batch)).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,91 @@
+//! Runs the failure detector (`swim`) and publishes the set of down nodes for request routing.
+//!
+//! ```text
+//!   frames from other nodes ─▶ inbox ─┐
+//!   timers, and once a second ────────┴▶ SWIM state machine ─▶ outgoing frames, and the down nodes
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+use tokio::sync::Mutex;
+use tokio::sync::mpsc::{Receiver, Sender, channel};
+
+use super::{Next, Worker};
+use crate::context::NodeContext;
+use crate::swim::Swim;
+use crate::wire::{self, Body, Presence};
+use crate::world::{ClusterWorld, Network, Peer};
+
+/// The inbox capacity. Further messages are dropped, like packet loss.
+const INBOX_MAX: usize = 256;
+
+/// The interval between announcements to members not known to be up.
+const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The inbox of SWIM messages.
+#[derive(Debug)]
+pub(crate) struct GossipInbox {
+    sender: Sender<Bytes>,
+    receiver: Mutex<Receiver<Bytes>>,
+}
+
+impl Default for GossipInbox {
+    fn default() -> Self {
+        let (sender, receiver) = channel(INBOX_MAX);
+        Self { sender, receiver: Mutex::new(receiver) }
+    }
+}
+
+impl GossipInbox {
+    pub(crate) fn deliver(&self, message: Bytes) {
+        let _ = self.sender.try_send(message);
+    }
+}
+
+/// See the module.
+pub(crate) struct FailureDetector<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    inbox: Arc<GossipInbox>,
+    swim: Swim,
+    announces_at: Instant,
+}
+
+impl<W: ClusterWorld> FailureDetector<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>, inbox: Arc<GossipInbox>) -> Self {
+        let clock = context.world.clock();
+        let swim = Swim::new(context.config.node, clock.wall().micros, &mut context.world.rng("presence"));
+        Self { announces_at: clock.now(), context, inbox, swim }
+    }
+}
+
+impl<W: ClusterWorld> Worker for FailureDetector<W> {
+    const NAME: &str = "failure detector";
+
+    async fn step(&mut self) -> Next {
+        let Self { context, inbox, swim, announces_at } = self;
+        let (clock, mut inbox) = (context.world.clock(), inbox.receiver.lock().await);
+        let wakes_at = swim.wakes_at().map_or(*announces_at, |wakes_at| wakes_at.min(*announces_at));
+        let received = tokio::select! {
+            biased;
+            received = inbox.recv() => received,
+            () = clock.sleep_until(wakes_at) => None,
+        };
+        let now = clock.now();
+        let mut send = received.map_or(Vec::new(), |received| swim.hear(&received, now));
+        send.extend(swim.wake(now));
+        if now >= *announces_at {
+            *announces_at = now + ANNOUNCE_INTERVAL;
+            send.extend(swim.greet(context.coordinator().placement().members(), now));
+        }
+        context.down.set(swim.gone(), now);
+        let (cluster, epoch) = context.cluster_and_epoch();
+        for (node, said) in send {
+            let frame = wire::encode_in(cluster, 0, epoch, Body::Presence(Presence { said }));
+            context.world.network().send(Peer::Node(node), frame);
+        }
+        Next::Continue
+    }
+}

@@ -1,0 +1,109 @@
+//! Persists the newest placement in which a node has served. After a restart the node serves no older epoch, even if its copy of the
+//! metadata lags.
+//!
+//! ```text
+//!   engine key   system/0/placement   {"cluster":7,"plan":{"epoch":5,...},"new_disks":{...}}      written before serving in it
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::world::World;
+use engine::{Batch, Db};
+use serde::{Deserialize, Serialize};
+
+use super::release::Release;
+use super::{Next, Worker, streaming};
+use crate::context::NodeContext;
+use crate::metadata::{Group, Plan, placement};
+use crate::replica::system_key;
+use crate::replica_set::NewDisk;
+use crate::ring::{Arrangement, Handover, PartitionId, Placement};
+use crate::startup::StartError;
+use crate::world::{ClusterWorld, NodeId};
+
+const NAME: &[u8] = b"placement";
+
+/// The retry delay after a failure to persist an epoch.
+const PAUSE: Duration = Duration::from_millis(200);
+
+#[derive(Serialize, Deserialize)]
+struct Record {
+    cluster: u64,
+    plan: Plan,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    owners: Vec<NodeId>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    moving: BTreeMap<PartitionId, NodeId>,
+    new_disks: BTreeMap<NodeId, NewDisk>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    zones: BTreeMap<NodeId, String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    handover: Option<Handover>,
+}
+
+/// Loads the stored placement; `None` if the disk has never served.
+pub(crate) async fn load<W: World>(db: &Db<W>) -> Result<Option<Placement>, StartError> {
+    let Some(found) = db.get(&system_key(NAME)).await? else { return Ok(None) };
+    let unreadable = |reason: String| StartError::PlacementRecord { reason };
+    let Record { cluster, plan, owners, moving, new_disks, zones, handover } =
+        serde_json::from_slice(&found.value).map_err(|error| unreadable(error.to_string()))?;
+    Ok(Some(placement(&plan, Arrangement { owners, moving, new_disks, zones, handover })?.of_cluster(cluster)))
+}
+
+/// Deletes the stored placement and rebuild progress from restored data, because their epoch numbers may be reused.
+pub(crate) async fn forget<W: World>(db: &Db<W>) -> Result<(), engine::Error> {
+    db.write(streaming::forget(Batch::new()).delete(system_key(NAME))).await?;
+    db.sync().await
+}
+
+async fn keep<W: World>(db: &Db<W>, placement: &Placement) -> Result<(), engine::Error> {
+    let (epoch, replication, partitions) = (placement.epoch(), placement.replication(), placement.partitions());
+    let plan = Plan { epoch, replication, partitions, nodes: placement.members().to_vec() };
+    let Arrangement { owners, moving, new_disks, zones, handover } = placement.arrangement();
+    let record = Record { cluster: placement.cluster(), plan, owners, moving, new_disks, zones, handover };
+    db.put(system_key(NAME), serde_json::to_vec(&record).expect("a record is plain values")).await?;
+    // Sync regardless of the durability setting: a streaming source must never serve an older epoch again.
+    db.sync().await
+}
+
+/// Persists each new epoch, after which the replica may serve in it.
+pub(crate) struct EpochKeeper<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    group: Group<W>,
+    release: Release,
+    /// The last epoch handled.
+    epoch: u64,
+}
+
+impl<W: ClusterWorld> EpochKeeper<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
+        Self { context, group, release: Release::default(), epoch: 0 }
+    }
+}
+
+impl<W: ClusterWorld> Worker for EpochKeeper<W> {
+    const NAME: &str = "stored epochs";
+
+    async fn step(&mut self) -> Next {
+        let Self { context, group, release, epoch } = self;
+        let coordinator = context.coordinator();
+        let epochs = coordinator.replica().epochs();
+        group.knows_epoch(*epoch + 1).await;
+        let (keyspaces, placement) = (group.keyspaces(), group.placement());
+        // After a restart, the epoch may be stored while its partition deletions are still pending.
+        let is_stored = placement.epoch() <= epochs.stored();
+        let kept = if is_stored { Ok(()) } else { keep(coordinator.replica().db(), &placement).await };
+        epochs.store(kept.is_ok().then_some(placement.epoch()));
+        if kept.is_err() {
+            // A full disk may regain space. On a failed disk, the retries fail until the node restarts.
+            return Next::Sleep(PAUSE);
+        }
+        // Delete in this task: no newer epoch is served until it is done, so no partition is deleted after moving back here.
+        *epoch = placement.epoch();
+        release.plan(&placement, &keyspaces, context.config.node);
+        release.run(context, group, *epoch).await;
+        Next::Continue
+    }
+}
