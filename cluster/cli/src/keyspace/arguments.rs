@@ -71,7 +71,7 @@ pub(crate) struct OfKeyspace {
     #[arg(long, value_enum)]
     pub(crate) conflict: Option<Conflict>,
     #[command(flatten)]
-    pub(crate) wide: crate::keyspace::wide::OfWide,
+    pub(crate) kind: crate::keyspace::kind::KindOptions,
     /// Default consistency level for writes [default: quorum].
     #[arg(long, value_name = "LEVEL")]
     pub(crate) write: Option<String>,

@@ -4,9 +4,9 @@
 
 pub(crate) mod arguments;
 mod indexes;
+mod kind;
 mod migrations;
 mod schemas;
-mod wide;
 
 use std::process::ExitCode;
 
@@ -33,18 +33,22 @@ pub(crate) async fn keyspace(command: &Keyspace, json: bool) -> Result<ExitCode,
                 replication,
                 ..Settings::default()
             });
-            let (name, kind) = (of.name.clone(), of.wide.kind()?);
+            let (name, kind) = (of.name.clone(), of.kind.kind()?);
             let usual = match kind {
                 Some(metadata::Kind::Document) => Settings { conflict: metadata::Conflict::Linearizable, ..usual },
                 _ => usual,
             };
             let keyspace = settings(of, usual);
             release_name(&name, &of.asked).await?;
-            let command = match kind {
-                Some(kind) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
-                None => Command::CreateKeyspace { name, keyspace },
+            let command = match (kind, of.kind.model()) {
+                (_, Some(model)) => {
+                    require_upgrade(&of.asked).await?;
+                    Command::create_keyspace_of_model(&name, keyspace, model)
+                }
+                (Some(kind), None) => Command::CreateKeyspaceOfKind { name, keyspace, kind },
+                (None, None) => Command::CreateKeyspace { name, keyspace },
             };
-            change(command, &of.asked, json).await
+            Ok(print_entry(&format!("created keyspace `{}`", of.name), commit(command, &of.asked).await?, json))
         }
         Keyspace::Alter(of) => Ok(print_entry(&format!("altered keyspace `{}`", of.name), alter(of).await?, json)),
         Keyspace::Truncate(of) => {
@@ -75,7 +79,8 @@ async fn alter(of: &OfKeyspace) -> Result<u64, Failed> {
     // If the keyspace does not exist, the cluster reports the error.
     let before: Option<Settings> = document(&format!("keyspace/{name}"), asked).await?;
     if before.is_some() {
-        of.wide.require_same(&document(&format!("kind/{name}"), asked).await?.unwrap_or_default())?;
+        let model: Option<String> = document(&format!("model/{name}"), asked).await?;
+        of.kind.require_same(&document(&format!("kind/{name}"), asked).await?.unwrap_or_default(), model.as_deref())?;
     }
     let before = before.unwrap_or_default();
     let wanted = settings(of, before.clone());
@@ -90,8 +95,8 @@ async fn alter(of: &OfKeyspace) -> Result<u64, Failed> {
     }
     let keyspace = if grows { wanted.clone() } else { Settings { replication: before.replication, ..wanted.clone() } };
     let mut entry = commit(Command::AlterKeyspace { name: name.clone(), keyspace }, asked).await?;
-    if !of.wide.families().is_empty() {
-        entry = commit(Command::AlterFamilies { keyspace: name.clone(), families: of.wide.families() }, asked).await?;
+    if !of.kind.families().is_empty() {
+        entry = commit(Command::AlterFamilies { keyspace: name.clone(), families: of.kind.families() }, asked).await?;
     }
     if resizes && !grows {
         entry = set_replication(name, wanted.replication, asked).await?;

@@ -2,18 +2,21 @@
 //! The kind and the split points cannot be changed after creation.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
+use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use stormglass_node::cells::{Family, Layout, check_family_name};
 use stormglass_node::config::parse_duration;
 use stormglass_node::metadata::Kind;
+use stormglass_node::node::registered_models;
 use stormglass_node::outcome::ErrorCode;
 
 use crate::error::Failed;
 
 /// The keyspace kind, and the options for wide-column keyspaces.
 #[derive(Debug, Args)]
-pub(crate) struct OfWide {
+pub(crate) struct KindOptions {
     /// The data model [default: kv].
     #[arg(long, value_enum)]
     kind: Option<KindName>,
@@ -27,17 +30,48 @@ pub(crate) struct OfWide {
 }
 
 /// The values of `--kind`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum KindName {
-    /// Arbitrary bytes.
     Kv,
-    /// JSON documents, which can be validated, patched and indexed. Defaults to `--conflict linearizable`.
     Document,
-    /// Timestamped cells in rows and column families; see `stormglass cell`.
     Wide,
+    Registered(&'static str),
 }
 
-impl OfWide {
+impl ValueEnum for KindName {
+    fn value_variants<'a>() -> &'a [Self] {
+        static ALL: LazyLock<Vec<KindName>> = LazyLock::new(|| {
+            [KindName::Kv, KindName::Document, KindName::Wide]
+                .into_iter()
+                .chain(registered_models().map(KindName::Registered))
+                .collect()
+        });
+        &ALL
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        Some(match *self {
+            Self::Kv => PossibleValue::new("kv").help("Arbitrary bytes"),
+            Self::Document => PossibleValue::new("document").help(
+                "JSON documents, which can be validated, patched and indexed. Defaults to `--conflict linearizable`",
+            ),
+            Self::Wide => {
+                PossibleValue::new("wide").help("Timestamped cells in rows and column families; see `stormglass cell`")
+            }
+            Self::Registered(name) => PossibleValue::new(name),
+        })
+    }
+}
+
+impl KindOptions {
+    /// The registered data model that `--kind` names, if any.
+    pub(crate) fn model(&self) -> Option<&'static str> {
+        match self.kind {
+            Some(KindName::Registered(name)) => Some(name),
+            _ => None,
+        }
+    }
+
     /// The kind of a new keyspace; `None` for plain key-value.
     pub(crate) fn kind(&self) -> Result<Option<Kind>, Failed> {
         let Self { kind, splits, .. } = self;
@@ -53,7 +87,7 @@ impl OfWide {
     }
 
     /// Refuses a kind or split points that differ from those of an existing keyspace.
-    pub(crate) fn require_same(&self, existing: &Kind) -> Result<(), Failed> {
+    pub(crate) fn require_same(&self, existing: &Kind, model: Option<&str>) -> Result<(), Failed> {
         let (kind, splits) = match existing {
             Kind::Wide(layout) => (KindName::Wide, &layout.splits[..]),
             Kind::Document => (KindName::Document, &[][..]),
@@ -61,7 +95,8 @@ impl OfWide {
         };
         let mut given = self.splits.clone();
         given.sort();
-        if self.kind.is_some_and(|given| given != kind) || !(given.is_empty() || given == splits) {
+        let is_same = |given| if model.is_some() { self.model() == model } else { given == kind };
+        if !self.kind.is_none_or(is_same) || !(given.is_empty() || given == splits) {
             return Err(Failed::new(
                 ErrorCode::UnsupportedOperation,
                 "the kind and split points of a keyspace cannot be changed; create a new keyspace",
