@@ -183,6 +183,7 @@ fn level(text: &str, replication: u64) -> Result<Level, Flaw> {
         Ok(level) if level > replication => Err(Contradiction::LevelExceedsReplication { level, replication }.into()),
         // Replication is far below 255.
         Ok(level) => Ok(Level::Number(level as u8)),
+        Err(flaw @ Flaw::OutOfBounds { .. }) if text.trim() != "0" => Err(flaw),
         Err(Flaw::OutOfBounds { .. }) => Err(Contradiction::LevelExceedsReplication { level: 0, replication }.into()),
         Err(_) => word(text, &levels),
     }
