@@ -16,6 +16,7 @@ use bytes::Bytes;
 use cluster::cells::{Address, Column, Deleted, Family, Layout, Rows, Selection};
 use cluster::client::{Cell, Client};
 use cluster::coordinator::{ConsistencyReport, Failure, FailureKind, Level};
+use cluster::outcome::ErrorCode;
 use cluster::ring::{KeyPlacement, PartitionId, Placement};
 use cluster::versioning::{Row, Stamp};
 use cluster::world::ClusterWorld;
@@ -130,7 +131,7 @@ pub(crate) async fn read<W: ClusterWorld>(
 
 /// The outcome of a failed read. No row here has more cells than fit on a page, so that error is a bug.
 fn refusal(failure: Failure) -> Outcome {
-    if failure.reason.contains("has more cells than a page") {
+    if failure.code() == ErrorCode::RowTooLarge {
         return Outcome::Fail {
             reason: format!("{}the row has only a few cells: {}", registers::WRONGLY, failure.reason),
         };

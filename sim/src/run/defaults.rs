@@ -16,6 +16,7 @@ use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::{Failure, FailureKind, Level};
 use cluster::metadata::{Answer, Command, Keyspace, Request};
+use cluster::outcome::ErrorCode;
 use cluster::world::{ClientId, NodeId};
 use engine::world::Rng;
 
@@ -239,7 +240,7 @@ async fn uses_present_levels(cluster: &Cluster, plan: &Plan, client: &mut Client
     let mut reported = vec![("reads", read, client.get(key.clone(), None, TIMEOUT).await.report)];
     let put = client.put(key, Bytes::from_static(b"rest"), None, TIMEOUT).await;
     // A node whose clock is out of step refuses to coordinate writes, and reports no level.
-    let is_refused = put.result.is_err_and(|failure| failure.reason.contains("differs from most others"));
+    let is_refused = put.result.is_err_and(|failure| failure.code() == ErrorCode::ClockSkew);
     if plan.clocks_in_step() || !is_refused {
         reported.push(("writes", write, put.report));
     }

@@ -22,6 +22,7 @@ use cluster::client::{Client, Patched, Wanted};
 use cluster::coordinator::{ConsistencyReport, Level};
 use cluster::documents::{DocumentError, IndexOn, Patch, Reshape};
 use cluster::metadata::{Command, KeyspaceSchema, MigrationStep, Request};
+use cluster::outcome::ErrorCode;
 use cluster::wire::MigrationState;
 use cluster::world::{ClientId, ClusterWorld, NodeId};
 use serde_json::{Value, json};
@@ -71,9 +72,6 @@ const WRITERS_MEANWHILE: u64 = 12;
 
 /// Attempts at the final pagination check.
 const TRIES: u32 = 3;
-
-/// Part of the error message for a schema violation.
-const MISFIT: &str = "does not match the schema";
 
 /// The size of a small query page.
 const PAGE: usize = 3;
@@ -129,7 +127,7 @@ pub(super) async fn perform<W: ClusterWorld>(
         _ => {
             let (mut done, swap) = registers::perform(client, order, (read, write), timeout).await;
             if let Outcome::Fail { reason } = &mut done.0
-                && reason.contains(MISFIT)
+                && ErrorCode::of_reason(reason) == Some(ErrorCode::SchemaViolation)
             {
                 *reason = format!("{}the document is valid: {reason}", registers::WRONGLY);
             }
@@ -409,7 +407,7 @@ async fn ask(cluster: &Cluster, command: Command) -> bool {
     match cluster.operate(Request::Change(command), Duration::from_secs(1)).await {
         Some(Ok(_)) => true,
         // An earlier attempt succeeded, but its response was lost.
-        Some(Err(failure)) => failure.reason.contains("there is an index") || failure.reason.contains("has no index"),
+        Some(Err(failure)) => matches!(failure.code(), ErrorCode::AlreadyExists | ErrorCode::IndexNotFound),
         None => false,
     }
 }
@@ -489,7 +487,7 @@ async fn takes_misfits(client: &mut Client<ClientWorld>, laboratory: &Laboratory
             client.put(Bytes::from_static(b"misfit"), misfit.clone(), Level::Quorum, Duration::from_secs(1)).await;
         let is_late = laboratory.now_micros() >= deadline;
         match put.result {
-            Err(failure) if failure.reason.contains(MISFIT) => return false,
+            Err(failure) if failure.code() == ErrorCode::SchemaViolation => return false,
             // Other checks cover nodes that do not respond.
             result if is_late => return result.is_ok(),
             _ => laboratory.sleep_micros(LOOK_MICROS).await,

@@ -10,7 +10,8 @@ use std::time::Duration;
 
 use cluster::config::NodeConfig;
 use cluster::metadata::GroupStatus;
-use cluster::node::Node;
+use cluster::metadata::OpenError;
+use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
 
 use crate::scenario::Recoveries;
@@ -30,6 +31,8 @@ pub(super) struct Slot {
     serving: Option<Arc<Node<NodeWorld>>>,
     /// Why the last start failed.
     pub(super) failure: Option<String>,
+    /// Whether `failure` is a corrupt file.
+    pub(super) is_corrupt: bool,
     /// Counters of processes that have ended.
     pub(super) counters: BTreeMap<&'static str, u64>,
     /// Recovery counts over all its processes.
@@ -83,7 +86,7 @@ impl Machine {
         let (mut config, beginning, slot) = (self.config.clone(), self.beginning.clone(), self.slot.clone());
         let moves = {
             let mut slot = self.lock();
-            slot.failure = None;
+            (slot.failure, slot.is_corrupt) = (None, false);
             slot.moves
         };
         if moves > 0 {
@@ -108,7 +111,9 @@ impl Machine {
                     node.serve().await;
                 }
                 Err(error) => {
-                    slot.lock().unwrap_or_else(PoisonError::into_inner).failure = Some(error.to_string());
+                    let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+ slot.is_corrupt = matches!(&error, StartError::Engine(error) | StartError::Metadata(OpenError::Engine(error)) if error.is_corruption());
+ slot.failure = Some(error.to_string());
                 }
             }
         }));

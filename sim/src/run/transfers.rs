@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use cluster::metadata::{Command, GroupStatus, Request};
+use cluster::outcome::ErrorCode;
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
@@ -73,9 +74,9 @@ fn status(cluster: &Cluster, node: NodeId) -> Option<GroupStatus> {
 
 /// Whether a node refuses to start, or has left the metadata group, because of a corrupt file.
 fn is_corrupt(cluster: &Cluster, node: NodeId) -> bool {
-    let failure = cluster.member(node).lock().failure.clone();
-    cluster.may_lose_disks
-        && failure.or_else(|| status(cluster, node)?.stopped).is_some_and(|why| why.contains("corrupt"))
+    let cannot_start = cluster.member(node).lock().is_corrupt;
+    let stopped = || ErrorCode::of_reason(&status(cluster, node)?.stopped?);
+    cluster.may_lose_disks && (cannot_start || stopped() == Some(ErrorCode::CorruptData))
 }
 
 /// A transfer that makes progress may pass the deadline: over a slow link many partitions take minutes.
