@@ -13,7 +13,7 @@
 //! Cluster scenarios get larger shares because they have more failure modes and take longer to expose them.
 //!
 //! Each finder is an ordinary `storm` command. Exit code 1, a panic, a signal and a hang all count as findings. Finders whose command the
-//! executable lacks are skipped.
+//! executable lacks are skipped, and so are those that never execute the mutated files.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -75,6 +75,15 @@ impl Finder {
         }
     }
 
+    /// Whether it executes code from this source file.
+    fn reaches(self, file: &str) -> bool {
+        match self {
+            Self::Library | Self::Swarm => true,
+            Self::Consensus => file.contains("/raft/"),
+            Self::Crashes | Self::Faults | Self::Transactions | Self::Threads => file.starts_with("engine/"),
+        }
+    }
+
     /// Its relative share of CPU time.
     fn share(self) -> u32 {
         match self {
@@ -95,8 +104,9 @@ impl Finder {
             Self::Crashes | Self::Faults => 60,
             // Waiting for a lost operation uses no CPU time.
             Self::Threads => 60,
-            // They take a second or two.
-            Self::Library | Self::Swarm | Self::Transactions | Self::Consensus => 15,
+            // Most take a second or two, but some document scenarios take a minute.
+            Self::Library | Self::Swarm => 120,
+            Self::Transactions | Self::Consensus => 15,
         })
     }
 }
@@ -153,6 +163,7 @@ pub(super) struct Search {
 }
 
 /// The executable under test, and the finders that it supports.
+#[derive(Clone)]
 pub(super) struct Finders {
     storm: PathBuf,
     /// The number of the mutant that is switched on.
@@ -216,6 +227,25 @@ impl Finders {
         finders.there = Finder::ALL.into_iter().filter(|finder| knows(finder.command())).collect();
         finders.shrinks = knows("shrink");
         Ok(finders)
+    }
+
+    /// Leaves out the finders that execute none of the mutated files.
+    pub(super) fn reaching<'a>(mut self, files: impl Iterator<Item = &'a str> + Clone) -> Self {
+        self.there.retain(|finder| files.clone().any(|file| finder.reaches(file)));
+        self
+    }
+
+    pub(super) fn scenarios(&self) -> &[String] {
+        &self.scenarios
+    }
+
+    pub(super) fn only_scenarios(&self, scenarios: Vec<String>) -> Self {
+        Self { scenarios, ..self.clone() }
+    }
+
+    /// Gives one finder all of `time`.
+    pub(super) fn look_with(&self, finder: Finder, time: Duration) -> Result<Option<Finding>, Failed> {
+        Ok(Self { there: vec![finder], ..self.clone() }.search(1, &Patience::of(time))?.found)
     }
 
     /// A command that runs the executable in its source tree, with the mutant switched on.

@@ -12,6 +12,7 @@
 
 mod anchor;
 mod child;
+mod directed;
 mod finder;
 mod items;
 mod mutant;
@@ -77,6 +78,9 @@ pub(crate) struct Museum {
     /// The percentage of mutants that must be found.
     #[arg(long, value_name = "PERCENT", default_value_t = 95, value_parser = clap::value_parser!(u64).range(0..=100))]
     at_least: u64,
+    /// Do not shrink the failing scenarios.
+    #[arg(long)]
+    no_shrink: bool,
     /// Only check that every mutant still applies.
     #[arg(long, conflicts_with = "readme")]
     check: bool,
@@ -84,7 +88,7 @@ pub(crate) struct Museum {
     #[arg(long)]
     readme: bool,
     /// Run each mutant's recorded failing case instead of searching.
-    #[arg(long, conflicts_with_all = ["check", "readme", "time", "runs", "jobs", "at_least"])]
+    #[arg(long, conflicts_with_all = ["check", "readme", "time", "runs", "jobs", "at_least", "no_shrink"])]
     replay: bool,
 }
 

@@ -92,7 +92,16 @@ impl Programs {
         bar.set_message(mutant.name.clone());
         match built {
             Ok(Built { storm, seconds }) => {
-                Ok(Ok((Finders::of(storm, mutant.number, self.scratch.source())?, seconds)))
+                let finders = Finders::of(storm, mutant.number, self.scratch.source())?;
+                let Mutations { switched, separate, .. } = &self.mutations;
+                let sites =
+                    switched.get(&mutant.number).or(separate.get(&mutant.number)).filter(|sites| !sites.is_empty());
+                // The control has no sites, and meets every finder.
+                let finders = match sites {
+                    Some(sites) => finders.reaching(sites.iter().map(|site| &site.file[..])),
+                    None => finders,
+                };
+                Ok(Ok((finders, seconds)))
             }
             Err(why) => Ok(Err(why)),
         }

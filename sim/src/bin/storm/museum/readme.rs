@@ -16,10 +16,13 @@ scratch copy of the source tree and searches for each as for an unknown bug. The
 Nearly all mutants share one program, in which the environment variable `STORM_MUTANT` switches one on by its number. The production
 source has no such switch. A mutant that changes a constant, a type or a signature gets a build of its own.
 
-Every mutant gets the same search, from three first seeds. The scenario library (`storm run`) and generated scenarios (`storm fuzz swarm`)
-have three shares of the CPU time each; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and
-`storm threads` have one each. The unchanged program (`control`) must pass. `storm museum --replay` runs only the failing case that is
-recorded for each mutant. A change of timing or of the generator can make such a case pass; search for that mutant again then.
+Every mutant gets the same search. The scenario library (`storm run`) and generated scenarios (`storm fuzz swarm`) have three shares of the
+CPU time each; crash states and disk faults (`storm crashes`), `storm transactions`, `storm consensus` and `storm threads` have one each.
+A campaign that never executes the mutated files is left out. The unchanged program (`control`) must pass.
+
+If the search misses a mutant, a *directed run* tries its previous failing case and the campaign that its file names. That shows that a
+check detects the bug, but does not count in the score. `storm museum --replay` runs only the failing case that is recorded for each
+mutant. A change of timing or of the generator can make such a case pass; search for that mutant again then.
 
 - **seeds**: how many the successful campaign had tried, in the median search.
 - **CPU s**: the time of all campaigns together until then.
@@ -42,7 +45,7 @@ const TAIL: &str = "
    not matter. Write full paths instead of adding imports.
 3. `storm museum --check` verifies that it applies, and `storm museum --only 'NNN*'` searches for it. If it compiles alone but not behind
    the switch, add `own_build: true`. If it is missed, the simulator lacks a check or a scenario.
-4. `storm museum --readme` writes this page and `results.jsonl`. Records whose source is `earlier` hold only the median search.
+4. `storm museum --readme` writes this page and `results.jsonl`.
 
 Renaming an item or changing the replaced code makes a mutant stale. `storm museum --check` then names it, and the edit to update.
 ";
@@ -57,6 +60,11 @@ pub(super) fn page(mutants: &[Mutant], results: &Results) -> String {
     let blind: Vec<_> = bugs.iter().filter(is_blind).collect();
     page.push_str("## Score\n\n");
     put(&mut page, &format!("- {}", score("all mutants", &all)));
+    let records = || all.iter().filter_map(|(_, record)| *record);
+    let directed = records().filter(|record| record.directed.is_some()).count();
+    if directed > 0 {
+        put(&mut page, &format!("- {directed} more fail in a directed run"));
+    }
     let earlier = all.iter().filter(|(_, record)| record.is_some_and(|record| results.is_earlier(record))).count();
     if earlier > 0 {
         put(&mut page, &format!("- {earlier} were last searched for in an earlier source tree"));
@@ -73,7 +81,7 @@ pub(super) fn page(mutants: &[Mutant], results: &Results) -> String {
     put(&mut page, "|---|---|---|---|--:|--:|---|");
     bugs.iter().for_each(|(bug, record)| put(&mut page, &row(bug, *record)));
     let missed: Vec<_> =
-        bugs.iter().filter(|(_, record)| record.is_some_and(|record| record.median().is_none())).collect();
+        bugs.iter().filter(|(_, record)| record.is_some_and(|record| record.case().is_none())).collect();
     if !missed.is_empty() {
         page.push_str("\n## Missed\n\n");
         for (bug, _) in missed {
@@ -131,7 +139,10 @@ fn row(bug: &Mutant, record: Option<&Record>) -> String {
         }
         None => {
             let most = record.searches.iter().map(|search| search.processor_seconds).fold(0.0, f64::max);
-            format!("{begin} | **missed** | | | > {most:.0} | |")
+            match &record.directed {
+                Some(case) => format!("{begin} | directed run only | {} | | > {most:.0} | |", cell(&case.check)),
+                None => format!("{begin} | **missed** | | | > {most:.0} | |"),
+            }
         }
     }
 }
@@ -175,6 +186,7 @@ mod tests {
                 source: text(),
                 build_seconds: 1.0,
                 shrunk: None,
+                directed: None,
                 searches: vec![search],
             };
             results.add(record).expect("written");

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::finder::Search;
+use super::finder::{Finding, Search};
 use super::mutant::{CONTROL, Mutant};
 use super::shrink::Shrunk;
 use crate::Failed;
@@ -30,6 +30,9 @@ pub(super) struct Record {
     /// How far the failure of the median search was shrunk.
     #[serde(default)]
     pub(super) shrunk: Option<Shrunk>,
+    /// A failing case from `directed.rs`, if the searches missed the mutant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) directed: Option<Finding>,
 }
 
 impl Record {
@@ -38,6 +41,11 @@ impl Record {
         let mut sorted: Vec<&Search> = self.searches.iter().filter(|search| search.found.is_some()).collect();
         sorted.sort_by(|one, other| one.processor_seconds.total_cmp(&other.processor_seconds));
         sorted.get(self.searches.len() / 2).copied()
+    }
+
+    /// The failing case to replay.
+    pub(super) fn case(&self) -> Option<&Finding> {
+        self.median().and_then(|search| search.found.as_ref()).or(self.directed.as_ref())
     }
 
     /// Whether this is the unmutated program, in which nothing may be found.
@@ -179,6 +187,7 @@ mod tests {
             build_seconds: 1.0,
             searches: searches.iter().map(|(seconds, is_found)| search(*seconds, *is_found)).collect(),
             shrunk: None,
+            directed: None,
         }
     }
 

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::mutant::Mutant;
 use super::programs::Programs;
 use super::progress_bar;
-use super::record::Results;
+use super::record::{Record, Results};
 use crate::{Failed, print};
 
 pub(super) fn run(
@@ -23,7 +23,7 @@ pub(super) fn run(
     let (mut failing, mut passing) = (0, 0);
     for mutant in bar.wrap_iter(mutants.iter()) {
         let name = &mutant.name;
-        let recorded = results.of(name).and_then(|record| record.median()?.found.as_ref());
+        let recorded = results.of(name).and_then(Record::case);
         let Some(recorded) = recorded.filter(|found| !found.replay.is_empty()) else { continue };
         let (finders, _) =
             programs.finders(mutant, &bar)?.map_err(|why| Failed::usage(format!("{name} does not compile:\n{why}")))?;

@@ -14,7 +14,7 @@ use super::finder::{Finders, Patience, Search};
 use super::mutant::Mutant;
 use super::programs::Programs;
 use super::record::{self, Record, Results};
-use super::{Museum, progress_bar, shrink};
+use super::{Museum, directed, progress_bar, shrink};
 use crate::{Failed, print};
 
 /// The distance between the first seeds of a mutant's searches.
@@ -70,9 +70,15 @@ impl Scoring<'_> {
             build_seconds,
             searches,
             shrunk: None,
+            directed: None,
         };
+        if record.median().is_none() && !record.is_control() {
+            let earlier = self.results.of(&mutant.name).and_then(Record::case);
+            record.directed = directed::find(finders, mutant, earlier, self.arguments.time)?;
+        }
         let failing = record.median().and_then(|search| search.found.as_ref()?.failing.clone());
-        if let Some(failing) = failing.filter(|_| finders.shrinks && !record.is_control()) {
+        if let Some(failing) = failing.filter(|_| finders.shrinks && !self.arguments.no_shrink && !record.is_control())
+        {
             let failing = shrink::hardest_drawn(finders)?.unwrap_or(failing);
             let to = self.programs.out().join("shrunk").join(format!("{}.yaml", record.name));
             record.shrunk = shrink::shrink(finders, &failing, &to)?;
@@ -131,7 +137,11 @@ impl Scoring<'_> {
             let seconds: f64 = searches.iter().map(|search| search.processor_seconds).sum();
             let seeds: u64 = searches.iter().map(|search| search.seeds).sum();
             let word = if record.is_control() { "clean" } else { "MISSED" };
-            return print(&format!("{word:6}  {name}: nothing in {seeds} seeds, {seconds:.0} CPU s"));
+            print(&format!("{word:6}  {name}: nothing in {seeds} seeds, {seconds:.0} CPU s"));
+            return record
+                .directed
+                .iter()
+                .for_each(|case| print(&format!("        a directed run fails: {}", case.replay)));
         };
         let word = if record.is_control() { "FOUND" } else { "found" };
         let times = searches.iter().filter(|search| search.found.is_some()).count();
