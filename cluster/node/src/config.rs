@@ -390,7 +390,7 @@ mod tests {
         );
         let too_many = refused(&format!("{GOOD}replication: 3\n"));
         assert!(
-            too_many.starts_with("etc/node.yaml:6: replication: replication is 3, but the cluster has 2"),
+            too_many.starts_with("etc/node.yaml:6: replication: replication factor 3 exceeds the cluster's 2"),
             "{too_many}"
         );
         let stranger = refused(&GOOD.replace("node: n1", "node: n7"));

@@ -116,7 +116,7 @@ impl<W: ClusterWorld> Node<W> {
         let before = ownership::claim_by_file(&opened.0, &config, &placement).await?;
         let founding = (before == Before::OfFixedMembers).then(|| bootstrap::of_fixed_members(&config));
         let node = Self::join(world, config, opened, founding.as_ref()).await?;
-        let (config, group) = (&node.context().config, node.group().expect("it was just given one"));
+        let (config, group) = (&node.context().config, node.group().expect("`join` starts the metadata group"));
         if founding.is_some() {
             ownership::join_group(&node.context().db(), config.node).await?;
         }

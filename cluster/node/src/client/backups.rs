@@ -56,7 +56,7 @@ pub async fn back_up_cluster<W: ClusterWorld>(
     timeout: Duration,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<ClusterBackup, Failure> {
-    let first = clients.values().next().ok_or_else(|| Failure::bad_request("no node is left to back up"))?;
+    let first = clients.values().next().ok_or_else(|| Failure::bad_request("no nodes to back up"))?;
     let world = first.world.clone();
     let mut ids = world.rng(&format!("backup after request {}", first.last_request));
     let mut parts = Vec::new();
@@ -65,7 +65,7 @@ pub async fn back_up_cluster<W: ClusterWorld>(
         parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.reason)))?);
     }
     let last = parts.iter().map(|part| part.state.last.max(part.state.making)).max().unwrap_or(0);
-    let number = last.checked_add(1).ok_or_else(|| Failure::bad_request("all backup numbers are used up"))?;
+    let number = last.checked_add(1).ok_or_else(|| Failure::bad_request("backup numbers are exhausted"))?;
     let mut driver = Driver { world, parts };
 
     let mut attempts = 0;
@@ -101,7 +101,7 @@ impl<W: ClusterWorld> Driver<'_, W> {
     /// The manifest of a backup in the current placement.
     async fn describe(&mut self, id: u64, number: u32, without: &[NodeId]) -> Result<Manifest, Failure> {
         let metadata = self.parts[0].topology().await?;
-        let placement = metadata.placement().ok_or_else(|| refused("the node belongs to no cluster"))?;
+        let placement = metadata.placement().ok_or_else(|| refused("the node is not a member of a cluster"))?;
         let nodes: BTreeMap<NodeId, u64> = self.parts.iter().map(|part| (part.node, part.disk)).collect();
         let members = metadata.members();
         for (node, member) in members.iter().filter(|(node, _)| placement.members().contains(node)) {
@@ -175,9 +175,9 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
         let found = group_status(client, timeout).await?;
         if (found.cluster, found.node) != (cluster, node) {
             return Err(refused(match found.cluster {
-                0 if found.node == node => "it has not joined the cluster yet; try again in a moment".to_string(),
-                0 => format!("{} of no cluster answers at its address", found.node),
-                other => format!("{} of cluster {other:016x} answers at its address", found.node),
+                0 if found.node == node => "the node has not joined the cluster yet; try again shortly".to_string(),
+                0 => format!("its address is served by {}, which is not a member of a cluster", found.node),
+                other => format!("its address is served by {} of another cluster ({other:016x})", found.node),
             }));
         }
         let state = client.backup(0, timeout).await?;
@@ -216,7 +216,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
             Ok(reply) => self.reply = reply,
             Err(failure) if !failure.unknown => self.reply = BackupReply::Failed(failure.reason),
             Err(_) if self.timeouts >= TIMEOUTS_MAX => {
-                self.reply = BackupReply::Failed("the node stopped answering".into())
+                self.reply = BackupReply::Failed("the node stopped responding".into())
             }
             Err(_) => {}
         }

@@ -90,6 +90,6 @@ impl<W: ClusterWorld> Client<W> {
 }
 
 fn overtaken(times: u32) -> Failure {
-    let reason = format!("other clients changed the document first, {times} times: try again, or give it more time");
+    let reason = format!("the update conflicted with other clients {times} times; try again, or increase the timeout");
     Failure::not_applied(FailureKind::Timeout, reason)
 }

@@ -34,7 +34,7 @@ impl<W: ClusterWorld> Client<W> {
                 Err(failure) if failure.kind == FailureKind::Timeout => {
                     return Err(Failure::unknown(
                         failure.kind,
-                        "the node stopped answering; the task may still be running",
+                        "the node stopped responding; the task may still be running",
                     ));
                 }
                 Err(failure) => return Err(failure),

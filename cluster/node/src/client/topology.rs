@@ -36,6 +36,6 @@ impl<W: ClusterWorld> Client<W> {
             }
         }
         Metadata::told(all)
-            .map_err(|error| Failure::not_applied(FailureKind::Other, format!("{error}: upgrade this build")))
+            .map_err(|error| Failure::not_applied(FailureKind::Other, format!("{error}; upgrade this client")))
     }
 }

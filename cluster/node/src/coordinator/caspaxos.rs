@@ -7,7 +7,7 @@
 //!                   ╰─ preempted ─▶ back off ─▶ retry with a higher ballot
 //! ```
 //!
-//! This node serializes its proposals per key, and back-to-back proposals can skip the prepare phase (`turns.rs`).
+//! This node serializes its proposals per key, and back-to-back proposals can skip the prepare phase (`proposal_queue.rs`).
 //!
 //! The protocol needs a majority to persist each decision, so lower consistency levels are raised to quorum.
 
@@ -147,7 +147,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 Round::Ended(ended, late) => (Ok(ended), None, late.map(|late| *late)),
                 Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
                 Round::NewerEpoch(epoch) => {
-                    let reason = format!("epoch {epoch} began, and this node does not know it yet: try again");
+                    let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
                     let failure = Failure::not_applied(FailureKind::Refused, reason);
                     (Err(agreement.failed(failure)), Some(epoch), None)
                 }
@@ -244,7 +244,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Decision::Propose(row, ended) => (row, ended),
             Decision::Answer(ended) => return Round::Ended(ended, None),
             Decision::Unclear => {
-                let reason = "other writes came between, and hide whether this one was made: read the key to find out";
+                let reason = "concurrent writes hide whether this write was applied; read the key to find out";
                 return Round::Failed(Failure::unknown(FailureKind::Refused, reason));
             }
         };
@@ -357,7 +357,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Answer::Beaten(ahead) => {
                 agreement.ahead = agreement.ahead.max(Some(ahead));
                 votes.is_beaten = true;
-                (Said::Refused(format!("another proposer is ahead, with {ahead}")), None)
+                (Said::Refused(format!("preempted by the higher ballot {ahead}")), None)
             }
             Answer::Refused(reason) => (Said::Refused(reason), None),
         };
@@ -403,7 +403,8 @@ enum Answer {
 }
 
 fn read_vote(reply: ReplicaReply) -> Answer {
-    let makes_no_sense = || Answer::Refused("its answer makes no sense: do all nodes run the same build?".to_string());
+    let makes_no_sense =
+        || Answer::Refused("malformed response; check that all nodes run the same version".to_string());
     let ReplicaReply { refused, row, version, voted, .. } = reply;
     if let Some(refused) = refused {
         return Answer::Refused(refused.reason);
@@ -424,14 +425,17 @@ fn read_vote(reply: ReplicaReply) -> Answer {
 }
 
 fn not_its_turn() -> Failure {
-    let reason = "other proposers of this key were ahead all the time: try again";
+    let reason = "timed out competing with other proposers for this key; try again";
     Failure::not_applied(FailureKind::Timeout, reason)
 }
 
 fn timed_out(report: &ConsistencyReport) -> Failure {
     let answered = report.answers.len() - report.silent().len();
     let silent = join(&report.silent());
-    let reason = format!("{answered} of {} replicas answered in time, none from {silent}: try again", report.required);
+    let reason = format!(
+        "timed out: {answered} of {} replicas responded, no response from {silent}; try again",
+        report.required
+    );
     Failure::unknown(FailureKind::Timeout, reason)
 }
 
@@ -441,6 +445,6 @@ fn refused(report: &ConsistencyReport) -> Failure {
         _ => None,
     };
     let refusals: Vec<String> = report.answers.iter().filter_map(refusal).collect();
-    let reason = format!("too few of {} replicas agree; {}", report.answers.len(), refusals.join("; "));
+    let reason = format!("no quorum among {} replicas; {}", report.answers.len(), refusals.join("; "));
     Failure::not_applied(FailureKind::Refused, reason)
 }

@@ -47,8 +47,8 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     fn out_of_step(&self) -> Failure {
         let reason = format!(
-            "the clock of {} differs from most others' by more than half of max_clock_offset: ask another node, and set this \
-             one's clock",
+            "the clock of {} differs from most other nodes by more than half of max_clock_offset; use another \
+             node, and correct this node's clock",
             self.node
         );
         Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::ClockSkew)
@@ -128,8 +128,8 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     fn unheard(&self) -> Failure {
         let reason = format!(
-            "too few others answer to tell whether the clock of {} is right, and so whether the write would be the newest: try again, \
-             with a lower level, or through another node",
+            "too few nodes respond to verify the clock of {}, so the write might not be the newest; try again, \
+             lower the consistency level, or use another node",
             self.node
         );
         Failure::not_applied(FailureKind::Timeout, reason)

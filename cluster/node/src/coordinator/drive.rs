@@ -127,8 +127,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         match answer.said {
             Said::Superseded(held) if clocks_differ || self.replica.is_too_far_ahead(held) => {
                 let reason = format!(
-                    "it holds {held}, which may be older: its clock and that of {} are more than max_clock_offset apart: ask \
-                     another node, and set the clocks",
+                    "the replica has version {held}, which may be older: its clock and that of {} differ by more \
+                     than max_clock_offset; use another node, and synchronize the clocks",
                     self.node
                 );
                 WriteAnswer { said: Said::Refused(reason), ..answer }
@@ -284,7 +284,10 @@ fn write_answer(reply: ReplicaReply, stamp: Stamp) -> WriteAnswer {
     match held {
         Some(Ok(held)) if held == stamp => WriteAnswer { said: Said::Applied, may_have_applied: true },
         Some(Ok(held)) if held > stamp => WriteAnswer { said: Said::Superseded(held), may_have_applied: true },
-        _ => WriteAnswer { said: Said::Refused("an answer without its version".to_string()), may_have_applied: true },
+        _ => WriteAnswer {
+            said: Said::Refused("malformed response: missing version".to_string()),
+            may_have_applied: true,
+        },
     }
 }
 

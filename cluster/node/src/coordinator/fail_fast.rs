@@ -43,15 +43,20 @@ pub(super) fn in_vain(
     let (gone, others): (Vec<NodeId>, Vec<NodeId>) = asked.into_iter().partition(|node| gone.contains(node));
     for node in others {
         if !counted.serves(node) {
-            report.note(node, Said::Refused("it is being filled, and counts for nothing yet".to_string()), 0);
+            report.note(
+                node,
+                Said::Refused("the replica is being rebuilt and does not count toward the quorum yet".to_string()),
+                0,
+            );
         }
     }
     for node in &gone {
-        report.note(*node, Said::Refused("it has answered nobody for some time".to_string()), 0);
+        report.note(*node, Said::Refused("the failure detector reports the node as down".to_string()), 0);
     }
     let gone = join(&gone);
     let reason = format!(
-        "{required} of {replicas} replicas are needed, and {gone} cannot be reached: wait, or use a lower level"
+        "{required} of {replicas} replicas are required, but {gone} cannot be reached; try again later, or lower \
+         the consistency level"
     );
     Some(Failure::not_applied(FailureKind::Refused, reason))
 }
@@ -73,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_has_no_chance_is_refused() {
+    fn only_requests_that_cannot_reach_a_quorum_fail_fast() {
         assert!(
             !is_refused(Level::Quorum, &[]) && !is_refused(Level::Quorum, &[3]) && !is_refused(Level::ONE, &[2, 3])
         );

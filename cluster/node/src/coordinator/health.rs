@@ -51,7 +51,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return None;
             }
             let silent = others.iter().filter(|node| !able.contains(node) && !refused.contains_key(*node));
-            let silent: Vec<String> = silent.map(|node| format!("{node} does not answer")).collect();
+            let silent: Vec<String> = silent.map(|node| format!("{node} does not respond")).collect();
             let answer = tokio::select! {
                 biased;
                 answer = exchange.reply(), if !silent.is_empty() => Some(answer),
@@ -97,7 +97,7 @@ mod tests {
         let placement = Placement::new(1, &members, 3, 16).unwrap();
         assert_eq!(without_quorum(&placement, &BTreeSet::from([NodeId(1), NodeId(3)])), 0);
         assert_eq!(without_quorum(&placement, &BTreeSet::from([NodeId(1)])), 16);
-        // Of two replicas both are needed: only what n3 does not hold goes on without it.
+        // With two replicas a quorum needs both, so only partitions without a replica on n3 stay available.
         let placement = Placement::new(1, &members, 2, 16).unwrap();
         let lacking = without_quorum(&placement, &BTreeSet::from([NodeId(1), NodeId(2)]));
         assert_eq!(lacking, placement.held_by(NodeId(3)).count());

@@ -63,11 +63,12 @@ impl Counted {
     pub(super) fn transfer_obstacle(&self) -> String {
         let pending: Vec<NodeId> = self.quorum().pending_sources().into_iter().collect();
         if pending.is_empty() {
-            return "the partition is moving, and too few of its next replicas answer: try again".to_string();
+            return "the partition is moving, and too few of its new replicas respond; try again".to_string();
         }
         let pending = super::write::join(&pending);
         format!(
-            "this level needs {pending} to hand the partition over first: see `stormglass cluster status`, or use another level"
+            "this consistency level requires {pending} to hand the partition over first; see `stormglass cluster \
+             status`, or use another level"
         )
     }
 
@@ -104,9 +105,11 @@ pub(crate) fn wanted<'r>(
 fn no_replica(placement: &Placement, node: NodeId) -> Failure {
     let centre = match placement.data_centre_of(node) {
         "" => "among the nodes without a zone".to_string(),
-        centre => format!("in the data centre {centre}"),
+        centre => format!("in data centre {centre}"),
     };
-    let reason = format!("no replica is {centre}, where {node} is: ask a node where one is, or use quorum");
+    let reason = format!(
+        "no replica is {centre}, where {node} is; use a node in a data centre that has a replica, or use quorum"
+    );
     Failure::not_applied(FailureKind::Refused, reason)
 }
 
@@ -144,7 +147,7 @@ mod tests {
         let held = placement.replicas(PartitionId(0))[0];
         let elsewhere = NodeId(if held.0 <= 3 { 4 } else { 1 });
         let refused = Counted::of(&placement, PartitionId(0), Level::LocalQuorum, elsewhere).unwrap_err();
-        assert!(!refused.unknown && refused.reason.contains("no replica is in the data centre"), "{}", refused.reason);
+        assert!(!refused.unknown && refused.reason.contains("no replica is in data centre"), "{}", refused.reason);
         assert_eq!(wanted(&placement, &[held], Level::LocalQuorum, held).unwrap(), (vec![held].into(), 1));
         assert!(wanted(&placement, &[held], Level::LocalQuorum, elsewhere).is_err());
     }
@@ -164,7 +167,7 @@ mod tests {
         assert_eq!(read.on_answer(NodeId(4), Ok(Some(held(9))), 1), None);
         assert_eq!(read.on_answer(NodeId(5), Ok(Some(held(5))), 1), None);
         assert_eq!(read.on_answer(NodeId(1), Ok(Some(held(5))), 1), None);
-        // What the others have is welcome, and must be here before it is returned.
+        // A newer version from another data centre is used, but is written back locally before it is returned.
         let step = read.on_answer(NodeId(2), Ok(Some(held(5))), 1);
         assert_eq!(step, Some(ReadStep::WriteBack { row: held(9), to: [1, 2, 3].map(NodeId).to_vec() }));
         assert_eq!(read.on_stored(NodeId(1)), None);
@@ -173,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_gone_elsewhere_stops_nobody_here() {
+    fn nodes_that_are_down_in_another_data_centre_do_not_fail_a_local_quorum() {
         let nodes: Vec<NodeId> = (1..=6).map(NodeId).collect();
         let refused = |gone: &[u16]| {
             let counted = Counted::of(&placement(6), PartitionId(0), Level::LocalQuorum, NodeId(1)).unwrap();
@@ -181,6 +184,6 @@ mod tests {
             in_vain(&mut report, &counted, Wanted::Write, &gone.iter().copied().map(NodeId).collect())
         };
         assert_eq!(refused(&[3, 4, 5, 6]), None);
-        assert!(refused(&[2, 3]).unwrap().reason.starts_with("2 of 3 replicas are needed, and n2, n3 cannot"));
+        assert!(refused(&[2, 3]).unwrap().reason.starts_with("2 of 3 replicas are required, but n2, n3 cannot"));
     }
 }

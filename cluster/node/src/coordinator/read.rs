@@ -79,7 +79,7 @@ pub(crate) struct ReadOperation {
 
 impl ReadOperation {
     pub(super) fn new(report: ConsistencyReport, counted: impl Into<Counted>) -> Self {
-        assert!(report.required >= 1 && report.required <= report.answers.len(), "a level that cannot be reached");
+        assert!(report.required >= 1 && report.required <= report.answers.len(), "unsatisfiable consistency level");
         Self {
             report,
             newer_epoch: None,
@@ -154,7 +154,7 @@ impl ReadOperation {
         if self.phase != Phase::Decided {
             let said = match &answer {
                 Ok(_) if !self.counted.serves(from) => {
-                    Said::Refused("it is being filled, and answers for nobody yet".to_string())
+                    Said::Refused("the replica is being rebuilt and does not serve reads yet".to_string())
                 }
                 Ok(row) => Said::Holds(stamp_of(row.as_ref())),
                 Err(reason) => Said::Refused(reason.clone()),
@@ -228,7 +228,7 @@ impl ReadOperation {
         }
         self.phase = Phase::Decided;
         let (required, refused) = (self.must_hold(), join(&self.not_stored.iter().copied().collect::<Vec<_>>()));
-        let reason = format!("the newest version must be on {required} replicas, and {refused} cannot store it");
+        let reason = format!("the newest version must be on {required} replicas, but {refused} cannot store it");
         Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)))
     }
 
@@ -265,15 +265,18 @@ impl ReadOperation {
         if can_still_answer >= self.report.required {
             let others = join(&self.refused.keys().copied().collect::<Vec<_>>());
             let reason = format!(
-                "what this client has seen is not here, and {others} refused: try again, or ask without a session"
+                "no responding replica has the version that this session has seen, and {others} rejected the read; \
+                 try again, or read without a session"
             );
             return Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)));
         }
         let refusals = self.refused.iter().map(|(node, reason)| format!("{node}: {reason}"));
         let filling = self.held.keys().filter(|node| !self.counted.serves(**node));
-        let reasons: Vec<String> = refusals.chain(filling.map(|node| format!("{node}: it is being rebuilt"))).collect();
+        let reasons: Vec<String> =
+            refusals.chain(filling.map(|node| format!("{node}: the replica is being rebuilt"))).collect();
         let required = self.report.required;
-        let reason = format!("only {can_still_answer} of {required} replicas can answer; {}", reasons.join("; "));
+        let reason =
+            format!("only {can_still_answer} of {required} required replicas can respond; {}", reasons.join("; "));
         Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)))
     }
 
@@ -281,7 +284,8 @@ impl ReadOperation {
     pub(super) fn on_deadline(&mut self) -> Failure {
         let reason = match self.phase {
             Phase::WritingBack => format!(
-                "the newest version is on {} of {} replicas that must hold it before it may be returned",
+                "read repair timed out: the newest version is on {} of the {} replicas that must store it before \
+                 it is returned",
                 self.report.answers.keys().filter(|node| self.counted.counts(**node) && self.holds(**node)).count(),
                 self.must_hold()
             ),
@@ -295,16 +299,21 @@ impl ReadOperation {
                     self.phase = Phase::Decided;
                     return Failure::unknown(FailureKind::Timeout, self.counted.transfer_obstacle());
                 }
-                format!("{answered} of {} replicas answered in time, none from {silent}", self.report.required)
+                format!(
+                    "timed out: {answered} of {} replicas responded, no response from {silent}",
+                    self.report.required
+                )
             }
         };
         self.phase = Phase::Decided;
-        Failure::unknown(FailureKind::Timeout, format!("{reason}: try again, or with a lower level"))
+        Failure::unknown(FailureKind::Timeout, format!("{reason}; try again, or lower the consistency level"))
     }
 
     fn not_recent(&mut self, silent: &str) -> Failure {
         self.phase = Phase::Decided;
-        let reason = format!("only {silent} may have what this client has seen, and does not answer: try again");
+        let reason = format!(
+            "no response from {silent}, and no other replica has the version that this session has seen; try again"
+        );
         Failure::unknown(FailureKind::Timeout, reason)
     }
 
@@ -312,7 +321,7 @@ impl ReadOperation {
     pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Failure {
         self.phase = Phase::Decided;
         self.newer_epoch = Some(epoch);
-        let reason = format!("epoch {epoch} began, and this node does not know it yet: try again");
+        let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
         Failure::not_applied(FailureKind::Refused, reason)
     }
 
@@ -402,7 +411,7 @@ mod tests {
 
     #[test]
     fn agreement_of_too_few_is_not_enough_when_reads_ask_fewer_than_writes_reach() {
-        // N = 5, R = 3: the three that were asked agree, and three is what must hold it.
+        // N = 5, R = 3: three replicas agree, and three must store the version.
         let mut read = operation(5, Level::Quorum);
         read.on_answer(NodeId(1), Ok(Some(held(5))), 1);
         read.on_answer(NodeId(2), Ok(Some(held(5))), 1);
@@ -425,7 +434,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_older_is_returned_than_what_the_client_has_seen_while_somebody_may_have_it() {
+    fn a_session_read_waits_while_a_replica_may_have_the_version_it_has_seen() {
         let seen = Some(row(7).stamp);
         let mut read = operation(3, Level::ONE).after(seen);
         assert_eq!(read.on_answer(NodeId(1), Ok(Some(held(5))), 1), None);
@@ -433,7 +442,7 @@ mod tests {
 
         let mut nobody = operation(3, Level::ONE).after(seen);
         assert_eq!((1..3).find_map(|node| nobody.on_answer(NodeId(node), Ok(None), 1)), None);
-        assert_eq!(nobody.on_answer(NodeId(3), Ok(None), 1), Some(ReadStep::Answer(None)), "its deletion is gone");
+        assert_eq!(nobody.on_answer(NodeId(3), Ok(None), 1), Some(ReadStep::Answer(None)), "the tombstone was purged");
 
         let mut refused = operation(3, Level::ONE).after(seen);
         assert_eq!((1..3).find_map(|node| refused.on_answer(NodeId(node), Ok(Some(held(5))), 1)), None);
@@ -468,21 +477,21 @@ mod tests {
     }
 
     #[test]
-    fn a_new_disk_that_is_filled_holds_nothing_for_anybody() {
+    fn a_rebuilding_replica_does_not_count_toward_a_write_back() {
         let nodes = [NodeId(1), NodeId(2), NodeId(3)];
         let mut read = operation(3, Level::Quorum);
         let filling = BTreeMap::from([(NodeId(1), NewDisk { disk: 9, instead_of: 1 })]);
         let placement = Placement::new(1, &nodes, 3, 8).unwrap().with_new_disks(filling);
         read.counted = placement.configuration(PartitionId(0)).into();
-        read.on_answer(NodeId(1), Err("its disk is being filled".to_string()), 1);
+        read.on_answer(NodeId(1), Err("the replica is being rebuilt".to_string()), 1);
         read.on_answer(NodeId(2), Ok(Some(held(5))), 1);
         assert!(matches!(read.on_answer(NodeId(3), Ok(None), 1), Some(ReadStep::WriteBack { .. })));
-        assert_eq!(read.on_stored(NodeId(1)), None, "it has the row, and does not count");
+        assert_eq!(read.on_stored(NodeId(1)), None, "a rebuilding replica does not count toward the quorum");
         assert_eq!(read.on_stored(NodeId(3)), Some(ReadStep::Answer(Some(held(5)))));
     }
 
     #[test]
-    fn while_keys_move_those_who_take_over_confirm_what_is_returned_also_that_there_is_nothing() {
+    fn during_a_rebalance_the_new_replicas_confirm_every_read_even_of_an_absent_key() {
         let nodes = [1, 2, 3, 4].map(NodeId);
         let moving = |required| {
             let placement = Placement::new(1, &nodes[..3], 3, 4).unwrap();
@@ -498,13 +507,13 @@ mod tests {
         };
         let (mut read, leaves, stays) = moving(2);
         assert_eq!(read.on_answer(leaves, Ok(None), 1), None);
-        assert_eq!(read.on_answer(stays, Ok(None), 1), None, "of those who take over only one is in this epoch");
+        assert_eq!(read.on_answer(stays, Ok(None), 1), None, "only one of the new replicas has confirmed this epoch");
         assert_eq!(read.on_answer(NodeId(4), Ok(None), 1), Some(ReadStep::Answer(None)));
 
         let (mut read, leaves, stays) = moving(2);
         read.on_answer(NodeId(4), Ok(Some(held(9))), 1);
         read.on_answer(leaves, Ok(Some(held(5))), 1);
-        // What is on its way is nobody's answer, and holds more than was asked for.
+        // A new replica's row does not count toward the read quorum, but can be newer than the quorum's.
         assert_eq!(read.on_answer(stays, Ok(Some(held(5))), 1), Some(ReadStep::Answer(Some(held(5)))));
     }
 

@@ -91,7 +91,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Metrics::add(&self.metrics.repair_rows_healed, stored);
             if stored == 0 || round == ROUNDS_MAX {
                 if stored > 0 {
-                    comparison.pass.obstacle = "rows went missing while they were compared".to_string();
+                    comparison.pass.obstacle = "replicas still differed after the last repair round".to_string();
                 }
                 Metrics::add(&self.metrics.repair_pages, 1);
                 let others = comparison.others.len() + comparison.silent.len();
@@ -101,7 +101,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 return Ok((!range.until.is_empty()).then_some(range.until));
             }
         }
-        unreachable!("a number ends the rounds")
+        unreachable!("the loop returns in its last round")
     }
 
     /// Advances the tombstone GC watermarks on all replicas of a partition. Returns whether all succeeded.
@@ -197,7 +197,9 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         match (refused, compared) {
             (Some(refused), _) => Err(Failed::Refused(refused.reason)),
-            (None, None) => Err(Failed::Refused("its answer makes no sense: do all nodes run the same build?".into())),
+            (None, None) => {
+                Err(Failed::Refused("malformed response; check that all nodes run the same version".into()))
+            }
             (None, Some(compared)) => Ok((rows, *compared)),
         }
     }
@@ -210,7 +212,7 @@ impl Comparison {
             Failed::Refused(reason) => reason,
             _ => {
                 self.silent.push(other);
-                "does not answer".to_string()
+                "no response".to_string()
             }
         };
         self.pass.obstacle = format!("{other}: {reason}");
@@ -230,11 +232,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_ends_where_the_first_replica_has_ended_its_look() {
+    fn a_page_ends_at_the_earliest_end_among_the_replicas() {
         let row = |key: &'static str| (Bytes::from(key), Bytes::from("row"));
         let mut tree = Tree::new(["a", "b", "c"].map(row), 1);
         let mut range = RepairRange { from: "a".into(), ..Default::default() };
-        // The second is further, the third is no key of the page, and the last replica has looked at all.
+        // The second end is later, the third is outside the page, and the last replica has scanned the whole range.
         for (until, left) in [("c", 2), ("d", 2), ("a", 2), ("", 2), ("b", 1)] {
             shorten(&mut range, &mut tree, until.into());
             assert_eq!(tree.len(), left, "after {until:?}");

@@ -126,7 +126,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     ) -> Result<Listed, Failure> {
         let limit = listing.limit;
         if limit == 0 || limit > MAX_SCAN_ROWS {
-            return Err(Failure::bad_request(format!("a page of {limit} rows: ask for 1 to {MAX_SCAN_ROWS}")));
+            return Err(Failure::bad_request(format!("invalid page size {limit}: expected 1 to {MAX_SCAN_ROWS} rows")));
         }
         let replication = self.placement.replication();
         let is_lower =
@@ -241,14 +241,13 @@ impl<W: ClusterWorld> Coordinator<W> {
                     let silent: Vec<NodeId> =
                         members.iter().filter(|node| !heard.pages.contains_key(*node)).copied().collect();
                     let silent = super::write::join(&silent);
-                    let reason = format!("no page in time from {silent}, and some keys need them: try a lower level");
+                    let reason = format!("timed out waiting for a page from {silent}, which some keys need for a quorum; try a lower consistency level");
                     return Err(Failure::unknown(FailureKind::Timeout, reason));
                 }
             };
             if reply.newer_epoch > self.placement.epoch() {
                 *newer_epoch = Some(reply.newer_epoch);
-                let reason =
-                    format!("epoch {} began, and this node does not know it yet: try again", reply.newer_epoch);
+                let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
                 return Err(Failure::not_applied(FailureKind::Refused, reason));
             }
             heard.hear(node, decode_page(reply));
@@ -402,10 +401,10 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_refuses_one_copy_of_the_question_and_answers_the_other_is_one_node() {
+    fn a_node_that_rejects_a_request_and_answers_its_duplicate_counts_once() {
         for refuses_first in [true, false] {
             let mut heard = Heard::default();
-            let mut answers = [Err("no room".to_string()), Ok(page(&[], None))];
+            let mut answers = [Err("disk full".to_string()), Ok(page(&[], None))];
             if !refuses_first {
                 answers.reverse();
             }

@@ -57,7 +57,8 @@ impl<W: ClusterWorld> Coordinator<W> {
             let update = ReplicaUpdate { key: key.clone(), knowing: knowing.clone(), value: value.clone(), time };
             let left = (started + timeout).saturating_since(self.world.clock().now());
             let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
-                let reason = format!("{node} did not answer in time: read the key to find out");
+                let reason =
+                    format!("timed out waiting for {node}; read the key to find out whether the write was applied");
                 return Err(Failure::unknown(FailureKind::Timeout, reason).into());
             };
             if reply.newer_epoch > self.placement.epoch() {

@@ -41,7 +41,7 @@ pub(super) struct WriteOperation {
 
 impl WriteOperation {
     pub(super) fn new(report: ConsistencyReport, counted: impl Into<Counted>) -> Self {
-        assert!(report.required >= 1 && report.required <= report.answers.len(), "a level that cannot be reached");
+        assert!(report.required >= 1 && report.required <= report.answers.len(), "unsatisfiable consistency level");
         Self { report, newer_epoch: None, counted: counted.into(), answered: BTreeMap::new() }
     }
 
@@ -87,11 +87,13 @@ impl WriteOperation {
     pub(super) fn on_deadline(&self) -> Failure {
         let (stored, required) = (self.stored(), self.report.required);
         let mut others = self.refusals();
-        others.push(format!("no answer from {}", join(&self.report.silent())));
+        others.push(format!("no response from {}", join(&self.report.silent())));
         let others = others.join("; ");
         Failure::unknown(
             FailureKind::Timeout,
-            format!("{stored} of {required} replicas stored it in time; {others}: read it to find out"),
+            format!(
+                "timed out: {stored} of {required} replicas stored the write; {others}; read the key to find out whether it was applied"
+            ),
         )
     }
 
@@ -99,8 +101,9 @@ impl WriteOperation {
     pub(super) fn on_newer_epoch(&mut self, epoch: u64) -> Failure {
         self.newer_epoch = Some(epoch);
         let (stored, required) = (self.stored(), self.report.required);
-        let reason =
-            format!("{stored} of {required} replicas stored it before epoch {epoch} began: read it to find out");
+        let reason = format!(
+            "{stored} of {required} replicas stored the write before epoch {epoch} began; read the key to find out whether it was applied"
+        );
         Failure::unknown(FailureKind::Refused, reason)
     }
 
@@ -115,7 +118,7 @@ impl WriteOperation {
         let refusal = |(node, answer): (&NodeId, &WriteAnswer)| match &answer.said {
             Said::Refused(reason) => Some(format!("{node}: {reason}")),
             _ if !self.counted.serves(*node) => {
-                Some(format!("{node} has it, and does not count while it is being filled"))
+                Some(format!("{node} stored the write, but is being rebuilt and does not count toward the quorum"))
             }
             _ => None,
         };
@@ -124,7 +127,7 @@ impl WriteOperation {
 
     fn refused(&self, stored: usize) -> Failure {
         let reasons = self.refusals().join("; ");
-        let reason = format!("{stored} of {} replicas stored it; {reasons}", self.report.required);
+        let reason = format!("{stored} of {} replicas stored the write; {reasons}", self.report.required);
         if !self.answered.values().any(|answer| answer.is_stored() || answer.may_have_applied) {
             Failure::not_applied(FailureKind::Refused, reason)
         } else {
@@ -168,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_new_disk_has_stored_counts_for_nothing_while_it_is_filled() {
+    fn a_rebuilding_replica_does_not_count_toward_the_write_quorum() {
         let mut write = operation(2);
         let filling = BTreeMap::from([(NodeId(1), NewDisk { disk: 9, instead_of: 1 })]);
         let placement = Placement::new(1, &[NodeId(1), NodeId(2), NodeId(3)], 3, 8).unwrap().with_new_disks(filling);

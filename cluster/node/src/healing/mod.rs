@@ -1,4 +1,4 @@
-//! The decisions of self-healing, as pure functions. `node/healing.rs` carries them out; `docs/corruption.md` is the operator's view.
+//! The decisions of self-healing, as pure functions. `workers/healing.rs` carries them out; `docs/corruption.md` is the operator's view.
 //!
 //! ```text
 //!   region     what a range of engine keys holds, and so where its contents come from

@@ -262,13 +262,13 @@ mod tests {
     }
 
     #[test]
-    fn of_what_is_beyond_the_room_only_the_partition_is_kept() {
+    fn above_the_quota_only_the_partition_of_a_hint_is_kept() {
         let hints = Hints::default();
         hints.keep_within(300);
         let node = NodeId(3);
         assert!(hints.note(node, PartitionId(7), hint(200)));
         assert!(!hints.note(node, PartitionId(8), hint(200)));
-        assert!(hints.note(NodeId(4), PartitionId(8), hint(200)), "each node has room of its own");
+        assert!(hints.note(NodeId(4), PartitionId(8), hint(200)), "each node has its own quota");
         let beyond = hints.beyond(node);
         assert_eq!(beyond, BTreeSet::from([(1, PartitionId(8))]));
         hints.forget_beyond(node, &beyond);
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_says_for_whom_it_is() {
+    fn a_hint_key_names_its_target_node() {
         assert_eq!(read_name(&name(NodeId(300), 9)), Some((NodeId(300), 9)));
         assert_eq!(read_name(&system_key(b"hint/x")), None);
         assert!(name(NodeId(1), u64::MAX) < name(NodeId(2), 0));

@@ -86,7 +86,7 @@ fn an_invalid_command_is_rejected_with_its_reason_and_changes_nothing() {
     tried.is_refused(Command::DrainNode { node: NodeId(9) }, "n9 is not a member");
     tried.is_refused(place(3, &[1, 2, 3], 3), "for epoch 3, but the cluster is at epoch 1");
     tried.is_refused(place(1, &[1, 2, 9], 3), "n9 is not a member");
-    tried.is_refused(place(1, &[1, 2], 3), "replication is 3, but the cluster has 2");
+    tried.is_refused(place(1, &[1, 2], 3), "replication factor 3 exceeds the cluster's 2");
     tried.is_refused(place(1, &[1, 2, 3, 4], 3), "would move to n4");
     tried.is_refused(create("users", keyspace(3, Conflict::Lww, "one")), "keyspace `users` already exists");
     tried

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   existing static data   every node derives the same bootstrap state from its file, so a majority is enough
-//!   new nodes              the first listed node bootstraps once all are up (`metadata/participant/founding.rs`)
+//!   new nodes              the first listed node bootstraps once all are up (`metadata/member/bootstrap.rs`)
 //! ```
 //!
 //! Files for the same cluster may list different addresses, as when a machine calls itself `localhost`. So a cluster of the first kind
@@ -112,14 +112,14 @@ mod tests {
     }
 
     #[test]
-    fn fixed_members_found_the_same_cluster_wherever_their_files_say_they_are() {
+    fn static_members_bootstrap_the_same_cluster_whatever_their_configured_addresses() {
         let one = of_fixed_members(&config(1, ["localhost:1", "h2:1", "h3:1"]));
         let other = of_fixed_members(&config(2, ["h1:1", "localhost:1", "h3.example:1"]));
         assert_eq!(one, other);
     }
 
     #[test]
-    fn a_node_tells_where_it_finds_the_others_and_of_itself_only_when_it_is_alone() {
+    fn a_node_reports_the_addresses_of_its_peers_and_its_own_only_when_alone() {
         let config = config(1, ["localhost:1", "h2:1", "h3:1"]);
         let members = |addresses: &[(&str, &str)]| -> BTreeMap<String, serde_json::Value> {
             let member =
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_loopback_address_is_told_only_where_all_nodes_are_on_one_machine() {
+    fn a_loopback_address_is_advertised_only_if_all_nodes_are_on_one_machine() {
         let all =
             ["n1", "n2", "n3"].map(|node| (format!("member/{node}"), serde_json::json!({ "address": "" }))).into();
         assert_eq!(lost_members(&all, &config(1, ["h1:1", "127.0.0.1:2", "h3:1"])), [NodeId(3)]);

@@ -95,12 +95,12 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_came_by_another_way_is_no_vote_while_a_proposer_may_come_who_does_not_know_of_it() {
+    fn a_repaired_row_is_not_a_vote_while_a_proposer_may_be_unaware_of_it() {
         let (told, came) = (Some(ballot(4, 5)), Some(ballot(4, 7)));
         let below = acceptor(Some((ballot(4, 9), told)), came);
         assert!(!below.votes(4) && below.votes(5) && acceptor(Some((ballot(4, 9), told)), told).votes(4));
         let next = below.prepare(ballot(4, 12)).unwrap();
-        assert_eq!(next.told, told, "the first one may still come elsewhere");
+        assert_eq!(next.told, told, "the first proposal may still reach other acceptors");
         assert!(!Acceptor { promised: Some(next), held: came }.votes(4));
         let beyond = acceptor(Some((ballot(4, 9), told)), Some(ballot(4, 10)));
         assert!(beyond.votes(4));
@@ -115,7 +115,7 @@ mod tests {
         let accepted = acceptor(Some((ballot(4, 6), row)), row);
         assert_eq!((accepted.accept(ballot(4, 5), next), accepted.accept(ballot(4, 5), None)), (Ok(false), Ok(false)));
         let other = acceptor(Some((ballot(4, 9), row)), row);
-        assert_eq!(other.accept(ballot(4, 5), next), refused(9), "the next ballot is somebody else's");
+        assert_eq!(other.accept(ballot(4, 5), next), refused(9), "the next ballot belongs to another proposer");
         assert_eq!(acceptor(None, row).accept(ballot(4, 5), next), Ok(true));
     }
 }

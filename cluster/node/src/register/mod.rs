@@ -14,7 +14,7 @@
 //! vote while an outstanding proposer has seen a different one. A value is chosen when a majority votes for it under one ballot of the
 //! current epoch. A read returns a chosen value immediately; otherwise it re-proposes the newest row.
 //!
-//! This module does no I/O. `replica/vote.rs` persists promises and rows; `coordinator/agree.rs` exchanges the messages.
+//! This module does no I/O. `replica/acceptor.rs` persists promises and rows; `coordinator/caspaxos.rs` exchanges the messages.
 
 mod acceptor;
 mod condition;

@@ -1,7 +1,7 @@
-//! Proposers and acceptors in every disorder: answers in any order or never, rows that spread on their own, epochs that begin here first.
+//! Randomized CASPaxos tests: reordered and lost responses, rows spread by repair, and epochs that reach nodes at different times.
 //!
 //! ```text
-//!   a write was acknowledged, or a read has seen it ─▶ each read that begins later knows of it: no write is lost, and none comes back
+//!   a write was acknowledged, or a read has seen it ─▶ every later read includes it
 //! ```
 
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use crate::world::NodeId;
 const REPLICAS: u16 = 3;
 const PROPOSERS: u16 = 3;
 
-/// A replica, as `replica/vote.rs` has it.
+/// A model of the acceptor in `replica/acceptor.rs`.
 #[derive(Default)]
 struct Replica {
     epoch: u64,
@@ -49,7 +49,7 @@ enum Step {
 
 struct Request {
     proposer: Proposer,
-    /// What had been acknowledged or seen when it began.
+    /// The writes that were acknowledged or observed when the request began.
     known: usize,
     epoch: u64,
     step: Step,
@@ -61,11 +61,11 @@ struct World {
     rng: Rng,
     replicas: Vec<Replica>,
     requests: Vec<Option<Request>>,
-    /// What was promised to each proposer for its next row.
+    /// The ballot promised for each proposer's next proposal.
     next: Vec<Option<(ReadRow, Ballot)>>,
     last: Vec<u64>,
     time: u64,
-    /// Versions that every later request must know of.
+    /// Versions that every later request must include.
     known: Vec<Stamp>,
     reads: u64,
     at_once: u64,
@@ -112,7 +112,7 @@ impl World {
         self.requests[place] = Some(request);
     }
 
-    /// Begins again with a higher ballot, perhaps in a newer epoch.
+    /// Retries with a higher ballot, perhaps in a newer epoch.
     fn again(&mut self, place: usize, request: &mut Request, epoch: u64) {
         request.epoch = request.epoch.max(epoch);
         let stamp = self.stamp(place, request.ahead);
@@ -153,7 +153,7 @@ impl World {
                         .map_or(Some(false), |agreed| agreed.includes(*version))
                 };
                 let lost = self.known[..known].iter().find(|version| includes(version) == Some(false));
-                assert_eq!(lost, None, "a read returned {row:?}, which does not know of it");
+                assert_eq!(lost, None, "a read returned {row:?}, which lacks an acknowledged or observed write");
                 self.known.extend(row.map(|row| row.version()));
             }
         }
@@ -205,7 +205,7 @@ impl World {
             (Standing::Enough, Step::Look) => {
                 match Proposer::look(&request.votes, (&configuration, 2), request.epoch) {
                     Some((row, true)) => {
-                        let ended = request.proposer.seen(row).expect("only reads look first");
+                        let ended = request.proposer.seen(row).expect("only reads skip the prepare phase");
                         self.end(request.known, ended);
                         return true;
                     }
@@ -234,12 +234,12 @@ impl World {
         match self.rng.below(40) {
             0 => self.requests[place] = None,
             1 => self.next[place] = None,
-            // It hears of another's epoch, or of a new one.
+            // The node learns another node's epoch, or a new one.
             2 => {
                 let epoch = self.replicas[from].epoch + u64::from(self.rng.chance(1, 2));
                 self.replicas[to].epoch = self.replicas[to].epoch.max(epoch);
             }
-            // Repair, hints, filling.
+            // Repair, hinted handoff or streaming.
             3..=5 => {
                 if let Some(row) = self.replicas[from].row.clone() {
                     self.replicas[to].take(&row);

@@ -70,7 +70,7 @@ impl<W: World> Replica<W> {
         let ballot = Ballot::of(&new);
         if ballot.epoch != self.placement.epoch() {
             return Err(Refusal::definite(format!(
-                "a proposal of epoch {} in {}",
+                "the proposal is for epoch {}, but the replica is in epoch {}",
                 ballot.epoch,
                 self.placement.epoch()
             )));
@@ -113,7 +113,7 @@ impl<W: World> Replica<W> {
         let of = (self.placement.keyspace(), self.placement.partition_of(key));
         match self.floors.above(of, stamp.time) {
             Some(floor) if stamp.time < floor.promised => Err(Refusal::definite(format!(
-                "the proposal's stamp {stamp} is older than any request may be: set the clock of {}",
+                "the proposal's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
                 stamp.node
             ))),
             _ => Ok(()),

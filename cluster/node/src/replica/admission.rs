@@ -100,7 +100,7 @@ impl Default for Load {
 impl Load {
     /// Reserves a slot and `bytes` of memory for a request, or rejects it.
     pub(crate) fn hold(&self, bytes: usize) -> Result<Slot, Refusal> {
-        let full = || Refusal::definite("it has as many requests in progress as it may: wait and try again");
+        let full = || Refusal::definite("the replica is overloaded: too many requests in progress; try again later");
         self.slots.take_with(bytes).ok_or_else(full)
     }
 
@@ -117,7 +117,7 @@ impl Load {
         if lot(stamp) >= taken {
             let percent = taken * 100 / ALL;
             return Err(Refusal::definite(format!(
-                "its disk is busy, and takes {percent}% of the writes: wait and try again"
+                "the replica's disk is overloaded and admits {percent}% of writes; try again later"
             )));
         }
         let is_alone = share.began.is_empty();
@@ -205,8 +205,8 @@ mod tests {
     use super::*;
     use crate::world::NodeId;
 
-    /// Writes of one replica whose disk takes all that wait at once, so long for each time and so long for each write, give or take
-    /// `noise_percent`; those that were stored within a second, by the moment at which they came.
+    /// Models a replica whose disk commits all waiting writes as a group, with a cost per sync and per write that varies by
+    /// `noise_percent`. Returns the writes stored within a second, by arrival time.
     fn stored(asked_a_second: u64, (sync_micros, write_micros): (u64, u64), noise_percent: u64, seed: u64) -> Vec<u64> {
         let (load, mut rng) = (Load::default(), Rng::from_seed(seed));
         let mut noisy = |micros: u64| micros * (100 - noise_percent + rng.below(2 * noise_percent + 1)) / 100;
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_asked_replicas_store_most_of_what_they_can_and_the_same_of_it() {
+    fn under_any_load_replicas_stay_near_capacity_and_admit_the_same_writes() {
         for noise_percent in [0, 50, 80] {
             for times in [2, 4, 10] {
                 let store = |seed| stored(1_000 * times, (5_000, 1_000 + 50 * seed), noise_percent, seed);

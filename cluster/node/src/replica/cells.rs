@@ -111,7 +111,7 @@ impl<W: World> Replica<W> {
         if selection.backwards {
             return self.rows_before(&selection, &partitions).await;
         }
-        let layout = self.layout().ok_or_else(|| Refusal::definite("the keyspace has no cells"))?;
+        let layout = self.layout().ok_or_else(|| Refusal::definite("not a wide-column keyspace"))?;
         let cost = CellsCost { node: u32::from(self.node.0), ..CellsCost::default() };
         let (from, limit) = (selection.from.clone(), selection.limit as usize);
         let mut page = Page { from, rows: BTreeMap::new(), limit, taken: 0, bytes: 0, complete_until: None, cost };

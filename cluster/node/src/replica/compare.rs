@@ -61,10 +61,12 @@ impl<W: World> Replica<W> {
         let of = (self.placement.keyspace(), partition);
         let kept_micros = self.floors.kept().as_micros() as u64;
         if step.promised > Stamp::time_of_wall(self.wall().micros.saturating_sub(kept_micros / 4)) {
-            return Err(Refusal::definite("clients may still write what is to be settled: set the clocks"));
+            return Err(Refusal::definite(
+                "the requested GC watermark is too recent: clients may still write below it; synchronize the clocks",
+            ));
         }
         if step.closed > self.floors.of(of).promised {
-            return Err(Refusal::definite("it has not promised that"));
+            return Err(Refusal::definite("the requested GC watermark exceeds the one that this replica has promised"));
         }
         // Repaired rows must be durable before the watermark that covers them.
         self.db.sync().await.map_err(|error| Refusal::of_write(&error))?;
@@ -73,7 +75,7 @@ impl<W: World> Replica<W> {
 
     fn partition(&self, number: u32) -> Result<PartitionId, Refusal> {
         let partition = u16::try_from(number).ok().filter(|_| number < self.placement.partitions());
-        partition.map(PartitionId).ok_or_else(|| Refusal::definite("there is no such partition"))
+        partition.map(PartitionId).ok_or_else(|| Refusal::definite("no such partition"))
     }
 
     /// Compares a range with the leader's root hash.
@@ -101,7 +103,8 @@ impl<W: World> Replica<W> {
 
     async fn same_page(&self, range: &RepairRange) -> Result<Compared, Refusal> {
         if !range.leaves.is_power_of_two() || range.leaves > LEAVES_MAX {
-            let reason = format!("a tree of {} leaves: a power of two up to {LEAVES_MAX} is meant", range.leaves);
+            let reason =
+                format!("invalid Merkle tree size {}: expected a power of two up to {LEAVES_MAX} leaves", range.leaves);
             return Err(Refusal::definite(reason));
         }
         let Rows { rows, next, old_deletions } = self.rows_of(range, 2 * PAGE_BYTES).await?;

@@ -19,7 +19,7 @@ use super::Refusal;
 /// How long a request waits for its epoch to be persisted.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-const UNCONFIRMED: &str = "it was restarted, and serves once the metadata group has confirmed its disk: a majority of voters must be reachable";
+const UNCONFIRMED: &str = "the node restarted and is waiting for the metadata group to confirm its disk; a majority of voters must be reachable";
 
 /// The epoch state of a replica.
 #[derive(Debug)]
@@ -122,14 +122,15 @@ impl Epochs {
             }
             if self.has_failed.load(Ordering::Acquire) {
                 return Err(Refusal::definite(format!(
-                    "its disk does not take in epoch {epoch}: make room; if it has failed, mend it and restart the node"
+                    "the replica cannot persist epoch {epoch}; free disk space, or if the disk has failed, repair \
+                     it and restart the node"
                 )));
             }
             tokio::select! {
                 biased;
                 () = &mut rung => {}
                 () = &mut deadline => {
-                    return Err(Refusal::definite(format!("its disk is too slow to take in epoch {epoch}")));
+                    return Err(Refusal::definite(format!("the replica timed out persisting epoch {epoch}: its disk is too slow")));
                 }
             }
         }

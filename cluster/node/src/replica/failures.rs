@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_that_is_met_again_is_told_once() {
+    fn a_repeated_failure_is_logged_once() {
         let failures = Failures::default();
         failures.note("table 7: corrupt at offset 0");
         failures.note("table 7: corrupt at offset 0");

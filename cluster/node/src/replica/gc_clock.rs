@@ -8,7 +8,7 @@
 //! ```
 //!
 //! It advances with the monotonic clock and is never ahead of the wall clock. Downtime looks like a jump; the uptime that has passed since
-//! is stored (`floors.rs`), so a node that restarts often still catches up.
+//! is stored (`watermarks.rs`), so a node that restarts often still catches up.
 
 use std::time::Duration;
 

@@ -59,10 +59,11 @@ pub(crate) use serve::{outdated, serve_replica};
 pub(crate) use watermarks::Floors;
 
 /// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
-const TWICE: &str = "another row carries this very stamp: a clock was set back; write again";
+const TWICE: &str = "another write has the same timestamp because a clock was set back; write again";
 
 /// The error for a purged value that reappears from a long-delayed message or a stale disk.
-const DELETED: &str = "the key was deleted long ago, and another replica has its old value again: delete it once more";
+const DELETED: &str =
+    "the key's tombstone was purged, but its old value reappeared on another replica; delete the key again";
 
 /// The source of a row, which determines whether its stamp is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -98,7 +99,9 @@ impl Origin {
         match number {
             1 => Ok(Self::New),
             2 => Ok(Self::Repair),
-            _ => Err(Refusal::definite(format!("a row of unknown origin {number}: do both ends run the same build?"))),
+            _ => Err(Refusal::definite(format!(
+                "unknown write origin {number}; check that all nodes run the same version"
+            ))),
         }
     }
 }
@@ -254,7 +257,8 @@ impl<W: World> Replica<W> {
     pub(crate) fn takes_writes(&self) -> Result<(), Refusal> {
         self.db.check_writable().map_err(|error| match error {
             engine::Error::Poisoned { cause } => Refusal::definite(format!(
-                "its engine stopped writing after a failure ({cause}): make room or mend the disk, then restart the node"
+                "the storage engine is read-only after a failure ({cause}); free disk space or repair the disk, \
+                 then restart the node"
             )),
             error => Refusal::definite(error.to_string()),
         })
@@ -331,7 +335,7 @@ impl<W: World> Replica<W> {
             if let Some(floor) = self.floors.above(of, stamp.time) {
                 if origin == Origin::New && stamp.time < floor.promised {
                     return Err(Refusal::definite(format!(
-                        "the write's stamp {stamp} is older than any request may be: set the clock of {}",
+                        "the write's timestamp {stamp} is below the tombstone GC watermark; correct the clock of {}",
                         stamp.node
                     )));
                 }
@@ -375,8 +379,8 @@ impl<W: World> Replica<W> {
         if HybridClock::too_far_ahead(stamp, wall, self.max_clock_offset) {
             let ahead = Duration::from_micros(stamp.wall_micros() - wall.micros);
             return Err(Refusal::definite(format!(
-                "the write's stamp {stamp} is {ahead:?} ahead of this node's clock, more than max_clock_offset \
-                 ({:?}): set the clocks",
+                "the write's timestamp {stamp} is {ahead:?} ahead of this node's clock, more than max_clock_offset \
+                 ({:?}); synchronize the clocks",
                 self.max_clock_offset
             )));
         }
@@ -403,17 +407,17 @@ impl<W: World> Replica<W> {
             return Ok(());
         }
         if self.placement.replicas(partition).is_empty() {
-            return Err(Refusal::definite(format!("{} belongs to no cluster yet", self.node)));
+            return Err(Refusal::definite(format!("{} is not a member of a cluster yet", self.node)));
         }
         let configuration = self.placement.configuration(partition);
         let own = self.own_disk();
         match admit(&configuration, own, configuration.epoch(), request) {
             Admission::Serve => Ok(()),
             _ if !self.placement.concerned(partition).contains(&self.node) => {
-                Err(Refusal::definite(format!("{} holds no replica of partition {partition}", self.node)))
+                Err(Refusal::definite(format!("{} is not a replica of partition {partition}", self.node)))
             }
-            _ if configuration.has(own) => Err(Refusal::definite("it is being filled")),
-            _ => Err(Refusal::definite("the cluster knows it with another disk")),
+            _ if configuration.has(own) => Err(Refusal::definite("the replica is being rebuilt")),
+            _ => Err(Refusal::definite("the cluster has a different disk registered for this node")),
         }
     }
 
@@ -432,13 +436,13 @@ impl<W: World> Replica<W> {
         if is_complete && self.epochs.is_confirmed() {
             Ok(())
         } else {
-            Err(Refusal::definite("its disk is not in service yet"))
+            Err(Refusal::definite("the node's disk is not in service yet"))
         }
     }
 
     fn decode(&self, value: Bytes) -> Result<ReadRow, Refusal> {
         let damaged =
-            |error| Refusal { is_damage: true, ..Refusal::definite(format!("the stored row is damaged: {error}")) };
+            |error| Refusal { is_damage: true, ..Refusal::definite(format!("the stored row is corrupt: {error}")) };
         ReadRow::decode(value).map_err(damaged)
     }
 }

@@ -1,7 +1,7 @@
 //! System records that a data directory stores alongside its rows.
 //!
 //! ```text
-//!   engine key   system/0/owner   the owner of the data: see `node/ownership.rs`
+//!   engine key   system/0/owner   the owner of the data: see `startup/ownership.rs`
 //! ```
 
 use bytes::Bytes;

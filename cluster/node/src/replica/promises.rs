@@ -6,7 +6,7 @@
 //! ```
 //!
 //! A promise is deleted when its row is accepted. The next repair of the partition deletes abandoned promises: those from older epochs,
-//! those that the row has reached by another path, and those below the GC watermark (`floors`). Below the watermark, proposals are
+//! those that the row has reached by another path, and those below the GC watermark (`watermarks.rs`). Below the watermark, proposals are
 //! rejected and all accepted rows are on all replicas.
 
 use std::collections::BTreeMap;
@@ -68,7 +68,7 @@ pub(super) fn read(entry: &Entry) -> Result<Promise, Refusal> {
     match ballots.as_deref() {
         Some([ballot]) => Ok(Promise { ballot: *ballot, told: None }),
         Some([ballot, told]) => Ok(Promise { ballot: *ballot, told: Some(*told) }),
-        _ => Err(Refusal { is_damage: true, ..Refusal::definite("a stored promise is damaged") }),
+        _ => Err(Refusal { is_damage: true, ..Refusal::definite("a stored Paxos promise is corrupt") }),
     }
 }
 

@@ -40,7 +40,7 @@ impl<W: World> Replica<W> {
     pub(super) fn check_page(&self, limit: usize) -> Result<(), Refusal> {
         if limit == 0 || limit > crate::limits::MAX_SCAN_ROWS {
             let most = crate::limits::MAX_SCAN_ROWS;
-            return Err(Refusal::definite(format!("a page of {limit} rows: ask for 1 to {most}")));
+            return Err(Refusal::definite(format!("invalid page size {limit}: expected 1 to {most} rows")));
         }
         self.answers_reads()
     }

@@ -24,7 +24,7 @@ impl<W: World> Replica<W> {
     /// Reads a page of a partition starting at `from`. Also returns the watermark below which this replica has every row.
     pub(crate) async fn page_of(&self, partition: u32, from: &[u8]) -> Result<(ReplicaPage, u64), Refusal> {
         let partition = u16::try_from(partition).ok().filter(|number| u32::from(*number) < self.placement.partitions());
-        let partition = PartitionId(partition.ok_or_else(|| Refusal::definite("there is no such partition"))?);
+        let partition = PartitionId(partition.ok_or_else(|| Refusal::definite("no such partition"))?);
         if self.placement.configuration(partition).pending_sources().contains(&self.node) {
             self.check_source()?;
         } else {

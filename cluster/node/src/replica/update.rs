@@ -21,10 +21,12 @@ impl<W: World> Replica<W> {
         value: Option<Bytes>,
         time: u64,
     ) -> Result<Bytes, Refusal> {
-        let knowing = Seen::decode(knowing).map_err(|error| Refusal::definite(format!("the context is {error}")))?;
+        let knowing =
+            Seen::decode(knowing).map_err(|error| Refusal::definite(format!("invalid causal context: {error}")))?;
         if value.as_ref().is_some_and(|value| value.len() > SIBLING_BYTES_MAX) {
             let reason = format!(
-                "a value that may have siblings has at most {SIBLING_BYTES_MAX} bytes: split it over several keys"
+                "a value in a keyspace with siblings is limited to {SIBLING_BYTES_MAX} bytes; split it over \
+                 several keys"
             );
             return Err(Refusal::definite(reason));
         }

@@ -107,7 +107,8 @@ impl Floors {
         let floors = Self::default();
         let stored = db.scan(records, limits, &db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
         for (key, record) in stored.entries {
-            let unreadable = || Refusal::definite(format!("{} makes no sense", super::readable_key(&key)));
+            let unreadable =
+                || Refusal::definite(format!("malformed GC watermark record {}", super::readable_key(&key)));
             let (of, floor) = read(&key, &record.value, now).ok_or_else(unreadable)?;
             floors.put(of, floor);
         }
@@ -144,7 +145,7 @@ impl Floors {
         self.gc_micros(clock);
         let waits = self.waits(clock.now());
         if has_cells || !waits.floors.is_empty() {
-            db.put(system_key(WAITS), serde_json::to_vec(&waits).expect("waits are plain values")).await?;
+            db.put(system_key(WAITS), serde_json::to_vec(&waits).expect("wait times serialize to JSON")).await?;
         }
         Ok(())
     }
@@ -255,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn deletions_go_half_their_time_after_all_replicas_were_closed() {
+    fn tombstones_are_purged_half_a_grace_period_after_the_watermark_closes() {
         let (floors, at) = (Floors::default(), Instant::from_micros);
         let floor = Floor::stored(70, 70, at(1_000_000));
         floors.keep_for(Duration::from_secs(8));
@@ -269,14 +270,14 @@ mod tests {
     }
 
     #[test]
-    fn deletions_go_also_where_others_follow_all_the_time() {
+    fn tombstones_are_purged_under_continuous_deletes() {
         let (kept, second) = (Duration::from_secs(8), |seconds: u64| Instant::from_micros(seconds * 1_000_000));
         let mut floor = Floor::default();
         for now in 1..=20 {
             floor = floor.raised(0, now * 10, kept, second(now));
             let due = floor.due(kept, second(now));
             assert!(due <= now.saturating_sub(4) * 10, "{due} was closed less than 4 s before {now}");
-            assert!(now <= 9 || due >= (now - 9) * 10, "{due} is all that goes at {now}");
+            assert!(now <= 9 || due >= (now - 9) * 10, "the purge watermark is only {due} at {now}");
         }
     }
 
@@ -296,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_says_whose_floor_it_is() {
+    fn a_watermark_record_names_its_partition() {
         let of = (7, PartitionId(300));
         let record = [9_u64.to_be_bytes(), 5_u64.to_be_bytes()].concat();
         let floor = Floor::stored(9, 5, Instant::from_micros(4));

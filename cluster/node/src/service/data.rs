@@ -58,7 +58,7 @@ impl<W: ClusterWorld> DataService<W> {
         count: usize,
     ) -> Result<SemaphorePermit<'a>, Failure> {
         let Some((permit, took)) = budget.hold(count, target.timeout, self.context.world.clock()).await else {
-            let reason = "the memory for reads is used up by large values; try again later";
+            let reason = "large values have exhausted the memory budget for reads; try again later";
             return Err(Failure::not_applied(FailureKind::Overloaded, reason));
         };
         target.spend(took);

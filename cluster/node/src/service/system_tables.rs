@@ -189,7 +189,7 @@ impl<W: ClusterWorld> Monitor<W> {
         let replica = coordinator.replica();
         let explained = replica.explain(&ask.key).await;
         let explained = explained.map_err(|refusal| Failure::bad_request(refusal.reason))?;
-        Ok(serde_json::to_value(&explained).expect("an explanation is plain values"))
+        Ok(serde_json::to_value(&explained).expect("an explanation serializes to JSON"))
     }
 }
 
@@ -215,7 +215,7 @@ async fn changes_after<W: ClusterWorld>(group: &Group<W>, entry: u64) -> Result<
 }
 
 fn rows(rows: &[impl Serialize]) -> Vec<Value> {
-    rows.iter().map(|row| serde_json::to_value(row).expect("rows are plain values")).collect()
+    rows.iter().map(|row| serde_json::to_value(row).expect("rows serialize to JSON")).collect()
 }
 
 /// Flattens the statistics into one row: nested fields are prefixed with their parent's name, and lists (separate tables) are omitted.

@@ -19,15 +19,17 @@ pub enum StartError {
     #[error(transparent)]
     Placement(#[from] PlacementError),
     /// The cluster state stored on disk cannot be decoded.
-    #[error("the placement that this data was served by cannot be read ({reason}): was it written by a newer version?")]
+    #[error(
+        "cannot read the placement stored in the data directory ({reason}); it may have been written by a newer version"
+    )]
     PlacementRecord {
         /// Why.
         reason: String,
     },
     /// The data directory belongs to another node, cluster or embedded database.
     #[error(
-        "{directory} holds the data of {found}, not of {expected}: use another directory, or the configuration that it was \
-         written with"
+        "{directory} holds the data of {found}, not of {expected}; use another directory, or the configuration \
+         that it was created with"
     )]
     OtherOwner {
         /// The data directory.

@@ -60,7 +60,10 @@ pub(crate) async fn claim_by_file<W: World>(
         None => Ok(Before::OfFixedMembers),
         Some(partition) => Err(StartError::OtherOwner {
             directory: config.data.display().to_string(),
-            found: format!("{} in a cluster of other members, with rows in partition {partition}", config.node),
+            found: format!(
+                "{} in a cluster with different members (it has rows in partition {partition})",
+                config.node
+            ),
             expected: format!("{} in a cluster of {}", config.node, config.fingerprint()),
         }),
     }

@@ -119,8 +119,8 @@ impl Swim {
         let config = Config {
             probe_period: PERIOD,
             probe_rtt: ANSWER,
-            num_indirect_probes: NonZeroUsize::new(3).expect("it is three"),
-            max_transmissions: NonZeroU8::new(10).expect("it is ten"),
+            num_indirect_probes: NonZeroUsize::new(3).expect("3 is not zero"),
+            max_transmissions: NonZeroU8::new(10).expect("10 is not zero"),
             suspect_to_down_after: SUSPECTED,
             notify_down_members: true,
             ..Config::simple()
@@ -190,7 +190,7 @@ mod tests {
 
     const NOBODY: [Vec<u16>; 3] = [Vec::new(), Vec::new(), Vec::new()];
 
-    /// Three nodes whose messages arrive at once, except to and from whoever is cut off.
+    /// Three nodes whose messages arrive at once, except to and from an isolated node.
     struct Group {
         nodes: Vec<Swim>,
         now: Instant,
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_cut_off_is_gone_for_the_others_and_they_for_it_until_the_link_is_back() {
+    fn an_isolated_node_and_its_peers_mark_each_other_down_until_the_link_recovers() {
         let mut group = Group::new();
         group.run(5, None);
         assert_eq!(group.gone(), NOBODY);
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_whose_clock_was_set_back_by_a_day_is_there_again_soon() {
+    fn a_node_whose_clock_was_set_back_by_a_day_is_soon_marked_up() {
         let mut group = Group::new();
         group.nodes[2] = Swim::new(NodeId(3), 86_400_000_000, &mut Rng::from_seed(3));
         group.run(5, None);
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_speaks_is_not_gone() {
+    fn any_message_marks_its_sender_up() {
         let (gone, at) = (DownNodes::default(), Instant::from_micros);
         gone.set(BTreeSet::from([NodeId(2), NodeId(3)]), at(0));
         gone.is_there(NodeId(2), at(0));
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_gone_who_was_never_there_and_garbage_is_no_message() {
+    fn a_node_never_seen_is_not_down_and_garbage_is_ignored() {
         let mut group = Group::new();
         group.run(10, Some(3));
         assert_eq!(group.gone(), NOBODY);

@@ -5,7 +5,7 @@
 //!   plan.rs   all sets of a node: what survives an epoch or a restart, and what to report to the metadata group
 //! ```
 //!
-//! Pure: `node/filling.rs` does the I/O.
+//! Pure: `workers/streaming.rs` does the I/O.
 
 mod plan;
 mod set;

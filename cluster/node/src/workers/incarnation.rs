@@ -38,7 +38,7 @@ impl Incarnation {
     }
 
     pub(super) async fn store<W: World>(&self, db: &Db<W>) -> Result<(), engine::Error> {
-        db.put(system_key(NAME), serde_json::to_vec(self).expect("a start is plain values")).await?;
+        db.put(system_key(NAME), serde_json::to_vec(self).expect("an incarnation serializes to JSON")).await?;
         db.sync().await
     }
 }

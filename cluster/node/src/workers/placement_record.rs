@@ -63,7 +63,7 @@ async fn keep<W: World>(db: &Db<W>, placement: &Placement) -> Result<(), engine:
     let plan = Plan { epoch, replication, partitions, nodes: placement.members().to_vec() };
     let Arrangement { owners, moving, new_disks, zones, handover } = placement.arrangement();
     let record = Record { cluster: placement.cluster(), plan, owners, moving, new_disks, zones, handover };
-    db.put(system_key(NAME), serde_json::to_vec(&record).expect("a record is plain values")).await?;
+    db.put(system_key(NAME), serde_json::to_vec(&record).expect("the placement record serializes to JSON")).await?;
     // Sync regardless of the durability setting: a streaming source must never serve an older epoch again.
     db.sync().await
 }

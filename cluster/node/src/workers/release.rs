@@ -93,7 +93,7 @@ impl Release {
         let coordinator = context.coordinator();
         while !self.due.is_empty() {
             for range in Vec::from_iter(self.due.keys().copied()) {
-                let cursor = self.due.get_mut(&range).expect("it was listed just now");
+                let cursor = self.due.get_mut(&range).expect("the entry was just listed");
                 let may_delete = tokio::select! {
                     biased;
                     () = group.knows_epoch(epoch + 1) => return,

@@ -207,7 +207,7 @@ impl<W: ClusterWorld> Round<'_, W> {
             self.context.sleep(interval).await;
             let saved = self.plan().save();
             if saved != stored {
-                let record = serde_json::to_vec(&saved).expect("cursors are plain values");
+                let record = serde_json::to_vec(&saved).expect("cursors serialize to JSON");
                 // If the write fails, a restart resumes from the previous record.
                 let _ = self.coordinator.replica().db().put(system_key(PROGRESS), record).await;
                 stored = saved;

@@ -196,7 +196,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
                 return Ok(found);
             }
             if self.world.clock().now() >= terms.deadline {
-                let reason = "cells were deleted again and again while they were read: try again";
+                let reason = "timed out because cells kept being deleted during the read; try again";
                 return Err(Failure::not_applied(FailureKind::Timeout, reason));
             }
         }
@@ -398,15 +398,14 @@ impl<W: ClusterWorld> CellReader<'_, W> {
                 () = &mut deadline => {
                     let silent: Vec<NodeId> = members.iter().filter(|node| !pages.contains_key(*node)).copied().collect();
                     let silent = join(&silent);
-                    let reason = format!("no cells in time from {silent}, and some need them: try a lower level");
+                    let reason = format!("timed out waiting for {silent}, which some cells need for a quorum; try a lower consistency level");
                     return Err(Failure::unknown(FailureKind::Timeout, reason));
                 }
             };
             self.coordinator.watch_clock(node, &reply, asked);
             if reply.newer_epoch > self.placement.epoch() {
                 *newer_epoch = Some(reply.newer_epoch);
-                let reason =
-                    format!("epoch {} began, and this node does not know it yet: try again", reply.newer_epoch);
+                let reason = format!("the coordinator has not received epoch {} yet; try again", reply.newer_epoch);
                 return Err(Failure::not_applied(FailureKind::Refused, reason));
             }
             match decode_page(reply) {
@@ -433,7 +432,7 @@ pub(crate) async fn read_local<W: ClusterWorld>(
     coordinator: &Coordinator<W>,
     selection: &Selection,
 ) -> Result<Vec<(Bytes, Row)>, String> {
-    let layout = coordinator.replica().layout().ok_or("the keyspace is not wide")?;
+    let layout = coordinator.replica().layout().ok_or("not a wide-column keyspace")?;
     let now_micros = coordinator.time_of_most().micros;
     let mut picker = Picker::new(selection, &layout, now_micros, false);
     let (mut cells, mut page) = (Vec::new(), selection.clone());

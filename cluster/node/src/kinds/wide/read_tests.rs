@@ -8,7 +8,7 @@ fn key(row: &str, timestamp: u64) -> Bytes {
     Address { row: row.to_string().into(), family: "f".into(), qualifier: "q".into(), timestamp }.key()
 }
 
-/// Cells of one row by timestamp and the time of their writing; without a value they are deleted.
+/// Cells of one row by timestamp and write time; a cell without a value is a tombstone.
 fn page(cells: &[(u64, u64, bool)], complete_until: Option<Bytes>) -> NodePage {
     let row = |(timestamp, time, has_value): &(u64, u64, bool)| {
         let value = has_value.then(|| Bytes::from(timestamp.to_string()));
@@ -28,7 +28,7 @@ fn placement(layout: Layout) -> Placement {
     placement.of_keyspace(9, 3).unwrap().partitioned_by(Some(std::sync::Arc::new(layout)))
 }
 
-/// Timestamps that a reader gets, and whether more must be asked for.
+/// The timestamps that a reader gets, and whether another page is needed.
 fn read(selection: &Selection, pages: [NodePage; 2], limit: usize) -> (Vec<String>, Option<Resume>, bool) {
     let (placement, layout) = (placement(layout(None, &[])), layout(None, &[]));
     let through = Through { placement: &placement, level: Level::Quorum, node: NodeId(1) };

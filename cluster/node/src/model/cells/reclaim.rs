@@ -5,7 +5,7 @@
 //!   expired                                      after a grace period, to allow for clock skew
 //!   displaced by as many newer cells as its      each of them also written later, so that a marker in flight that deletes one of
 //!   family keeps                                 them deletes this cell too
-//!   tombstones and markers                       once every replica has them (`replica/floors.rs`) and what they hide is gone
+//!   tombstones and markers                       once every replica has them (`replica/watermarks.rs`) and what they hide is gone
 //! ```
 //!
 //! A displaced cell that was written late, with an old timestamp, is removed only once its write is below the GC watermark. Until then

@@ -23,10 +23,12 @@ pub enum Level {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LevelError {
     /// The name is not recognized.
-    #[error("`{0}` is not a consistency level: use one, quorum, local_quorum, all or a number of replicas")]
+    #[error("invalid consistency level `{0}`: expected one, quorum, local_quorum, all or a number of replicas")]
     Unknown(String),
     /// The level exceeds the replication factor.
-    #[error("the level asks for {asked} replicas, but each key has {replication}: use at most that many")]
+    #[error(
+        "the consistency level requires {asked} replicas, but the replication factor is {replication}; use a lower level"
+    )]
     TooMany {
         /// The number of replicas requested.
         asked: u8,
@@ -123,7 +125,7 @@ mod tests {
             assert_eq!(Level::from_wire(level.to_wire()), Ok(level));
         }
         for text in ["", "0", "two", "-1", "256"] {
-            assert!(text.parse::<Level>().is_err(), "{text:?} was taken for a level");
+            assert!(text.parse::<Level>().is_err(), "{text:?} was accepted as a consistency level");
         }
     }
 

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_word_of_a_replica_stands() {
+    fn the_first_response_of_a_replica_is_kept() {
         let mut report = ConsistencyReport::new(NodeId(1), Level::Quorum, 2, &[NodeId(1)]);
         report.note(NodeId(1), Said::Applied, 10);
         report.note(NodeId(1), Said::Refused("late duplicate".to_string()), 20);

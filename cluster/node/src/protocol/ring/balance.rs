@@ -219,7 +219,7 @@ mod tests {
         try_out_in(&Zones::default(), partitions, before, weights);
     }
 
-    /// Carries the plan out in steps, and compares with the least that any plan could copy.
+    /// Executes the plan in steps, and compares the number of copies with the minimum.
     #[track_caller]
     fn try_out_in(zones: &Zones, partitions: u32, before: u16, weights: &[(u16, u32)]) {
         let placement = Placement::new(1, &nodes(before), 3, partitions).unwrap();
@@ -234,9 +234,13 @@ mod tests {
             }
             step.iter().for_each(|(partition, to)| owners[usize::from(partition.0)] = *to);
             steps.extend(step);
-            assert!(steps.len() <= 2 * owners.len(), "it comes to an end");
+            assert!(steps.len() <= 2 * owners.len(), "the plan must terminate");
         }
-        assert_eq!(steps[..7.min(steps.len())], whole[..7.min(whole.len())], "a part of the plan is its beginning");
+        assert_eq!(
+            steps[..7.min(steps.len())],
+            whole[..7.min(whole.len())],
+            "a partial plan is a prefix of the full plan"
+        );
         let (was, is, wanted) = (held(&first, zones), held(&owners, zones), shares(&weights, zones, 3, owners.len()));
         let least: i64 =
             wanted.iter().map(|(node, wanted)| (wanted - was.get(node).copied().unwrap_or(0) as i64).max(0)).sum();
@@ -246,15 +250,15 @@ mod tests {
             .zip(lists[0].chunks(3))
             .map(|(has, had)| has.iter().filter(|node| !had.contains(node)).count())
             .sum();
-        assert!(copied as f64 <= 1.1 * least as f64 + 2.0, "{copied} copied, {least} at least");
+        assert!(copied as f64 <= 1.1 * least as f64 + 2.0, "{copied} copied, the minimum is {least}");
         for (node, wanted) in wanted {
             let is = is.get(&node).copied().unwrap_or(0) as i64;
-            assert!((is - wanted).abs() as f64 <= 0.1 * wanted as f64, "{node} holds {is}, and should {wanted}");
+            assert!((is - wanted).abs() as f64 <= 0.1 * wanted as f64, "{node} has {is}, expected {wanted}");
         }
     }
 
     #[test]
-    fn what_another_owner_changes_is_what_the_replicas_of_all_partitions_say() {
+    fn the_incremental_effect_of_an_owner_change_matches_a_full_recount() {
         let mut rng = engine::world::Rng::from_seed(5);
         let zoned = zones(&["eu/a", "eu/a", "eu/b", "us/a", "us/b", "us/b"]);
         for round in 0..600 {
@@ -328,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_even_stays_and_without_being_asked_only_those_who_leave_are_emptied() {
+    fn a_balanced_ring_is_unchanged_and_by_default_only_leaving_nodes_are_drained() {
         let owners: Vec<NodeId> = {
             let placement = Placement::new(1, &nodes(3), 3, 64).unwrap();
             placement.owners().to_vec()
@@ -342,7 +346,7 @@ mod tests {
         assert_eq!(moves(&owners, &Zones::default(), (3, 3), &weights(1).into(), false, 9), []);
         let emptied = moves(&owners, &Zones::default(), (3, 3), &weights(0).into(), false, usize::MAX);
         assert_eq!(emptied.len(), owners.iter().filter(|owner| **owner == NodeId(1)).count());
-        // Without a node to take them there is nowhere to go.
+        // Partitions stay if no node can take them.
         assert_eq!(
             moves(&owners, &Zones::default(), (3, 3), &BTreeMap::from_iter(weights(0).into_iter().take(3)), true, 9),
             []

@@ -38,10 +38,12 @@ pub(crate) const DATA_KEYSPACE: u32 = 1;
 #[serde(rename_all = "snake_case")]
 pub enum PlacementError {
     /// The partition count must be a power of two, because a partition is the top bits of a token.
-    #[error("{0} partitions: the number must be a power of two from 1 to {MAX_PARTITIONS}")]
+    #[error("invalid partition count {0}: expected a power of two from 1 to {MAX_PARTITIONS}")]
     PartitionsNotPowerOfTwo(u32),
     /// Replicas live on distinct nodes.
-    #[error("replication is {replication}, but the cluster has {members} node(s): replicas need distinct nodes")]
+    #[error(
+        "replication factor {replication} exceeds the cluster's {members} node(s); each replica needs its own node"
+    )]
     MoreReplicasThanNodes {
         /// The requested replication factor.
         replication: usize,
@@ -49,10 +51,10 @@ pub enum PlacementError {
         members: usize,
     },
     /// The replication factor is 0.
-    #[error("replication is 0: each key needs at least one replica")]
+    #[error("invalid replication factor 0: each key needs at least one replica")]
     NoReplicas,
     /// Every member must own at least one partition.
-    #[error("{partitions} partitions for {members} nodes: every node needs at least one; use more partitions")]
+    #[error("too few partitions ({partitions}) for {members} nodes: each node needs at least one; use more partitions")]
     FewerPartitionsThanNodes {
         /// The requested partition count.
         partitions: u32,

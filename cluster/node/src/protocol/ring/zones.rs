@@ -142,10 +142,7 @@ impl<'z> Met<'z> {
 
     /// The replicas of the partition, most preferred first.
     pub(super) fn replicas(&self) -> Vec<NodeId> {
-        assert!(
-            self.owners.len() >= self.count,
-            "there are as many owners as replicas, so the walk meets enough of them"
-        );
+        assert!(self.owners.len() >= self.count, "the ring has at least as many owners as replicas");
         if self.zones.is_empty() {
             return self.owners[..self.count].to_vec();
         }
@@ -157,7 +154,7 @@ impl<'z> Met<'z> {
                 (in_zone, chosen.iter().filter(|other| self.zones.centre(**other) == centre).count())
             };
             let left = self.owners.iter().copied().filter(|node| !chosen.contains(node));
-            chosen.push(left.min_by_key(crowd).expect("more were met than are chosen"));
+            chosen.push(left.min_by_key(crowd).expect("there are more candidates than chosen replicas"));
         }
         chosen
     }
@@ -203,7 +200,7 @@ mod tests {
         let zones = zones(&[(1, "eu/a"), (2, "eu/a"), (3, "eu/b"), (4, "us/a"), (5, "eu/c")]);
         assert_eq!(chosen(&zones, &[1, 2, 3, 4, 5], 3), [1, 4, 3]);
         assert_eq!(chosen(&zones, &[1, 2, 3, 4, 5], 5), [1, 4, 3, 5, 2]);
-        assert_eq!(chosen(&zones, &[2, 1, 3], 3), [2, 3, 1], "two zones, and then whoever is next");
+        assert_eq!(chosen(&zones, &[2, 1, 3], 3), [2, 3, 1], "two zones, then the next owner");
     }
 
     #[test]
@@ -232,7 +229,7 @@ mod tests {
             let count = 1 + rng.below(distinct.len() as u64) as usize;
             let lists = preference_lists(&owners, &zones, count);
             for start in 0..owners.len() {
-                // All owners, each where it is met first.
+                // All owners, in order of first appearance.
                 let mut all = Met { zones: &zones, count, of_zone: usize::MAX, owners: Vec::new() };
                 all.look_ahead(owners[start..].iter().chain(&owners[..start]).copied(), std::iter::once(usize::MAX));
                 assert_eq!(lists[start * count..][..count], all.replicas(), "{owners:?} from {start} on, {zones:?}");

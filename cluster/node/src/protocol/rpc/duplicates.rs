@@ -70,11 +70,11 @@ mod tests {
             assert!(duplicates.is_first(ClientId(1), request), "the first copy of {request}");
             assert!(!duplicates.is_first(ClientId(1), request), "the second copy of {request}");
         }
-        assert!(duplicates.is_first(ClientId(2), 1), "clients are told apart");
+        assert!(duplicates.is_first(ClientId(2), 1), "clients are tracked separately");
     }
 
     #[test]
-    fn a_number_too_far_below_is_taken_for_a_copy() {
+    fn a_number_below_the_window_is_treated_as_a_duplicate() {
         let mut duplicates = Duplicates::default();
         assert!(duplicates.is_first(ClientId(1), 1_000));
         assert!(!duplicates.is_first(ClientId(1), 1_000 - WINDOW));

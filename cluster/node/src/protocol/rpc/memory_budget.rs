@@ -76,7 +76,7 @@ mod tests {
         let (answers, world) = (MemoryBudget::default(), RealWorld::new());
         let mut small = Vec::new();
         for _ in 0..1_000 {
-            small.push(answers.hold(3, Duration::ZERO, world.clock()).await.expect("a thousand small ones fit"));
+            small.push(answers.hold(3, Duration::ZERO, world.clock()).await.expect("a thousand small responses fit"));
         }
         drop(small);
         answers.note(4 << 20);

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_first_copy_of_a_request_is_first_and_askers_are_told_apart() {
+    fn duplicates_are_detected_per_sender() {
         let mut recent = RecentRequests::default();
         assert!(recent.is_first(NodeId(1), 7) && recent.is_first(NodeId(2), 7));
         assert!(!recent.is_first(NodeId(1), 7) && !recent.is_first(NodeId(2), 7));
@@ -54,6 +54,6 @@ mod tests {
             assert!(recent.is_first(NodeId(1), request));
         }
         assert_eq!(recent.seen.len(), REMEMBERED_MAX);
-        assert!(!recent.is_first(NodeId(1), 10), "the oldest that is kept");
+        assert!(!recent.is_first(NodeId(1), 10), "the oldest retained request");
     }
 }

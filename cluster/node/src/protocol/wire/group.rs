@@ -42,7 +42,7 @@ pub struct GroupMessage {
 
 /// The wire form of [`MessageBody`], variant by variant.
 #[derive(Clone, PartialEq, prost::Oneof)]
-#[allow(missing_docs, reason = "documented where they are decided upon")]
+#[allow(missing_docs, reason = "the variants are documented on `MessageBody`")]
 pub enum Said {
     #[prost(message, tag = "10")]
     PreVote(Candidacy),
@@ -438,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_machine_could_not_bear_is_no_message() {
+    fn messages_that_would_break_the_state_machine_are_rejected() {
         let of = |said| GroupMessage { cluster: 1, from_disk: 1, to_disk: 1, term: 3, said, ..Default::default() };
         let read = |said| of(Some(said)).into_message(NodeId(1), NodeId(2));
         assert_eq!(of(None).into_message(NodeId(1), NodeId(2)), None);
@@ -459,6 +459,6 @@ mod tests {
         for (members, checksum) in [(None, right), (members(vec![]), right), (members(vec![70_000]), right)] {
             assert_eq!(read(piece(members, checksum)), None);
         }
-        assert_eq!(read(piece(members(vec![1]), !right)), None, "a damaged piece is asked for again");
+        assert_eq!(read(piece(members(vec![1]), !right)), None, "a corrupt chunk is dropped, so that it is sent again");
     }
 }

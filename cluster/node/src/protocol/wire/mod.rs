@@ -40,13 +40,13 @@ pub const SPEAK_VERSION: u32 = 5;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MalformedMessage {
     /// Not protobuf of the expected shape.
-    #[error("the frame is not a message: {0}")]
+    #[error("malformed message: {0}")]
     NotAMessage(String),
     /// The message requires a newer protocol version.
-    #[error("the message needs version {0}, this build speaks {SPEAK_VERSION}: upgrade it")]
+    #[error("the message requires protocol version {0}, but this build supports {SPEAK_VERSION}; upgrade this build")]
     OtherVersion(u32),
     /// A message kind that this build does not know.
-    #[error("the message has no body that this build knows")]
+    #[error("the message body is missing or of an unknown type")]
     UnknownBody,
 }
 
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_to_a_replica_says_which_keyspace_it_is_about_unless_it_is_that_of_everybody() {
+    fn a_replica_request_names_its_keyspace_unless_it_is_the_default() {
         let placement = Placement::new(3, &[NodeId(1), NodeId(2)], 2, 8).unwrap();
         let body = Body::ReplicaGet(ReplicaGet { key: Bytes::from_static(b"key") });
         let read = |placement: &Placement| decode(encode_to_replica(placement, 7, body.clone())).unwrap().keyspace;

@@ -215,7 +215,7 @@ pub struct ReplicaCompared {
     pub closed: u64,
 }
 
-/// Advances the tombstone GC watermarks of a partition (see `replica/floors.rs`).
+/// Advances the tombstone GC watermarks of a partition (see `replica/watermarks.rs`).
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct ReplicaSettle {
     /// The partition number.

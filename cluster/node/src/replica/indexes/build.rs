@@ -59,7 +59,7 @@ impl<W: World> Replica<W> {
     }
 
     async fn write_catalogue(&self, before: Catalogue, indexes: Vec<KeptIndex>, batch: Batch) -> Result<(), Refusal> {
-        let bytes = serde_json::to_vec(&indexes).expect("a catalogue is plain values");
+        let bytes = serde_json::to_vec(&indexes).expect("the index catalogue serializes to JSON");
         let batch = batch.put(&before.key, bytes).require(before.key, before.at);
         self.db.write(batch).await.map(drop).map_err(|error| Refusal::of_write(&error))
     }

@@ -42,8 +42,8 @@ impl<W: World> Replica<W> {
             found.extend(entries.map_err(|error| Refusal::of_read(&error))?.entries.into_iter().map(|(key, _)| key));
         }
         let told = |what: &str, entry: &Bytes| format!("{what} {}", entry[PREFIX_BYTES..].escape_ascii());
-        let missing = expected.difference(&found).map(|entry| told("an entry is missing:", entry));
-        let stale = found.difference(&expected).map(|entry| told("an entry has no row:", entry));
+        let missing = expected.difference(&found).map(|entry| told("missing index entry:", entry));
+        let stale = found.difference(&expected).map(|entry| told("index entry without a row:", entry));
         Ok(Some((expected.len(), missing.chain(stale).take(FAULTS_MAX).collect())))
     }
 }

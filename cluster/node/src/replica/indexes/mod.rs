@@ -105,7 +105,7 @@ impl<W: World> Replica<W> {
         };
         let damaged = |error| Refusal {
             is_damage: true,
-            ..Refusal::definite(format!("the stored catalogue of indexes cannot be read: {error}"))
+            ..Refusal::definite(format!("cannot read the stored index catalogue: {error}"))
         };
         let indexes = serde_json::from_slice(&entry.value).map_err(damaged)?;
         Ok(Catalogue { key, indexes, at: Expected::At(entry.sequence) })

@@ -29,7 +29,11 @@ impl<W: World> Replica<W> {
         let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
         // Use the same snapshot: an index is incomplete before it is built and after it is dropped.
         let catalogue = self.catalogue_at(&snapshot).await?;
-        let not_yet = || Refusal::definite("the index is still being built here: wait, or ask with a lower level");
+        let not_yet = || {
+            Refusal::definite(
+                "the index is still being built on this replica; try again later, or lower the consistency level",
+            )
+        };
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
         let query = Query::of(index.ok_or_else(not_yet)?.on, bounds);
         self.index_usage.note_page(id);
@@ -57,7 +61,7 @@ impl<W: World> Replica<W> {
         let mut page = found.into_page();
         let (mut rows, mut bytes) = (Vec::new(), 0);
         for (entry, _) in std::mem::take(&mut page.rows) {
-            let malformed = || Refusal { is_damage: true, ..Refusal::definite("an entry of the index is damaged") };
+            let malformed = || Refusal { is_damage: true, ..Refusal::definite("corrupt index entry") };
             let key = key_of(&entry).ok_or_else(malformed)?;
             let row_key = engine_key(keyspace, self.placement.partition_of(&key), &key);
             let row = self.db.get_at(&row_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;

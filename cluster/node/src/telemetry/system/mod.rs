@@ -3,7 +3,7 @@
 //! ```text
 //!   a request ends ─▶ requests.rs   latency histograms, and the request itself if it was slow
 //!   every 5 s      ─▶ samples.rs    changes since the last sample, kept for an hour
-//!   stormglass system TABLE, GET /v1/system/TABLE ─▶ node/catalogue.rs ─▶ rows
+//!   stormglass system TABLE, GET /v1/system/TABLE ─▶ service/system_tables.rs ─▶ rows
 //! ```
 //!
 //! Recording a request takes two atomic additions. Everything else is computed on read.

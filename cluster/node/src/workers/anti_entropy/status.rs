@@ -172,7 +172,7 @@ impl Repairs {
             let passes: Vec<_> = state.passes.iter().collect();
             passes
                 .chunks(IN_RECORD)
-                .map(|passes| serde_json::to_vec(passes).expect("passes are plain values"))
+                .map(|passes| serde_json::to_vec(passes).expect("repair passes serialize to JSON"))
                 .collect()
         };
         let mut batch = Batch::new().delete_range(system_key(NAME), Some(&system_key(BEHIND)));
@@ -228,7 +228,7 @@ mod tests {
         repairs.hasten(held[1..].iter().copied());
         repairs.end(1);
         assert_eq!(repairs.state().ended, 0);
-        assert_eq!(repairs.begin(&held)[0], held[1], "what was missed comes first");
+        assert_eq!(repairs.begin(&held)[0], held[1], "partitions with missed writes come first");
         repairs.done();
         repairs.done();
         repairs.end(2);
