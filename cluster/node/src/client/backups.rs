@@ -62,7 +62,7 @@ pub async fn back_up_cluster<W: ClusterWorld>(
     let mut parts = Vec::new();
     for (node, client) in clients {
         let part = Part::identify(cluster, *node, client, timeout).await;
-        parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.reason)))?);
+        parts.push(part.map_err(|failure| refused(format!("{node}: {}", failure.message())))?);
     }
     let last = parts.iter().map(|part| part.state.last.max(part.state.making)).max().unwrap_or(0);
     let number = last.checked_add(1).ok_or_else(|| Failure::bad_request("backup numbers are exhausted"))?;
@@ -214,7 +214,7 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
         self.timeouts = if reply.is_ok() { 0 } else { self.timeouts + 1 };
         match reply {
             Ok(reply) => self.reply = reply,
-            Err(failure) if !failure.unknown => self.reply = BackupReply::Failed(failure.reason),
+            Err(failure) if !failure.unknown => self.reply = BackupReply::Failed(failure.message().to_string()),
             Err(_) if self.timeouts >= TIMEOUTS_MAX => {
                 self.reply = BackupReply::Failed("the node stopped responding".into())
             }

@@ -42,7 +42,7 @@ mod tests {
     use crate::world::NodeId;
 
     #[test]
-    fn the_newest_version_is_kept_and_memory_has_an_end() {
+    fn the_newest_version_is_kept_and_memory_is_bounded() {
         let (mut session, stamp) = (Session::default(), |time| Some(Stamp { time, node: NodeId(1) }));
         let key = |number: u64| Bytes::from(number.to_string());
         session.note(&key(0), stamp(7));

@@ -441,7 +441,7 @@ fn timed_out(report: &ConsistencyReport) -> Failure {
 
 fn refused(report: &ConsistencyReport) -> Failure {
     let refusal = |(node, answer): (&NodeId, &crate::outcome::Answer)| match &answer.said {
-        Said::Refused(reason) => Some(format!("{node}: {reason}")),
+        Said::Refused(reason) => Some(super::refusal_by(*node, reason)),
         _ => None,
     };
     let refusals: Vec<String> = report.answers.iter().filter_map(refusal).collect();

@@ -22,7 +22,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut obstacles = Vec::new();
         let own = self.replica.takes_writes();
         obstacles.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
-        obstacles.extend(self.check_clock().err().map(|failure| failure.reason));
+        obstacles.extend(self.check_clock().err().map(|failure| failure.message().to_string()));
         let able = if own.is_ok() { BTreeSet::from([self.node]) } else { BTreeSet::new() };
         obstacles.extend(self.missing_quorum(able, patience).await);
         obstacles
@@ -59,7 +59,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 else => None,
             };
             let Some((node, reply)) = answer else {
-                let refused = refused.iter().map(|(node, reason)| format!("{node}: {reason}"));
+                let refused = refused.iter().map(|(node, reason)| super::refusal_by(*node, reason));
                 let reasons: Vec<String> = silent.into_iter().chain(refused).collect();
                 return Some(too_few(lacking, &self.placement, &reasons));
             };

@@ -36,6 +36,7 @@ use engine::world::{Clock, Instant, Tasks, linger};
 use crate::data_model::DataModel;
 use crate::limits;
 use crate::metrics::Metrics;
+use crate::outcome::ErrorCode;
 use crate::replica::{Replica, serve_replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
@@ -379,6 +380,11 @@ impl TryFrom<wire::Version> for Stamp {
     fn try_from(version: wire::Version) -> Result<Self, Self::Error> {
         Ok(Self { time: version.time, node: NodeId(u16::try_from(version.node)?) })
     }
+}
+
+/// A replica's refusal as part of a longer message: prefixed with the node, and without its error code.
+fn refusal_by(node: NodeId, reason: &str) -> String {
+    format!("{node}: {}", ErrorCode::detach(reason).0)
 }
 
 #[cfg(test)]

@@ -270,7 +270,7 @@ impl ReadOperation {
             );
             return Some(ReadStep::Fail(Failure::not_applied(FailureKind::Refused, reason)));
         }
-        let refusals = self.refused.iter().map(|(node, reason)| format!("{node}: {reason}"));
+        let refusals = self.refused.iter().map(|(node, reason)| super::refusal_by(*node, reason));
         let filling = self.held.keys().filter(|node| !self.counted.serves(**node));
         let reasons: Vec<String> =
             refusals.chain(filling.map(|node| format!("{node}: the replica is being rebuilt"))).collect();

@@ -215,7 +215,7 @@ impl Comparison {
                 "no response".to_string()
             }
         };
-        self.pass.obstacle = format!("{other}: {reason}");
+        self.pass.obstacle = super::refusal_by(other, &reason);
     }
 }
 

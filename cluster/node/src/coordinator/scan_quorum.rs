@@ -34,7 +34,7 @@ impl Through<'_> {
         let pending =
             pending.map(|partition| Counted::from(self.placement.configuration(partition)).transfer_obstacle());
         let reasons: Vec<String> =
-            refused.iter().map(|(node, reason)| format!("{node}: {reason}")).chain(pending).collect();
+            refused.iter().map(|(node, reason)| super::refusal_by(*node, reason)).chain(pending).collect();
         Failure::not_applied(FailureKind::Refused, reasons.join("; "))
     }
 

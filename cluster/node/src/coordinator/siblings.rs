@@ -73,7 +73,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 if failure.unknown {
                     return Err(failure.into());
                 }
-                refused.push(format!("{node}: {}", failure.reason));
+                refused.push(format!("{node}: {}", failure.message()));
                 continue;
             }
             let row = reply.row.unwrap_or_default();
