@@ -10,16 +10,16 @@ edits:
   - item: Writer::append
     replace: |-
       for batch in group {
-          assert!(batch.count > 0, "a batch without operations has no place in the log");
+          assert!(batch.count > 0, "an empty batch must not be logged");
           let place = self.place(buffer.len());
           record::encode(&mut buffer, place, Kind::Batch, batch.first_sequence, self.synced, |buffer| {
               operation::put_payload(buffer, batch.count, batch.encoded);
           });
       }
-      assert_eq!(buffer.len(), group_bytes, "a record took other bytes than announced");
+      assert_eq!(buffer.len(), group_bytes, "the record length differs from the computed length");
     with: |-
       for batch in group {
-          assert!(batch.count > 0, "a batch without operations has no place in the log");
+          assert!(batch.count > 0, "an empty batch must not be logged");
           for (index, one) in operation::iterate(batch.encoded).enumerate() {
               let (place, sequence) = (self.place(buffer.len()), batch.first_sequence.plus(index as u64));
               let mut encoded = Vec::new();

@@ -11,7 +11,6 @@ campaign: storm crashes
 edits:
   - item: open_table
     replace: |-
-      if table.properties().tally.set_hash != record.set_hash {
-          return Err(corrupt(Fault::NotTheTable { what: "the set-hash of its entries" }, entry.length_bytes));
-      }
-    with: ""
+      table.properties().tally.set_hash != record.set_hash
+    with: |-
+      false

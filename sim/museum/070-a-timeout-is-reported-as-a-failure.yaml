@@ -9,12 +9,6 @@ campaign: storm run over the library
 edits:
   - item: WriteOperation::on_deadline
     replace: |-
-      Failure::unknown(
-          FailureKind::Timeout,
-          format!("{stored} of {required} replicas stored it in time; {others}: read it to find out"),
-      )
+      Failure::unknown
     with: |-
-      Failure::not_applied(
-          FailureKind::Timeout,
-          format!("{stored} of {required} replicas stored it in time; {others}: read it to find out"),
-      )
+      Failure::not_applied

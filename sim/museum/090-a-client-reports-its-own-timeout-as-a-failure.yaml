@@ -8,8 +8,8 @@ check: >-
   linearizable: a failed write is never read
 campaign: storm run over the library
 edits:
-  - item: Client::ask
+  - item: Client::call
     replace: |-
-      let failure = Failure::unknown(FailureKind::Timeout, reason);
+      Failure::unknown
     with: |-
-      let failure = Failure::not_applied(FailureKind::Timeout, reason);
+      Failure::not_applied

@@ -7,16 +7,19 @@ mechanism: >-
 check: an acknowledged write is there; a client gets through once the faults are over
 campaign: storm fuzz
 edits:
-  - item: Client::ask
+  - item: Client::call
     replace: |-
       self.last_request += 1;
-      let request = self.last_request;
     with: |-
-      let request = self.last_request + 1;
-  - item: Client::ask
+      let number = self.last_request + 1;
+  - item: Client::call
     replace: |-
-      let said = reply.documents.as_deref().cloned().unwrap_or_default();
+      self.reply(self.last_request, request.into_body(micros(timeout)))
     with: |-
-      self.last_request = request;
-      // Of the last answer only: whoever does not ask has no use for older ones.
-      let said = reply.documents.as_deref().cloned().unwrap_or_default();
+      self.reply(number, request.into_body(micros(timeout)))
+  - item: Client::call
+    replace: |-
+      let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
+    with: |-
+      self.last_request = number;
+      let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);

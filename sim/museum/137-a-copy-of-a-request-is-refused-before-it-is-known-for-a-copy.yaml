@@ -8,21 +8,32 @@ mechanism: >-
 check: a write reported as not applied never appears
 campaign: storm fuzz
 edits:
-  - item: Node::serve_client
+  - item: Inbox::receive_from_client
     replace: |-
-      let mut duplicates = self.shared.duplicates.lock().unwrap_or_else(PoisonError::into_inner);
+      let mut duplicates = self.client_requests.lock().unwrap_or_else(PoisonError::into_inner);
       let is_first = duplicates.is_first(client, message.request);
       drop(duplicates);
       if !is_first {
-          return Metrics::add(&self.shared.metrics.client_duplicates, 1);
+          return Metrics::add(&self.context.metrics.client_duplicates, 1);
       }
     with: ""
-  - item: Node::begin
+  - item: Service
     replace: |-
-      Metrics::add(&shared.metrics.client_requests, 1);
+      follow_ups: FollowUps<W>
     with: |-
-      let first = shared.duplicates.lock().unwrap_or_else(PoisonError::into_inner).is_first(client, message.request);
-      if !first {
-          return Metrics::add(&shared.metrics.client_duplicates, 1);
+      follow_ups: FollowUps<W>,
+      duplicates: std::sync::Mutex<crate::rpc::Duplicates>
+  - item: Service::new
+    replace: |-
+      Self { context, admission, handlers, follow_ups }
+    with: |-
+      Self { context, admission, handlers, follow_ups, duplicates: Default::default() }
+  - item: Service::submit
+    replace: |-
+      let service = self.clone();
+    with: |-
+      let is_first = || self.duplicates.lock().unwrap_or_else(std::sync::PoisonError::into_inner).is_first(client, request);
+      if slot.is_some() && !is_first() {
+          return Metrics::add(&self.context.metrics.client_duplicates, 1);
       }
-      Metrics::add(&shared.metrics.client_requests, 1);
+      let service = self.clone();

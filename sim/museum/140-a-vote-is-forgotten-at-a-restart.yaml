@@ -14,5 +14,5 @@ edits:
       assert!(hard_state.term >= log.last_term(), "{id}: the log is of a later term than the node has seen");
     with: |-
       assert!(hard_state.term >= log.last_term(), "{id}: the log is of a later term than the node has seen");
-      // Whoever it voted for leads by now, or never will.
+      // The candidate that got this vote has won or lost by now.
       let hard_state = HardState { vote: None, ..hard_state };

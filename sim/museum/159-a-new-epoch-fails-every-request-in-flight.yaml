@@ -6,7 +6,7 @@ mechanism: >-
 check: availability
 campaign: storm run over the library
 edits:
-  - item: Shared::follow
+  - item: NodeContext::follow
     replace: |-
       let (group, epoch) = (self.group.as_ref()?, newer_epoch?);
     with: |-

@@ -8,6 +8,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Comparison::strike_off
     replace: |-
-      self.pass.obstacle = format!("{other}: {reason}");
+      self.pass.obstacle = super::refusal_by(other, &reason);
     with: |-
       let _ = reason;

@@ -16,7 +16,7 @@ edits:
       if self.replica.settle(&step).await.is_err() {
           return false;
       }
-  - item: Shared::make_equal
+  - item: AntiEntropy::make_equal
     replace: |-
       if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, floor, 0).await
     with: |-

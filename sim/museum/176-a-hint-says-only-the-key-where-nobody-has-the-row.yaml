@@ -6,7 +6,7 @@ mechanism: >-
 check: missing rows
 campaign: storm fuzz scenarios/what-a-node-misses-is-kept-for-it.yaml
 edits:
-  - item: Shared::remember
+  - item: FollowUps::remember
     replace: |-
       let has_row = replicas.contains(&own) && !missed.contains(&own);
     with: |-

@@ -7,7 +7,7 @@ mechanism: >-
 check: missing rows
 campaign: storm fuzz scenarios/what-a-node-misses-is-kept-for-it.yaml
 edits:
-  - item: Shared::tell
+  - item: HintReplay::tell
     replace: |-
       reply.filter(|reply| reply.refused.is_none()).map(drop).ok_or(Later)
     with: |-

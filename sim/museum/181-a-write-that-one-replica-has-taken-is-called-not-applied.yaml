@@ -7,8 +7,14 @@ mechanism: >-
 check: phantom reads
 campaign: storm fuzz swarm
 edits:
-  - item: Shared::store
+  - item: SiblingWrite::attempt
     replace: |-
-      let mut tries_before = u32::from(keeps_siblings);
+      let derived = match &mut self.derived
     with: |-
-      let mut tries_before = 0 * u32::from(keeps_siblings);
+      let is_retry = self.derived.is_some();
+      let derived = match &mut self.derived
+  - item: SiblingWrite::attempt
+    replace: |-
+      tried.unknown_if(true)
+    with: |-
+      tried.unknown_if(is_retry)

@@ -8,6 +8,10 @@ campaign: storm fuzz scenarios/a-client-that-remembers-never-goes-back.yaml
 edits:
   - item: Client::put_knowing
     replace: |-
-      self.note(&known, written.result.as_ref().ok().copied());
+      self.note_write(&known, written)
     with: |-
-      let _ = known;
+      {
+          let _ = &known;
+          self.warnings = written.warnings;
+          written.version
+      }

@@ -6,7 +6,7 @@ mechanism: >-
 check: comes to rest
 campaign: storm fuzz swarm
 edits:
-  - item: Gone::set
+  - item: DownNodes::set
     replace: |-
       gone.retain(|node| !heard.contains_key(node));
     with: |-

@@ -7,7 +7,7 @@ mechanism: >-
 check: stale replica after return
 campaign: storm fuzz swarm
 edits:
-  - item: Shared::tell
+  - item: HintReplay::tell
     replace: |-
       reply.filter(|reply| reply.refused.is_none()).map(drop).ok_or(Later)
     with: |-

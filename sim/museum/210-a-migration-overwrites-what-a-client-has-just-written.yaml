@@ -6,7 +6,7 @@ mechanism: >-
 check: lost_writes
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:
-  - item: Shared::reshape_page
+  - item: Backfill::reshape_page
     replace: |-
       let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
     with: |-

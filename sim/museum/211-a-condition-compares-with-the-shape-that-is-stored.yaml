@@ -7,7 +7,7 @@ mechanism: >-
 check: refused only if need be
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:
-  - item: Shared::change
+  - item: DataService::change
     replace: |-
       && Some(stored) != tried.as_ref()
     with: |-

@@ -1,6 +1,6 @@
 title: a migration overwrites a client's write with the older document
 origin: >-
-  this design: documents are rewritten by compare-and-set (node/reshaping.rs, Condition::Value); written from the
+  this design: documents are rewritten by compare-and-set (kinds/documents/backfill.rs, Condition::Value); written from the
   mechanism alone
 mechanism: >-
   The migration reads a page of documents and rewrites each in the new schema unconditionally. A client's update
@@ -10,23 +10,9 @@ check: >-
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 blind: true
 edits:
-  - item: Shared::reshape_page
+  - item: Backfill::reshape_page
     replace: |-
-      let rewriting = old.by_ref().take(AT_ONCE).map(|(key, new, document)| {
-          Box::pin(async {
-              // Whoever has written it meanwhile has stored the new shape.
-              let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
-              let (written, late) = self.agree(address().await?, key, wanted).await;
-              drop(late);
-              written.result
-          })
-      });
+      let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
     with: |-
-      let rewriting = old.by_ref().take(AT_ONCE).map(|(key, new, _)| {
-          Box::pin(async {
-              let wanted = Wanted::Change(Some(new), None);
-              let (written, late) = self.agree(address().await?, key, wanted).await;
-              drop(late);
-              written.result
-          })
-      });
+      drop(document);
+      let wanted = Wanted::Change(Some(new), None);

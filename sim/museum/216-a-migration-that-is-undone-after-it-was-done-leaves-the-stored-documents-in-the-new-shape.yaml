@@ -1,6 +1,6 @@
 title: rolling back a finished migration leaves documents in the new schema
 origin: >-
-  this design: each change of a migration's direction has its own id, which resets its progress (node/reshaping.rs,
+  this design: each change of a migration's direction has its own id, which resets its progress (kinds/documents/backfill.rs,
   Progress::id); written from the mechanism alone
 mechanism: >-
   Migration progress is keyed by the migration's number instead of its latest change, so that a pause does not restart
@@ -10,12 +10,12 @@ check: replicas have the most recently requested schema version
 campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 blind: true
 edits:
-  - item: Shared::tell_migration
+  - item: Migrations::status
     replace: |-
       let progress = all.get(name).filter(|progress| progress.id == migration.id);
     with: |-
       let progress = all.get(name).filter(|progress| progress.id == u64::from(migration.number));
-  - item: Shared::reshape_page
+  - item: Backfill::reshape_page
     replace: |-
       let known = all.entry(name.to_string()).or_insert_with(|| Progress::new(migration.id, now));
       if known.id != migration.id {

@@ -1,6 +1,6 @@
 title: streamed documents are missing from a node's indexes
 origin: >-
-  this design: a row and its index entries are always written in one batch (replica/fill.rs, take); written from the
+  this design: a row and its index entries are always written in one batch (replica/streaming.rs, take); written from the
   mechanism alone
 mechanism: >-
   Rows that arrive by streaming are stored without index entries. If the index is already built, or its build has passed

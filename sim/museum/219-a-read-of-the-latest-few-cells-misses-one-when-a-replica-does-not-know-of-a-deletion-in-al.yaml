@@ -1,6 +1,6 @@
 title: a read of the latest cells misses one when a replica lacks a tombstone, except in the last column
 origin: >-
-  this design: short responses are re-requested with whole columns (coordinator/cells.rs, ends_short); written from the
+  this design: short responses are re-requested with whole columns (kinds/wide/merge.rs, ends_short); written from the
   mechanism alone
 mechanism: >-
   A replica stops sending a column at the cell limit. If one of those cells is deleted on another replica, the column

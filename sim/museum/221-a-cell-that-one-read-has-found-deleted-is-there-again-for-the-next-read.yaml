@@ -1,7 +1,7 @@
 title: a cell that one read found deleted reappears in the next
 origin: >-
   this design: a deletion that too few replicas hold is read again by itself, which writes it back
-  (coordinator/cells.rs, Merged::Differs with false); written from the mechanism alone
+  (kinds/wide/merge.rs, Merged::Differs with false); written from the mechanism alone
 mechanism: >-
   A tombstone on only one of the queried replicas decides the result, but is not written back. If its write failed
   partway, the next read of the other replicas returns the cell.

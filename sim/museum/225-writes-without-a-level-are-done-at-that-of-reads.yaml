@@ -7,8 +7,8 @@ mechanism: >-
 check: no stale reads
 campaign: storm fuzz scenarios/requests-without-a-level-get-that-of-their-keyspace.yaml
 edits:
-  - item: Shared::address_named
+  - item: NodeContext::resolve_named
     replace: |-
-      let usual = if asked.is_write { &keyspace.write } else { &keyspace.read };
+      route.access == Access::Write
     with: |-
-      let usual = if level.is_some() { &keyspace.write } else { &keyspace.read };
+      level.is_some()

@@ -1,7 +1,7 @@
 title: a quorum read returns a value that only one replica has, and a later read returns the older one
 origin: >-
   this design: a read returns what a majority holds, by writing it back first if necessary
-  (cluster/src/coordinator/read.rs)
+  (cluster/node/src/coordinator/read.rs)
 mechanism: >-
   During a write-back, a late response with a newer row replaces the result. Replicas that acknowledge the older row are
   counted for the newer one.

@@ -1,7 +1,7 @@
 title: a node takes over partitions without their data because it streamed them in an earlier move
 origin: >-
   this design: streaming progress is persisted with the epoch, so that a restart resumes it
-  (cluster/src/node/filling.rs)
+  (cluster/node/src/workers/streaming.rs)
 mechanism: >-
   Any record of a streamed partition counts, whatever its epoch. A node that crashes while a move is aborted keeps its
   records but deletes the rows.

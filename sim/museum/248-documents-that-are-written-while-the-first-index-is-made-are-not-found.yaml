@@ -1,7 +1,7 @@
 title: documents written while a keyspace's first index is created are never indexed
 origin: >-
   this design: from the moment that the catalogue names an index every write maintains it
-  (cluster/src/replica/indexes/mod.rs)
+  (cluster/node/src/replica/indexes/mod.rs)
 mechanism: >-
   A write that finds no index returns early, without requiring an unchanged catalogue when it is stored.
 check: indexes

@@ -1,6 +1,6 @@
 title: a deleted value returns because tombstones were purged before every replica had them
 origin: >-
-  this design: tombstones are purged once every replica has confirmed that it is in sync (cluster/src/node/repairing.rs)
+  this design: tombstones are purged once every replica has confirmed that it is in sync (cluster/node/src/workers/anti_entropy.rs)
 mechanism: >-
   Purging requires only that every replica responded. A replica that rejected a page, or cannot read its rows, has
   responded but is not in sync.
@@ -8,7 +8,7 @@ check: resurrections
 campaign: storm fuzz scenarios/what-cannot-be-compared-lets-no-deletion-go.yaml
 blind: true
 edits:
-  - item: Shared::make_equal
+  - item: AntiEntropy::make_equal
     replace: |-
       if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, floor, 0).await
     with: |-

@@ -1,6 +1,6 @@
 title: the last writes are lost if a machine powers off after a clean shutdown
 origin: >-
-  this design: closing makes everything durable, whatever the durability of writes (cluster/src/node.rs)
+  this design: closing makes everything durable, whatever the durability of writes (cluster/node/src/node.rs)
 mechanism: >-
   Shutdown leaves the tail of the WAL in the page cache. The next start finds it, unless the machine lost power in
   between.

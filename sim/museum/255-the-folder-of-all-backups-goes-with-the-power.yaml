@@ -6,11 +6,10 @@ mechanism: >-
 check: backup
 campaign: swarm
 edits:
-  - item: make_for_good
+  - item: create_dir_durably
     replace: |-
       let parent = folder.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
       match disk.sync_dir(parent).await {
-          // Then somebody else has made the folder.
           Err(error) if error.kind == DiskErrorKind::PermissionDenied => Ok(()),
           synced => synced,
       }

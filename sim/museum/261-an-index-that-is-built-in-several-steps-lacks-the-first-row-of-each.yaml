@@ -1,6 +1,6 @@
 title: an index that is built in several steps lacks the first row of each
 origin: >-
-  this design: an index build resumes from the last page after a restart (cluster/src/replica/indexes/build.rs)
+  this design: an index build resumes from the last page after a restart (cluster/node/src/replica/indexes/build.rs)
 mechanism: >-
   The saved position is the first unindexed row, but is treated as the last indexed one. A partition that fits in one
   step is fully indexed.

@@ -1,6 +1,6 @@
 title: a query page that hits the byte limit is reported as the last
 origin: >-
-  this design: a replica ends its page after so many rows, or so many bytes (cluster/src/replica/indexes/query.rs)
+  this design: a replica ends its page after so many rows, or so many bytes (cluster/node/src/replica/indexes/query.rs)
 mechanism: >-
   A page that hits the row limit returns a continuation, but one that hits the byte limit does not. Test documents are
   too small to reach it.

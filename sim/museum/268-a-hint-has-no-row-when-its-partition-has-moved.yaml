@@ -7,7 +7,7 @@ mechanism: >-
 check: lost_writes
 campaign: storm fuzz scenarios/what-one-replica-has-alone-outlives-its-move.yaml
 edits:
-  - item: Shared::remember
+  - item: FollowUps::remember
     replace: |-
       let passes = if is_acknowledged && holders < majority(replicas.len()) { PASSES } else { 0 };
     with: |-

@@ -8,7 +8,7 @@ check: comes to rest; converged
 campaign: storm fuzz scenarios/deletions-wait-for-a-replica-that-misses-whole-passes-of-repair.yaml
 blind: true
 edits:
-  - item: Shared::make_equal
+  - item: AntiEntropy::make_equal
     replace: |-
       let mut pass = Pass
     with: |-

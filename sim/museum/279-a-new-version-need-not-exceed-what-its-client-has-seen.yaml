@@ -1,7 +1,7 @@
 title: an acknowledged write loses to the value that its client had just read
 origin: >-
   this design: a new version exceeds both what the coordinator has and what the client has seen
-  (cluster/src/coordinator/mod.rs)
+  (cluster/node/src/coordinator/mod.rs)
 mechanism: >-
   The session token is used only if the coordinator has no version of the key.
 check: nothing replaced returns

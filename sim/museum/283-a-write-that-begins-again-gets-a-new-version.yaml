@@ -8,32 +8,20 @@ check: linearizable
 campaign: storm fuzz scenarios/keys-that-all-want-stay-in-order-while-data-moves.yaml
 blind: true
 edits:
-  - item: Shared::store
+  - item: TimestampedWrite::attempt
     replace: |-
-      let begun = if keeps_siblings
+      let stamped = match &mut self.stamped
     with: |-
-      let anew = (!keeps_siblings).then(|| (key.clone(), value.clone()));
-      let begun = if keeps_siblings
-  - item: Shared::store
+      // This node may hold a newer version of the key than it did in the previous epoch.
+      self.stamped = None;
+      let stamped = match &mut self.stamped
+  - item: TimestampedWrite::attempt
     replace: |-
-      let write = match begun
+      std::mem::take(key), value.take()
     with: |-
-      let mut write = match begun
-  - item: Shared::store
+      key.clone(), value.clone()
+  - item: TimestampedWrite::attempt
     replace: |-
-      Some(next) => (coordinator, tries_before) = (next, tries_before + 1),
+      Tried::refused(failure)
     with: |-
-      Some(next) => {
-          (coordinator, tries_before) = (next, tries_before + 1);
-          // This node may hold a newer version of the key than it did in the epoch before.
-          if let Some((key, value)) = anew.clone() {
-              let left = deadline.saturating_since(self.world.clock().now());
-              write = match coordinator.begin_write(key, value, level, left, token).await {
-                  Ok(write) => write,
-                  Err(failure) => {
-                      let result = Err(after_tries(failure, tries_before));
-                      return (Completed { result, report: None }, None);
-                  }
-              };
-          }
-      }
+      Tried::refused(failure).unknown_if(may_be_stored)

@@ -1,7 +1,7 @@
 title: a node loses rows of a partition that returns soon after moving away
 origin: >-
   this design: departed partitions are deleted before the node serves a newer epoch
-  (cluster/src/node/placement_record.rs); CockroachDB's garbage collection of a replica that had been added again
+  (cluster/node/src/workers/placement_record.rs); CockroachDB's garbage collection of a replica that had been added again
 mechanism: >-
   The rows of departed partitions are deleted five seconds later, using the old placement. A partition that has returned
   in the meantime loses its streamed rows.
@@ -16,10 +16,10 @@ edits:
       }
     with: |-
       if may_delete {
-          // There may be much to delete: neither the next epoch nor clients wait for it.
+          // The deletion may be large, so neither the next epoch nor clients wait for it.
           use engine::world::Tasks;
-          let (world, coordinator) = (shared.world.clone(), coordinator.clone());
-          drop(shared.world.tasks().spawn("partitions that have gone", async move {
+          let (world, coordinator) = (context.world.clone(), coordinator.clone());
+          drop(context.world.tasks().spawn("partitions that have gone", async move {
               world.clock().sleep_until(world.clock().now() + 5 * PAUSE).await;
               let _ = delete(coordinator.replica(), range).await;
           }));

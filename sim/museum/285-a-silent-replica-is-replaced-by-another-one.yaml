@@ -16,12 +16,13 @@ edits:
   - item: Coordinator::begin_update
     replace: |-
       let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left).await else {
-          let reason = format!("{node} did not answer in time: read the key to find out");
+          let reason =
+              format!("timed out waiting for {node}; read the key to find out whether the write was applied");
           return Err(Failure::unknown(FailureKind::Timeout, reason).into());
       };
     with: |-
       let Some(reply) = self.ask_one(node, &Body::ReplicaUpdate(update), left / 2).await else {
-          refused.push(format!("{node} did not answer in time"));
+          refused.push(format!("timed out waiting for {node}"));
           is_silent = true;
           continue;
       };

@@ -1,6 +1,6 @@
 title: cells of a deleted column reappear on the second page
 origin: >-
-  this design: a page begins with the deletions around its first cell (cluster/src/replica/cells.rs)
+  this design: a page begins with the deletions around its first cell (cluster/node/src/replica/cells.rs)
 mechanism: >-
   A page that starts inside a column looks up the row and family tombstones, but not the column tombstone, which sorts
   before the cells.

@@ -1,6 +1,6 @@
 title: a client reads a value that it has deleted
 origin: >-
-  this design: a session remembers the version of all that it has seen (cluster/src/client/session.rs)
+  this design: a session remembers the version of all that it has seen (cluster/node/src/client/session.rs)
 mechanism: >-
   The session records the versions of values but not of tombstones. A read below a majority can then be served by a
   replica that missed the delete.
@@ -21,8 +21,9 @@ edits:
       let token = self.token(&key);
   - item: Client::delete_knowing
     replace: |-
-      let deleted = self.ask(body, timeout, |reply| version(reply.version)?.ok_or_else(malformed)).await;
-      self.note(&known, deleted.result.as_ref().ok().copied());
-      deleted
+      self.note_write(&known, deleted)
     with: |-
-      self.ask(body, timeout, |reply| version(reply.version)?.ok_or_else(malformed)).await
+      {
+          self.warnings = deleted.warnings;
+          deleted.version
+      }

@@ -6,22 +6,22 @@ mechanism: >-
 check: backup
 campaign: storm fuzz swarm
 edits:
-  - item: Shared::require_placement
+  - item: Backups::require_placement
     replace: |-
       && status.epoch == manifest.epoch
       && group.placement().epoch() == manifest.epoch
     with: |-
       && status.epoch >= manifest.epoch
-  - item: Shared::copy
+  - item: Backups::copy
     replace: |-
-      checkpoint.back_up(&self.world, &self.own_backups(), Some(number), manifest, progress).await
+      checkpoint.back_up(&self.context.world, &self.own_backups(), Some(number), manifest, progress).await
     with: |-
       {
-          let made = checkpoint.back_up(&self.world, &self.own_backups(), Some(number), manifest, progress).await?;
-          if let Some(group) = &self.group {
+          let made = checkpoint.back_up(&self.context.world, &self.own_backups(), Some(number), manifest, progress).await?;
+          if let Some(group) = &self.context.group {
               // The metadata is taken after the rows are copied.
               let folder = self.own_backups().join(crate::metadata::FOLDER);
-              engine::backup::remove(self.world.disk(), &folder, number).await?;
+              engine::backup::remove(self.context.world.disk(), &folder, number).await?;
               Checkpoint::of(group.db()).await?.back_up(&folder, Some(number), |_, _| (), async |_| Ok(())).await?;
           }
           Ok(made)

@@ -15,8 +15,8 @@ edits:
       if (found.cluster, found.node) != (cluster, node)
     with: |-
       if found.cluster == 0 && cluster != 0
-  - item: Shared::require_placement
+  - item: Backups::require_placement
     replace: |-
       if agrees { Ok(()) } else { Err(BackupReply::PlacementChanged) }
     with: |-
-      if agrees || self.group.as_ref().is_some_and(|group| group.view().status.cluster != manifest.cluster) { Ok(()) } else { Err(BackupReply::PlacementChanged) }
+      if agrees || self.context.group.as_ref().is_some_and(|group| group.view().status.cluster != manifest.cluster) { Ok(()) } else { Err(BackupReply::PlacementChanged) }

@@ -5,8 +5,8 @@ mechanism: >-
 check: comes to rest
 campaign: storm fuzz swarm
 edits:
-  - item: keep_healing
+  - item: SelfHealing::step
     replace: |-
-      heal(&shared, false).await;
+      self.0.heal(false).await;
     with: |-
-      observe(&shared).is_empty();
+      self.0.observe();

@@ -5,8 +5,7 @@ mechanism: >-
 check: comes to rest
 campaign: storm run a-read-error-that-passes-leaves-no-block-in-quarantine
 edits:
-  - item: heal
+  - item: Maintenance::heal
     replace: |-
-      db(shared).recheck_quarantined().await;
-    with: |-
-      drop(db(shared));
+      db.recheck_quarantined().await;
+    with: ""

@@ -1,0 +1,13 @@
+title: a sibling update is applied on two replicas
+origin: a Stormglass bug in 161a69c
+mechanism: >-
+  A replica that applies an update while the epoch changes replies only that the epoch is outdated. The coordinator retries
+  on another replica, and the value gets two dots. A client that replaces the one it has read sees the other come back.
+check: resurrections
+campaign: storm fuzz a-sibling-write-that-overlaps-an-epoch-change-gets-one-dot
+edits:
+  - item: serve_replica
+    replace: |-
+      replica.newer_epoch().filter(|_| !has_made_dot)
+    with: |-
+      replica.newer_epoch()
