@@ -1,31 +1,31 @@
-# Functions of the engine and the cluster that no simulated run reaches, and why none need: `storm coverage` reads it.
+# Engine and cluster functions that no simulated run reaches, with the reason for each. `storm coverage` reads this file.
 #
-# A line under `code` is a file, or a file and a function; `*` stands for any letters. A reason begins with one of
-#   production only   people, their files and their commands: there is nothing that a seed could change
+# A line under `code` is a file, or a file and a function; `*` is a wildcard. A reason begins with one of
+#   production only   real I/O, configuration and commands, which no seed affects
 #   tests only        `cargo test` calls it
-#   elsewhere         another command of `storm` calls it, and no engine is at work there
-#   cannot happen     and what would have to be wrong
-# What clients, operators or faults can bring about belongs into a workload, not here.
+#   elsewhere         another `storm` command calls it, without running an engine
+#   cannot happen     followed by the failure that it would take
+# Code that clients, operators or faults can reach needs a workload, not an entry here.
 
-- reason: "production only: the way to the operating system; runs have clocks, disks, tasks and networks of their own"
+- reason: "production only: calls the operating system; runs use simulated clocks, disks, tasks and networks"
   code:
     - engine/src/world/real/*
     - cluster/node/src/world/real/*
     - engine/src/world/disk.rs DiskError::from_io
 
-- reason: "production only: node.yaml, and sizes as people write them, which `stormglass` reads before a node is there"
+- reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
     - cluster/node/src/config.rs
     - cluster/node/src/text.rs yaml_fault
     - engine/src/quantity.rs
 
-- reason: "production only: `stormglass inspect` prints files for people"
+- reason: "production only: `stormglass inspect` prints the contents of files"
   code:
     - engine/src/inspect/*
     - engine/src/format/segment.rs is_segment
     - cluster/node/src/replica/keys.rs readable_key
 
-- reason: "production only: `stormglass` on a folder without a cluster; `storm syscalls` runs it with power lost"
+- reason: "production only: `stormglass` on a directory without a cluster; `storm syscalls` tests it under power loss"
   code:
     - cluster/node/src/embedded.rs
     - cluster/node/src/backup.rs backup
@@ -33,28 +33,28 @@
     - cluster/node/src/backup.rs open
     - cluster/node/src/backup.rs remove
 
-- reason: "production only: `stormglass cluster` says what would move, from what a node has told"
+- reason: "production only: `stormglass cluster` previews a rebalance from a node's metadata"
   code:
-    - cluster/node/src/metadata/moving.rs Metadata::planned
-    - cluster/node/src/metadata/moving.rs Metadata::told
+    - cluster/node/src/metadata/rebalance.rs Metadata::planned
+    - cluster/node/src/metadata/rebalance.rs Metadata::told
 
-- reason: "production only: the data of nodes whose file fixed the members, which only earlier versions wrote"
+- reason: "production only: migrates data from static membership, which only earlier versions wrote"
   code:
-    - cluster/node/src/node/ownership.rs misplaced
-    - cluster/node/src/node/founding.rs of_fixed_members
+    - cluster/node/src/startup/ownership.rs misplaced
+    - cluster/node/src/node/bootstrap.rs of_fixed_members
 
-- reason: "production only: the same calls for programs without an asynchronous runtime, which runs make directly"
+- reason: "production only: blocking wrappers; runs call the asynchronous API directly"
   code:
     - engine/src/blocking.rs
     - engine/src/open.rs open
 
-- reason: "production only: words for people, in logs, errors and commands"
+- reason: "production only: formats text for logs, errors and commands"
   code:
     - engine/src/* *::fmt
     - cluster/node/src/* *::fmt
     - cluster/node/src/* *::expecting
 
-- reason: "production only: the command line reads stamps that people type"
+- reason: "production only: the command line parses timestamps"
   code:
     - cluster/node/src/model/versioning/stamp.rs Stamp::from_str
 
@@ -62,12 +62,12 @@
   code:
     - engine/src/format/operation.rs with_default_keyspace
 
-- reason: "tests only: what every world must do, asked of the real and of the simulated one"
+- reason: "tests only: contract tests for the real and the simulated world"
   code:
     - engine/src/world/contract/*
     - cluster/node/src/world/contract.rs
 
-- reason: "tests only: tables and runs of tables made by hand"
+- reason: "tests only: hand-built tables, sorted runs and placements"
   code:
     - engine/src/shape/run.rs Run::of
     - engine/src/shape/run.rs Run::with
@@ -78,7 +78,7 @@
     - cluster/node/src/protocol/ring/placement.rs Placement::shares
     - cluster/node/src/protocol/ring/placement.rs Placement::with_new_disks
 
-- reason: "elsewhere: `storm amplify` chooses with it among tables that hold no data"
+- reason: "elsewhere: `storm amplify` uses it to model tables without data"
   code:
     - engine/src/compaction/filters.rs false_positive_rate
     - engine/src/shape/facts.rs TableFacts::facts
@@ -90,11 +90,11 @@
     - engine/src/db/core.rs Core::lost_answer
     - engine/src/db/watch.rs reason
 
-- reason: "cannot happen: a block whose checksum was right holds entries that cannot be read"
+- reason: "cannot happen: a block with a valid checksum has malformed entries"
   code:
     - engine/src/table/cursor.rs TableCursor::handle_of_held
 
-- reason: "cannot happen: only after four billion files, or when another process writes to the log of a locked folder"
+- reason: "cannot happen: only after four billion files, or when another process writes to the log of a locked directory"
   code:
     - engine/src/backup/mod.rs numbers_used_up
     - engine/src/wal/recovery.rs numbers_used_up
