@@ -68,7 +68,7 @@ pub(super) fn replay(
     see: &mut dyn FnMut(Lasted<'_>) -> ControlFlow<()>,
 ) -> Result<Vec<Note>, String> {
     let mut moments = Vec::new();
-    for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.returned.is_some_and(|value| value >= 0)) {
+    for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.returned().is_some_and(|value| value >= 0)) {
         // For a call on a single line, the start sorts before the end.
         moments.push((call.begun, false, index));
         moments.extend(call.ended.map(|line| (line, true, index)));
@@ -235,7 +235,7 @@ impl Player<'_> {
         let descriptor = call.number(0)?;
         let Some(target) = self.descriptors.get(&descriptor) else { return Ok(()) };
         let mut bytes = call.strings()?.concat();
-        bytes.truncate(call.returned.and_then(|written| usize::try_from(written).ok()).unwrap_or(0));
+        bytes.truncate(call.returned().and_then(|written| usize::try_from(written).ok()).unwrap_or(0));
         let (number, position, appends) = match target {
             Target::Ledger => {
                 self.notes.push((call.begun, bytes));
@@ -320,7 +320,7 @@ impl Player<'_> {
     fn ends(&mut self, index: usize, call: &Call) -> Result<(), String> {
         match self.pending.remove(&index) {
             Some(Pending::Opened(target)) => {
-                let descriptor = call.returned.ok_or_else(|| call.refused("the return value is missing"))?;
+                let descriptor = call.returned().ok_or_else(|| call.refused("the return value is missing"))?;
                 self.descriptors.insert(descriptor, target);
             }
             Some(Pending::Sync { of, covers }) => self.model.make_durable(&of, &covers),

@@ -9,6 +9,8 @@
 //! strace stops a thread at the entry and exit of each call and logs the stop before resuming it. If one thread acts on the result
 //! of another thread's call, the end of that call therefore precedes the action in the trace: line order respects causality. With
 //! `-xx`, every string byte is hex-escaped, so string contents cannot be mistaken for syntax.
+//!
+//! `sim/tests/acknowledgement_order` includes this file, so it must not use other modules of the crate.
 
 use std::collections::BTreeMap;
 
@@ -23,11 +25,17 @@ pub(super) struct Call {
     pub(super) name: String,
     /// The raw argument list, with hex-escaped strings.
     arguments: String,
-    /// What it returned; -1 is an error, `None` that it did not return.
-    pub(super) returned: Option<i64>,
+    /// The raw text after ` = `; empty if it did not return.
+    pub(super) result: String,
 }
 
 impl Call {
+    /// What it returned; -1 is an error, `None` that it did not return.
+    pub(super) fn returned(&self) -> Option<i64> {
+        // With `-y`, a descriptor is followed by its path: `3<...>`.
+        self.result.split([' ', '<']).next()?.parse().ok()
+    }
+
     /// Its arguments in quotation marks: paths and buffers.
     pub(super) fn strings(&self) -> Result<Vec<Vec<u8>>, String> {
         let (mut found, mut rest) = (Vec::new(), self.arguments.as_str());
@@ -70,7 +78,7 @@ impl Call {
 }
 
 /// `\x41\x42` is `AB`.
-fn unescaped(digits: &str) -> Option<Vec<u8>> {
+pub(super) fn unescaped(digits: &str) -> Option<Vec<u8>> {
     let bytes = digits.split("\\x");
     let mut bytes = bytes.map(|digits| (digits.len() == 2).then(|| u8::from_str_radix(digits, 16).ok()).flatten());
     match digits {
@@ -92,9 +100,9 @@ pub(super) fn parse(text: &str) -> Vec<Call> {
         if let Some(resumed) = rest.strip_prefix("<... ") {
             let Some((_, tail)) = resumed.split_once(" resumed>") else { continue };
             if let Some(call) = unfinished.remove(thread).map(|call| &mut calls[call]) {
-                let (arguments, returned) = split_result(tail);
+                let (arguments, result) = split_result(tail);
                 call.arguments.push_str(arguments);
-                (call.returned, call.ended) = (returned, Some(number));
+                (call.result, call.ended) = (result.to_string(), Some(number));
             }
             continue;
         }
@@ -102,28 +110,27 @@ pub(super) fn parse(text: &str) -> Vec<Call> {
         if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
             continue;
         }
-        let (arguments, returned, ended) = match rest.strip_suffix("<unfinished ...>") {
+        let (arguments, result, ended) = match rest.strip_suffix("<unfinished ...>") {
             Some(arguments) => {
                 unfinished.insert(thread, calls.len());
-                (arguments.trim_end(), None, None)
+                (arguments.trim_end(), "", None)
             }
             None => {
-                let (arguments, returned) = split_result(rest);
-                (arguments, returned, Some(number))
+                let (arguments, result) = split_result(rest);
+                (arguments, result, Some(number))
             }
         };
-        let (name, arguments) = (name.to_string(), arguments.to_string());
-        calls.push(Call { begun: number, ended, name, arguments, returned });
+        let (name, arguments, result) = (name.to_string(), arguments.to_string(), result.to_string());
+        calls.push(Call { begun: number, ended, name, arguments, result });
     }
     calls
 }
 
 /// `12, 0)     = 0` is arguments and result.
-fn split_result(text: &str) -> (&str, Option<i64>) {
-    let Some((arguments, result)) = text.rsplit_once(" = ") else { return (text, None) };
+fn split_result(text: &str) -> (&str, &str) {
+    let Some((arguments, result)) = text.rsplit_once(" = ") else { return (text, "") };
     let arguments = arguments.trim_end();
-    let returned = result.split_whitespace().next().and_then(|number| number.parse().ok());
-    (arguments.strip_suffix(')').unwrap_or(arguments), returned)
+    (arguments.strip_suffix(')').unwrap_or(arguments), result.trim())
 }
 
 #[cfg(test)]
@@ -140,7 +147,7 @@ mod tests {
                     7  +++ killed by SIGKILL +++\n";
         let calls = parse(text);
         let shape: Vec<_> =
-            calls.iter().map(|call| (call.name.as_str(), call.begun, call.ended, call.returned)).collect();
+            calls.iter().map(|call| (call.name.as_str(), call.begun, call.ended, call.returned())).collect();
         let expected =
             [("pwritev", 1, Some(3), Some(3)), ("openat", 2, Some(2), Some(-1)), ("fdatasync", 5, None, None)];
         assert_eq!(shape, expected);
@@ -148,6 +155,13 @@ mod tests {
         assert_eq!((calls[0].number(0), calls[0].number(3)), (Ok(12), Ok(40)));
         assert_eq!(calls[1].strings(), Ok(vec![b"/d".to_vec()]));
         assert_eq!(calls[1].argument(2), Some("O_RDWR|O_CREAT|O_EXCL"));
+    }
+
+    #[test]
+    fn a_descriptor_that_is_annotated_with_its_path_is_still_a_return_value() {
+        let calls = parse("7 openat(AT_FDCWD<\\x2f>, \"\\x64\", O_RDWR) = 11<\\x2f\\x64>\n");
+        assert_eq!((calls[0].returned(), calls[0].result.as_str()), (Some(11), "11<\\x2f\\x64>"));
+        assert_eq!((calls[0].strings(), calls[0].argument(2)), (Ok(vec![b"d".to_vec()]), Some("O_RDWR")));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Checks a real node's system calls: no write is acknowledged before it is synced, and nothing depends on an unsynced directory entry.
 //!
 //! ```text
-//!   strace -f ─▶ trace.txt ─▶ trace: calls with beginning and end ─▶ order: rules over them ─▶ violations, none
+//!   strace -f ─▶ trace.txt ─▶ strace: calls with entry and exit ─▶ order: rules over them ─▶ violations, none
 //!
 //!   three runs on one directory:   a new one, with many rotations
 //!                                  after the log's tail was torn          (recovery keeps a copy and cuts)
@@ -10,23 +10,26 @@
 //!
 //! Needs strace (on Debian: apt-get install strace) and permission to trace. Without them the test is skipped, unless the
 //! variable CI is set. The simulator tests power loss itself; this test checks the sync calls that the simulated disk assumes.
-#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
+#![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
+mod node;
 mod order;
-#[path = "../support/mod.rs"]
-mod support;
-mod trace;
+#[path = "../program/mod.rs"]
+mod program;
+#[path = "../../src/syscalls/strace.rs"]
+mod strace;
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
+use node::{Server, Setup};
 use order::Seen;
 use serde_json::Value;
-use support::{ClusterFiles, STORMGLASS, Server, stormglass, wait_until};
 
 /// System calls that create directory entries, write, sync or talk to clients. strace skips those that the system lacks.
 const TRACED: &str = "trace=open,openat,creat,mkdir,mkdirat,rename,renameat,renameat2,link,linkat,read,readv,write,writev,pwrite64,\
@@ -41,7 +44,7 @@ const METADATA_RENAMES: usize = 3;
 /// Why this machine cannot trace; `None` when it can.
 fn cannot_trace() -> Option<String> {
     match Command::new("strace").args(["-f", "-o", "/dev/null", "-e", TRACED, "true"]).output() {
-        Err(error) => Some(format!("strace does not run ({error}): install it (on Debian: apt-get install strace)")),
+        Err(error) => Some(format!("cannot run strace ({error}): install it (on Debian: apt-get install strace)")),
         Ok(probe) if probe.status.success() => None,
         Ok(probe) => {
             Some(format!("strace is not permitted to trace here: {}", String::from_utf8_lossy(&probe.stderr).trim()))
@@ -50,32 +53,37 @@ fn cannot_trace() -> Option<String> {
 }
 
 /// Starts a traced node, sends it puts from several clients, and stops it. Returns what the trace shows.
-fn traced_run(cluster: &ClusterFiles, name: &str) -> Seen {
-    let existing = files(&cluster.data(1));
+fn traced_run(cluster: &Setup, name: &str) -> Seen {
+    let existing = files(&cluster.data);
     let trace = cluster.folder.join(format!("{name}.trace"));
+    let stormglass = Path::new(env!("CARGO_BIN_EXE_storm")).with_file_name("stormglass");
     let mut command = Command::new("strace");
     // -D: the node is our child, strace its grandchild; -s: whole buffers, so that keys can be found in them.
-    command.args(["-D", "-f", "-y", "-s", "1000000", "-e", TRACED, "-o"]).arg(&trace);
-    command.args([STORMGLASS, "serve", "--config"]).arg(cluster.config(1));
+    command.args(["-D", "-f", "-y", "-xx", "-s", "1000000", "-e", TRACED, "-o"]).arg(&trace);
+    command.arg(&stormglass).args(["serve", "--config"]).arg(&cluster.config);
     let server = Server::start(&mut command);
-    let (node, operations) = (cluster.address(1), OPERATIONS.to_string());
-    let load = ["bench", "--node", &node, "--operations", &operations, "--clients", "4", "--value-bytes", "30"];
-    let bench = stormglass(&[&load[..], &["--timeout", "30s", "--json"]].concat());
-    let facts: Value = serde_json::from_str(&bench.out).unwrap_or_else(|_| panic!("{bench:?}"));
+    let (node, operations) = (cluster.address.as_str(), OPERATIONS.to_string());
+    let load = ["bench", "--node", node, "--operations", &operations, "--clients", "4", "--value-bytes", "30"];
+    let bench = Command::new(&stormglass).args(load).args(["--timeout", "30s", "--json"]).output().unwrap();
+    let facts: Value = serde_json::from_slice(&bench.stdout).unwrap_or_else(|_| panic!("{bench:?}"));
     assert_eq!(facts["ok"], OPERATIONS, "every reply is an acknowledgement: {facts}");
     let process = server.process();
     assert!(server.stop().success());
     let ended = format!("{process} +++ exited with 0 +++");
     let is_whole =
         |text: &str| text.lines().last().is_some_and(|line| line.split_whitespace().eq(ended.split_whitespace()));
-    wait_until("strace has written everything", || is_whole(&fs::read_to_string(&trace).unwrap_or_default()));
+    let started = Instant::now();
+    while !is_whole(&fs::read_to_string(&trace).unwrap_or_default()) {
+        assert!(started.elapsed() < Duration::from_secs(60), "timed out waiting for strace to finish the trace");
+        std::thread::sleep(Duration::from_millis(5));
+    }
 
-    let calls = trace::parse(&fs::read_to_string(&trace).unwrap());
+    let calls = strace::parse(&fs::read_to_string(&trace).unwrap());
     let (seen, violations) = order::check(&calls, cluster.folder.to_str().unwrap(), &existing);
     let told: String =
         violations.iter().take(5).map(|found| format!("\n  line {}: {}", found.line, found.what)).collect();
     assert!(violations.is_empty(), "{name}: {} violations:{told}", violations.len());
-    assert_eq!(seen.acknowledgements, OPERATIONS, "{name}: every acknowledgement was looked at");
+    assert_eq!(seen.acknowledgements, OPERATIONS, "{name}: every acknowledgement was checked");
     seen
 }
 
@@ -84,32 +92,33 @@ fn no_acknowledgement_leaves_before_its_sync_and_nothing_depends_on_a_name_that_
     if let Some(reason) = cannot_trace() {
         assert!(std::env::var_os("CI").is_none(), "{reason}");
         // Not `println!`, which is shown only when a test fails.
-        writeln!(std::io::stderr(), "skipped: the order of system calls was not looked at: {reason}").unwrap();
+        writeln!(std::io::stderr(), "skipped: the order of system calls was not checked: {reason}").unwrap();
         return;
     }
+    program::build_stormglass();
     let folder = tempfile::tempdir().unwrap();
     // strace shows descriptors by their real paths.
     let folder = folder.path().canonicalize().unwrap();
-    let cluster = ClusterFiles::new(&folder, 1, "durability: always\nwal_segment_bytes: 4096\n");
+    let cluster = Setup::new(&folder, "durability: always\nwal_segment_bytes: 4096\n");
 
     let seen = traced_run(&cluster, "new");
     assert_eq!((seen.folders_made, seen.renames, seen.cuts), (2, 4, 0), "two directories, their markers and CURRENT");
-    assert!(seen.segments_created > 10, "the log was rotated again and again: {seen:?}");
+    assert!(seen.segments_created > 10, "the log was rotated repeatedly: {seen:?}");
 
-    cut_last_segment(&cluster.data(1), |length| length - 1);
+    cut_last_segment(&cluster.data, |length| length - 1);
     let seen = traced_run(&cluster, "torn");
     assert_eq!(
         (seen.folders_made, seen.renames, seen.cuts),
         (0, 4 + METADATA_RENAMES, 1),
-        "the tail was kept, then cut; the segment was written anew and replaced; so was CURRENT"
+        "the tail was kept, then cut; the segment was rewritten and replaced; so was CURRENT"
     );
 
-    cut_last_segment(&cluster.data(1), |_| 30);
+    cut_last_segment(&cluster.data, |_| 30);
     let seen = traced_run(&cluster, "never began");
     assert_eq!(
         (seen.folders_made, seen.renames, seen.cuts),
         (0, 4 + METADATA_RENAMES, 0),
-        "the segment was renamed as it was; the one before was written anew and replaced; so was CURRENT"
+        "the segment was renamed as it was; the one before was rewritten and replaced; so was CURRENT"
     );
 }
 

@@ -17,7 +17,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::trace::Call;
+use crate::strace::{Call, unescaped};
 
 /// The prefix of every key in the workload.
 const KEY: &str = "bench-";
@@ -26,7 +26,7 @@ const KEY: &str = "bench-";
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Violation {
     /// The line of the trace.
-    pub(crate) line: usize,
+    pub(crate) line: u32,
     /// The operation that came too early, and what it should have waited for.
     pub(crate) what: String,
 }
@@ -81,7 +81,7 @@ pub(crate) fn check(calls: &[Call], root: &str, existing: &BTreeSet<String>) -> 
         let Some(action) = &actions[index] else { continue };
         if !is_end {
             judge.begins(line, index, action);
-        } else if calls[index].returned().is_some() || calls[index].opened().is_some() {
+        } else if calls[index].returned().is_some_and(|value| value >= 0) {
             judge.succeeds(index, action);
         } else {
             judge.fails(index, action);
@@ -92,41 +92,52 @@ pub(crate) fn check(calls: &[Call], root: &str, existing: &BTreeSet<String>) -> 
 }
 
 fn action(call: &Call, root: &str, known: &BTreeSet<String>) -> Option<Action> {
-    let ours = |path: &str| Some(path.to_string()).filter(|path| path.starts_with(root));
-    let named = |index: usize| call.quoted().get(index).and_then(|path| ours(path));
-    let socket = || call.descriptor().filter(|target| target.starts_with("socket:")).map(str::to_string);
+    let ours = |path: String| Some(path).filter(|path| path.starts_with(root));
+    let named = |index: usize| ours(String::from_utf8_lossy(call.strings().unwrap().get(index)?).into_owned());
+    let descriptor = || annotation(call.argument(0)?);
+    let socket = || descriptor().filter(|target| target.starts_with("socket:"));
     match call.name.as_str() {
         "recvfrom" | "recvmsg" | "read" | "readv" => {
-            Some(Action::Request { socket: socket()?, key: keys(&call.quoted()).pop_first()? })
+            Some(Action::Request { socket: socket()?, key: keys(call).pop_first()? })
         }
         "sendto" | "sendmsg" => Some(Action::Reply { socket: socket()? }),
         "write" | "writev" | "pwrite64" | "pwritev" | "pwritev2" => match socket() {
             Some(socket) => Some(Action::Reply { socket }),
             None => {
-                let file = ours(call.descriptor()?)?;
-                let begins_it = call.arguments.ends_with(", 0");
-                Some(Action::Append { file, keys: keys(&call.quoted()), begins_it })
+                let file = ours(descriptor()?)?;
+                // The offset is the fourth argument of every positioned write.
+                let begins_it = call.argument(3) == Some("0");
+                Some(Action::Append { file, keys: keys(call), begins_it })
             }
         },
-        "fsync" | "fdatasync" => Some(Action::Sync { path: ours(call.descriptor()?)? }),
+        "fsync" | "fdatasync" => Some(Action::Sync { path: ours(descriptor()?)? }),
         "open" | "openat" | "creat" => {
-            let path = ours(call.opened()?)?;
-            let makes = call.name == "creat" || call.arguments.contains("O_CREAT");
+            let path = ours(annotation(&call.result)?)?;
+            let flags = call.argument(if call.name == "openat" { 2 } else { 1 });
+            let makes = call.name == "creat" || flags.is_some_and(|flags| flags.contains("O_CREAT"));
             let holds_nothing = path.ends_with("/RESERVE");
             (makes && !holds_nothing && !known.contains(&path)).then_some(Action::Create { path })
         }
         "mkdir" | "mkdirat" => Some(Action::MakeFolder { path: named(0)? }),
         "rename" | "renameat" | "renameat2" => Some(Action::Rename { from: named(0)?, to: named(1)? }),
         "link" | "linkat" => Some(Action::Link { existing: named(0)?, link: named(1)? }),
-        "ftruncate" => Some(Action::Cut { file: ours(call.descriptor()?)? }),
+        "ftruncate" => Some(Action::Cut { file: ours(descriptor()?)? }),
         _ => None,
     }
 }
 
-/// The workload's keys in a buffer, such as `bench-RUN-0000000042`.
-fn keys(buffers: &[&str]) -> BTreeSet<String> {
+/// The path or socket that `strace -y` appends to a descriptor: `12</d/wal-1.log>`, with or without hex escapes.
+fn annotation(descriptor: &str) -> Option<String> {
+    let (target, _) = descriptor.split_once('<')?.1.split_once('>')?;
+    Some(unescaped(target).map_or_else(|| target.to_string(), |bytes| String::from_utf8_lossy(&bytes).into_owned()))
+}
+
+/// The workload's keys in a call's buffers, such as `bench-RUN-0000000042`.
+fn keys(call: &Call) -> BTreeSet<String> {
     let mut keys = BTreeSet::new();
-    for buffer in buffers {
+    // A truncated buffer yields no keys. If it had any, a violation or a missing acknowledgement fails the test.
+    for buffer in call.strings().unwrap_or_default() {
+        let buffer = String::from_utf8_lossy(&buffer);
         for (at, _) in buffer.match_indices(KEY) {
             let rest = &buffer[at + KEY.len()..];
             let run = rest.find(|char: char| !char.is_ascii_digit()).unwrap_or(rest.len());
@@ -165,7 +176,7 @@ struct Judge {
 }
 
 impl Judge {
-    fn begins(&mut self, line: usize, call: usize, action: &Action) {
+    fn begins(&mut self, line: u32, call: usize, action: &Action) {
         match action {
             Action::Reply { socket } => self.replies(line, socket),
             Action::Append { file, keys, begins_it } => {
@@ -246,7 +257,7 @@ impl Judge {
         }
     }
 
-    fn replies(&mut self, line: usize, socket: &str) {
+    fn replies(&mut self, line: u32, socket: &str) {
         let Some(key) = self.in_flight.remove(socket) else { return };
         self.seen.acknowledgements += 1;
         if self.durable.contains(&key) {
@@ -259,7 +270,7 @@ impl Judge {
         self.violations.push(Violation { line, what });
     }
 
-    fn names_must_be_durable(&mut self, line: usize, too_early: &str) {
+    fn names_must_be_durable(&mut self, line: u32, too_early: &str) {
         let broken = self.loose.values().map(|name| Violation {
             line,
             what: format!("{too_early} before {} was synced for the name {name}", folder_of(name)),
@@ -267,7 +278,7 @@ impl Judge {
         self.violations.extend(broken);
     }
 
-    fn content_must_be_durable(&mut self, line: usize, file: &str, done: &str) {
+    fn content_must_be_durable(&mut self, line: u32, file: &str, done: &str) {
         if self.unsynced.get(file).is_some_and(|appends| !appends.is_empty()) {
             self.violations.push(Violation { line, what: format!("{file} is {done} before its content was synced") });
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Seen, Violation, check};
-use crate::trace::parse;
+use crate::strace::{self, Call};
 
 /// A node that makes its directory, its marker and a segment, and acknowledges two puts with one sync.
 const GOOD: &str = r#"
@@ -33,6 +33,21 @@ const GOOD: &str = r#"
 3  sendto(21<socket:[2]>, "ok", 55, MSG_NOSIGNAL, NULL, 0) = 55
 2  <... sendto resumed>) = 55
 "#;
+
+/// Parses a trace after hex-escaping its strings, as `strace -xx` does.
+fn parse(text: &str) -> Vec<Call> {
+    let mut escaped = String::new();
+    for (index, part) in text.split('"').enumerate() {
+        if index % 2 == 0 {
+            escaped.push_str(part);
+        } else {
+            escaped.push('"');
+            escaped.extend(part.bytes().map(|byte| format!("\\x{byte:02x}")));
+            escaped.push('"');
+        }
+    }
+    strace::parse(&escaped)
+}
 
 fn judged(text: &str) -> (Seen, Vec<Violation>) {
     check(&parse(text), "/r", &BTreeSet::new())
