@@ -8,6 +8,7 @@
 
 use engine::Options;
 use engine::compaction::{Fifo, LazyLeveled, Leveled, Strategy, Tiered, false_positive_rate, filter_millibits};
+use engine::quantity::format_bytes;
 use reports::amplification::{AmplificationFacts, BudgetFact, ChangeFact, LevelFact, ReadFact, SampleFact, WayFact};
 use reports::count;
 
@@ -194,7 +195,7 @@ fn sweep(config: &Config, measures: &Measures, live_bytes: u64, done: Progress<'
         for (name, strategy) in &strategies {
             done(found.len(), all);
             let changed = Config { strategy: strategy.clone(), memtable_bytes: *memtable_bytes, ..config.clone() };
-            let name = format!("{name}, memtable {} MiB", mib(*memtable_bytes));
+            let name = format!("{name}, memtable {}", format_bytes(*memtable_bytes));
             found.push(effect(name, &changed, config, measures, live_bytes));
         }
     }
@@ -283,15 +284,10 @@ fn strategy_sentence(config: &Config) -> String {
         Strategy::Fifo(Fifo { .. }) => "FIFO compaction: the oldest tables are dropped".to_string(),
     };
     format!(
-        "{strategy}; memtables of {} MiB, tables of {} MiB.",
-        mib(config.memtable_bytes),
-        mib(config.strategy.table_bytes())
+        "{strategy}; memtables of {}, tables of {}.",
+        format_bytes(config.memtable_bytes),
+        format_bytes(config.strategy.table_bytes())
     )
-}
-
-fn mib(bytes: u64) -> String {
-    let text = format!("{:.2}", bytes as f64 / 1_048_576.0);
-    text.trim_end_matches('0').trim_end_matches('.').to_string()
 }
 
 #[cfg(test)]

@@ -61,10 +61,11 @@ pub fn structures(seed: u64) -> Result<StructureFacts, Error> {
     let read = machine.run(seed, |world| read(world, options, seed))?;
     Ok(StructureFacts {
         workload: format!(
-            "{} keys of 16 bytes with 100-byte values, each written twice; leveled compaction, 1 MiB memtables, and \
-             a {} MiB block cache for random reads.",
+            "{} keys of 16 bytes with 100-byte values, each written twice; leveled compaction, {} memtables, and \
+             a {} block cache for random reads.",
             reports::count(KEYS),
-            CACHE_BYTES as u64 / MIB
+            engine::quantity::format_bytes(MIB),
+            engine::quantity::format_bytes(CACHE_BYTES as u64)
         ),
         keys: KEYS,
         structures: told(&files, &written, &read),

@@ -344,7 +344,7 @@ fn memory(is: Comparison, seen: Memory) -> ExpectationFact {
     ExpectationFact {
         name: "memory".to_string(),
         demanded: is.to_string(),
-        observed: format!("{}KiB{}", seen.most_bytes.div_ceil(1 << 10), of.unwrap_or_default()),
+        observed: format!("{}{}", engine::quantity::format_bytes(seen.most_bytes), of.unwrap_or_default()),
         examined: seen.looks,
         held: held(seen.looks, is.holds(seen.most_bytes)),
         note: String::new(),

@@ -182,7 +182,7 @@ fn tell(
                 failed.push((at.unwrap_or_else(|| first_misfit(journal, &calls, &budget)), key));
             }
             Decision::Undecided { configurations } => {
-                let mib = budget.bytes >> 20;
+                let limit = engine::quantity::format_bytes(budget.bytes);
                 let reason = match is_late {
                     true => {
                         format!(
@@ -190,7 +190,7 @@ fn tell(
                         )
                     }
                     false => format!(
-                        "{configurations} configurations filled the {mib} MiB allowed per key; raise the limit with \
+                        "{configurations} configurations filled the {limit} allowed per key; raise the limit with \
                          --memory"
                     ),
                 };

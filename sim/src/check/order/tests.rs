@@ -325,7 +325,7 @@ fn a_search_that_needs_more_memory_than_it_may_use_is_undecided_and_says_why() {
     let journal = parse(text.as_bytes(), ModelName::Counter);
     let judged = judge(&journal, &Bounds { memory_bytes: 1 << 20, jobs: 1 });
     assert_eq!((judged.failed_keys.len(), judged.undecided.len()), (0, 1));
-    assert!(judged.undecided[0].reason.contains("filled the 1 MiB"), "{}", judged.undecided[0].reason);
+    assert!(judged.undecided[0].reason.contains("filled the 1.0 MiB"), "{}", judged.undecided[0].reason);
 }
 
 #[test]
