@@ -18,12 +18,14 @@ use reports::RunFacts;
 use reports::facts::{ExpectationFact, Held, Verdict};
 use serde::{Deserialize, Serialize};
 
+use crate::check::AnomalyKind;
+use crate::run::panics::PANICKED_AT;
+
 /// Maximum number of reasons listed for a cluster that did not converge.
 const REASONS_MAX: usize = 3;
 /// A part is cut at this length.
 const PART_LETTERS_MAX: usize = 160;
 
-const PANIC: &str = "the code under test panicked at ";
 const REST: &str = "comes to rest";
 const CONVERGED: &str = "converged";
 
@@ -114,9 +116,9 @@ fn parts_of(expectation: &ExpectationFact, facts: &RunFacts) -> Vec<String> {
 
 /// Distinguishes different failures of the same expectation.
 fn symptom(expectation: &ExpectationFact, facts: &RunFacts) -> Option<String> {
-    let kinds: &[&str] = match expectation.name.as_str() {
-        CONVERGED => &["diverged replicas", "disagreeing reads"],
-        "phantom_reads" => &["phantom read", "phantom final value"],
+    let kinds: &[AnomalyKind] = match expectation.name.as_str() {
+        CONVERGED => &[AnomalyKind::DivergedReplicas, AnomalyKind::DisagreeingReads],
+        "phantom_reads" => &[AnomalyKind::PhantomRead, AnomalyKind::PhantomFinalValue],
         // The scenario expected an anomaly that did not occur.
         _ if expectation.demanded == "false" => return Some("no violation".to_string()),
         name if expectation.demanded.starts_with('>') && !name.starts_with("availability") => {
@@ -124,14 +126,14 @@ fn symptom(expectation: &ExpectationFact, facts: &RunFacts) -> Option<String> {
         }
         _ => return None,
     };
-    let seen = |kind: &&&str| facts.anomalies.iter().any(|anomaly| anomaly.kind == **kind);
-    let seen: Vec<&str> = kinds.iter().filter(seen).copied().collect();
+    let seen = |kind: &String| facts.anomalies.iter().any(|anomaly| anomaly.kind == *kind);
+    let seen: Vec<String> = kinds.iter().map(ToString::to_string).filter(seen).collect();
     (!seen.is_empty()).then(|| seen.join(", "))
 }
 
 /// Extracts the location, such as `wal/mod.rs:120`, from a panic note.
 fn panic_place(note: &str) -> Option<&str> {
-    let (_, rest) = note.split_once(PANIC)?;
+    let (_, rest) = note.split_once(PANICKED_AT)?;
     Some(rest.split(": ").next().unwrap_or(rest))
 }
 

@@ -62,9 +62,8 @@ pub(super) fn theory(surveyed: &Surveyed, runs: &[CapRun]) -> Vec<TheoryFact> {
             holds: lost == 0,
         });
     }
-    let answers = answers(cell, runs);
     let waits_for_others = matches!(surveyed, Surveyed::Group(_) | Surveyed::Registers(_));
-    facts.extend(answers.into_iter().filter(|fact| !waits_for_others || fact.claim.starts_with("no ")));
+    facts.extend(answers(cell, runs, waits_for_others));
     if cell.fault == Fault::None && !cell.quorums_meet() {
         facts.extend(bounded_staleness(cell, runs));
     }
@@ -86,8 +85,9 @@ fn sum(runs: &[CapRun], of: impl Fn(&CapRun) -> (u64, u64)) -> (u64, u64) {
     runs.iter().map(of).fold((0, 0), |sum, (part, whole)| (sum.0 + part, sum.1 + whole))
 }
 
-/// Which coordinators must be available or unavailable, where theory predicts it.
-fn answers(cell: &Cell, runs: &[CapRun]) -> Vec<TheoryFact> {
+/// Which coordinators must be available or unavailable, where theory predicts it. With `only_unavailable`, availability is
+/// not predicted.
+fn answers(cell: &Cell, runs: &[CapRun], only_unavailable: bool) -> Vec<TheoryFact> {
     let (read, write) = cell.replicas();
     let mut facts = Vec::new();
     // (nodes, number of replicas they can certainly reach, whether they certainly reach no others)
@@ -112,7 +112,8 @@ fn answers(cell: &Cell, runs: &[CapRun]) -> Vec<TheoryFact> {
                     .fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1))
             };
             let (ok, all) = sum(runs, of);
-            if all > 0 && (required <= hears || hears_no_others) {
+            let is_predicted = if required <= hears { !only_unavailable } else { hears_no_others };
+            if all > 0 && is_predicted {
                 facts.push(answer(&side, hears, kind, required, (ok, all)));
             }
         }

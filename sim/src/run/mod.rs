@@ -32,7 +32,7 @@ mod memory;
 mod monitoring;
 mod nodes;
 mod operators;
-mod panics;
+pub(crate) mod panics;
 mod patches;
 mod phases;
 mod registers;

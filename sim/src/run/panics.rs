@@ -1,7 +1,7 @@
 //! Captures panics in the code under test, so that they are reported as failures with a source location instead of printed.
 //!
 //! ```text
-//!   thread of a run ── watch(slot) ──▶ a panic anywhere in it ── hook ──▶ slot: "at wal/mod.rs:120: message"
+//!   thread of a run ── watch(slot) ──▶ a panic anywhere in it ── hook ──▶ slot: "wal/mod.rs:120: message"
 //!   any other thread ────────────────▶ a panic ── hook ──▶ the previous hook
 //! ```
 //!
@@ -12,6 +12,9 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Mutex, Once, PoisonError};
+
+/// Starts the description of a panic; its location follows.
+pub(crate) const PANICKED_AT: &str = "the code under test panicked at ";
 
 /// Holds the description of a run's first panic.
 #[derive(Debug, Clone, Default)]
@@ -32,10 +35,7 @@ impl PanicSlot {
     /// The recorded description, or else the message of the caught panic.
     pub(super) fn told(&self, caught: &(dyn Any + Send)) -> String {
         let told = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        format!(
-            "the code under test panicked {}",
-            told.unwrap_or_else(|| format!("at an unknown location: {}", message(caught)))
-        )
+        format!("{PANICKED_AT}{}", told.unwrap_or_else(|| format!("an unknown location: {}", message(caught))))
     }
 }
 
@@ -53,7 +53,7 @@ fn install() {
 }
 
 fn described(panic: &PanicHookInfo<'_>) -> String {
-    let place = panic.location().map_or("somewhere".to_string(), |at| format!("at {}:{}", at.file(), at.line()));
+    let place = panic.location().map_or("an unknown location".to_string(), |at| format!("{}:{}", at.file(), at.line()));
     format!("{place}: {}", message(panic.payload()))
 }
 
