@@ -135,7 +135,7 @@ fn a_crate_that_names_one_above_it_is_found_in_code_and_manifest() {
 #[test]
 fn the_real_world_named_outside_the_roots_is_found() {
     let text = "use engine::world::{self, Disk, real::RealWorld};\nlet x = crate::world::real::RealDisk::new();\nuse engine::world::World;\n#[cfg(test)]\nmod tests {\n    use engine::world::real::RealWorld;\n}\n";
-    assert_eq!(lines(layers::real_world(&Source::new("cluster/src/replica/mod.rs", text))), [1, 2]);
+    assert_eq!(lines(layers::real_world(&Source::new("cluster/node/src/replica/mod.rs", text))), [1, 2]);
     assert_eq!(lines(layers::real_world(&Source::new("cluster/cli/src/lib.rs", text))), []);
     assert_eq!(lines(layers::real_world(&Source::new("cluster/tests/real.rs", text))), []);
 }
@@ -235,7 +235,7 @@ fn a_test_switch_on_anything_but_a_module_is_found() {
 fn a_select_that_is_not_biased_is_found() {
     let text =
         "tokio::select! {\n    biased;\n    x = y => {}\n}\ntokio::select! {\n    x = y => {}\n}\n// select! { }\n";
-    assert_eq!(lines(words::banned(&Source::new("cluster/src/a.rs", text))), [5]);
+    assert_eq!(lines(words::banned(&Source::new("cluster/node/src/a.rs", text))), [5]);
 }
 
 #[test]

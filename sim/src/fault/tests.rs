@@ -1,6 +1,6 @@
 //! Checks each declaration against everything derived from it. A failure names the file to fix.
 //!
-//! `swarm` tests that each fault is generated, and `sim/tests/laboratory/faults.rs` that it has an effect.
+//! `swarm` tests that each fault is generated, and `sim/tests/full_runs/faults.rs` that it has an effect.
 
 use std::collections::BTreeSet;
 use std::path::Path;
