@@ -31,7 +31,7 @@ fn a_configuration_with_a_mistake_names_file_line_and_remedy() {
     let cluster = ClusterFiles::new(folder.path(), 1, "replicaton: 1\n");
     says(&cluster.refuse(1), 2, &["n1.yaml:6", "replicaton", "did you mean `replication`"]);
     let cluster = ClusterFiles::new(folder.path(), 2, "replication: 3\n");
-    says(&cluster.refuse(1), 2, &["n1.yaml:7", "replication is 3", "2 node(s)"]);
+    says(&cluster.refuse(1), 2, &["n1.yaml:7", "replication factor 3", "2 node(s)"]);
     says(&stormglass(&["serve", "--config", "/no/such/node.yaml"]), 2, &["/no/such/node.yaml"]);
 }
 
@@ -115,7 +115,7 @@ fn data_written_with_fixed_membership_bootstraps_a_cluster_from_its_configuratio
     says(
         &cluster.refuse(1),
         2,
-        &["other members, with rows in partition", "the configuration that it was written with"],
+        &["different members (it has rows in partition", "the configuration that it was created with"],
     );
     let now = [1, 2].map(|node| std::fs::read_to_string(cluster.config(node)).unwrap());
     let read_all = || {
@@ -145,7 +145,7 @@ fn data_written_with_fixed_membership_bootstraps_a_cluster_from_its_configuratio
     let servers = [1, 2, 3].map(|node| cluster.serve(node));
     read_all();
     let alone = stormglass(&["get", "k1", "--node", &cluster.address(3), "--timeout", "2s"]);
-    says(&alone, 3, &["belongs to a cluster, and n3 does not", "stormglass cluster add n3"]);
+    says(&alone, 3, &["belongs to a cluster, but n3 does not", "stormglass cluster add n3"]);
     drop(servers);
 }
 
@@ -158,8 +158,12 @@ fn keys_values_and_levels_beyond_the_limits_are_refused_before_anything_is_sent(
     says(&stormglass(&["put", "", "v", "--node", &node]), 2, &["the key is empty"]);
     says(&stormglass(&["get", "", "--node", &node]), 2, &["the key is empty"]);
     says(&stormglass(&["put", &"k".repeat(32 * 1024 + 1), "v", "--node", &node]), 2, &["32769 bytes"]);
-    says(&stormglass(&["get", "k", "--node", &node, "--consistency", "2"]), 2, &["asks for 2 replicas", "has 1"]);
-    says(&stormglass(&["get", "k", "--node", &node, "--consistency", "most"]), 2, &["not a consistency level"]);
+    says(
+        &stormglass(&["get", "k", "--node", &node, "--consistency", "2"]),
+        2,
+        &["requires 2 replicas", "replication factor is 1"],
+    );
+    says(&stormglass(&["get", "k", "--node", &node, "--consistency", "most"]), 2, &["invalid consistency level"]);
     let empty = folder.path().join("embedded");
     says(&stormglass(&["put", "", "v", "--data", text(&empty)]), 2, &["the key is empty"]);
     assert!(!empty.exists(), "a refused write makes no directory");

@@ -72,21 +72,21 @@ fn a_cluster_is_initialized_once_grows_and_readmits_a_node_that_lost_its_disk() 
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 4);
     let mut servers: Vec<Server> = (1..=4).map(|node| nodes.serve(node)).collect();
-    refused(&nodes.ask("put a b"), 3, "belongs to no cluster yet");
-    refused(&nodes.ask("system explain --key a"), 2, "belongs to no cluster yet");
+    refused(&nodes.ask("put a b"), 3, "is not a member of a cluster yet");
+    refused(&nodes.ask("system explain --key a"), 2, "is not a member of a cluster yet");
     done(&nodes.found(&[1, 2, 3]));
     refused(&nodes.found(&[4, 1]), 2, "n1 belongs to cluster");
     refused(&nodes.found(&[4, 4]), 2, "n4 is listed twice");
     done(&nodes.ask("put a b"));
 
     // Invalid changes are rejected with a reason.
-    refused(&nodes.ask("cluster add n2 127.0.0.1:1"), 2, "n2 is a member already");
+    refused(&nodes.ask("cluster add n2 127.0.0.1:1"), 2, "n2 is already a member");
     refused(&nodes.ask("cluster remove n2"), 2, "n2 holds 64 partitions");
     refused(&nodes.ask("cluster remove n9"), 2, "n9 is not a member");
-    refused(&nodes.ask("keyspace create users --replication 9"), 2, "9 replicas of each key need as many nodes");
+    refused(&nodes.ask("keyspace create users --replication 9"), 2, "invalid replication factor 9: expected 1 to 3");
     done(&nodes.ask("keyspace create users"));
-    refused(&nodes.ask("keyspace create users"), 2, "a keyspace `users` already");
-    refused(&nodes.ask("metadata set x 1 --if-value 0"), 1, "x is not there, not `0`");
+    refused(&nodes.ask("keyspace create users"), 2, "keyspace `users` already exists");
+    refused(&nodes.ask("metadata set x 1 --if-value 0"), 1, "setting `x` is not set; expected the value `0`");
     refused(&nodes.ask("metadata get x"), 1, "settings are under setting/");
 
     // A node is added only if it responds at the address and belongs to no other cluster.
@@ -123,15 +123,15 @@ fn a_cluster_is_initialized_once_grows_and_readmits_a_node_that_lost_its_disk() 
     wait_until("n3 serves again", || stormglass(&["get", "a", "--node", &nodes.address(3)]).code == 0);
     refused(&nodes.ask("cluster readmit n2"), 2, "has not lost its disk");
     wait_until("n3 is rebuilt", || nodes.document("placement-disk/n3")["instead_of"] == 0);
-    refused(&nodes.ask("cluster accept-loss n3"), 2, "is not being filled");
+    refused(&nodes.ask("cluster accept-loss n3"), 2, "is not being rebuilt");
 
     // Whichever node is the leader, the second command transfers leadership.
     done(&nodes.ask("cluster transfer-leader n1"));
     done(&nodes.ask("cluster transfer-leader n2"));
     done(&nodes.ask("cluster transfer-leader n2"));
     let status = nodes.ask("cluster status");
-    assert!(status.out.contains("n2 leads") && status.out.contains("leadership was passed to it"), "{status:?}");
-    assert!(nodes.ask("metadata history").out.contains("n3 is back with a new disk"));
+    assert!(status.out.contains("n2 leads") && status.out.contains("leadership was transferred to it"), "{status:?}");
+    assert!(nodes.ask("metadata history").out.contains("n3 rejoined with a new disk"));
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn a_keyspace_isolates_its_keys_and_dropping_it_deletes_them() {
     let _servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
     done(&nodes.found(&[1, 2, 3]));
     done(&nodes.ask("put ada outside"));
-    refused(&nodes.ask("put ada inside --keyspace users"), 2, "there is no keyspace `users`: make it with");
+    refused(&nodes.ask("put ada inside --keyspace users"), 2, "keyspace `users` does not exist; create it with");
     done(&nodes.ask("keyspace create users --write all --read one"));
     // Any node can be used at once, even if it has not applied the creation yet.
     for node in 1..=3 {
@@ -172,7 +172,7 @@ fn a_keyspace_isolates_its_keys_and_dropping_it_deletes_them() {
     assert_eq!((document["read"].as_str(), document["write"].as_str()), (Some("all"), Some("all")), "{document}");
 
     done(&nodes.ask("keyspace drop users"));
-    refused(&nodes.ask("get ada --keyspace users"), 2, "the keyspace `users` was removed");
+    refused(&nodes.ask("get ada --keyspace users"), 2, "keyspace `users` was dropped");
     assert_eq!(nodes.ask("get ada").out.trim(), "outside");
     let data = folder.path().join("data-n2");
     let log = || stormglass(&["inspect", "wal", data.to_str().unwrap()]);
@@ -228,7 +228,7 @@ fn a_removal_that_would_lose_the_quorum_is_refused() {
         status["nodes"].as_object().unwrap().values().any(|node| node["silent"] == serde_json::json!(["n2", "n3"]))
     });
     // Three of five voters are up. Removing one would leave two of four, which is not a quorum.
-    refused(&nodes.ask("cluster remove n4 --timeout 10s"), 3, "would lose its quorum");
+    refused(&nodes.ask("cluster remove n4 --timeout 10s"), 3, "would lose the metadata quorum");
     assert!(nodes.ask("metadata get member/n4").out.contains("n4"), "nothing was changed");
 }
 
@@ -278,7 +278,7 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
     // An operator can set an address that is in no file.
     done(&nodes.ask("cluster move n3 elsewhere.example:7101"));
     assert_eq!(nodes.document("member/n3")["address"], "elsewhere.example:7101");
-    refused(&nodes.ask("cluster move n3 nowhere"), 2, "write host:port");
+    refused(&nodes.ask("cluster move n3 nowhere"), 2, "expected host:port");
 }
 
 #[test]
@@ -314,7 +314,7 @@ fn a_node_joins_and_gets_its_share_and_another_leaves_without_a_row_missing() {
     done(&nodes.ask("cluster drain n3"));
     wait_until("n3 may go", || nodes.ask("cluster remove n3").code == 0);
     has_all(1);
-    refused(&nodes.ask("cluster drain n4"), 2, "there would be 2 nodes for 3 replicas");
+    refused(&nodes.ask("cluster drain n4"), 2, "would leave 2 nodes for replication factor 3");
 
     // Moved data is deleted from its previous owner.
     let rows = |node: usize| {
@@ -363,7 +363,7 @@ fn zones_decide_placement_and_local_quorum_needs_one_data_centre() {
     refused(&found("--zone n1=eu/a/b"), 2, "invalid zone `eu/a/b`");
     refused(&found("--zone n4=eu"), 2, "--zone names n4, which is not among the members");
     done(&found("--zone n1=eu/a --zone n2=eu/b --zone n3=us"));
-    refused(&nodes.ask("cluster zone n2 us"), 2, "n2 holds 64 partitions, and its zone decides where they are");
+    refused(&nodes.ask("cluster zone n2 us"), 2, "cannot change the zone while n2 holds 64 partitions");
     done(&nodes.ask(&format!("cluster add n4 {} --zone us", nodes.address(4))));
     assert_eq!(nodes.document("member/n4")["zone"], "us");
     assert!(nodes.ask("cluster status").out.contains("eu/b"));

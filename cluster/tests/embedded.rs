@@ -134,7 +134,7 @@ fn the_dump_of_a_log_is_columns_with_keys_that_a_person_reads() {
         lines[1..6],
         [
             header,
-            "          16           1  start                            0  (no segment before it)",
+            "          16           1  start                            0  (no previous segment)",
             "          60           1  put                 20          60  system/0/owner",
             "         129           2  put                 16         129  data/0/user1",
             "         194           3  seal                           194",

@@ -162,7 +162,7 @@ fn one_node_grows_to_three_replicas_under_load_and_shrinks_again() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, "keyspace create locks --conflict linearizable");
     cluster.run(1, "put lock alice --keyspace locks");
-    assert!(cluster.ask(1, "cluster replication 3").err.contains("need as many nodes"));
+    assert!(cluster.ask(1, "cluster replication 3").err.contains("each replica needs its own node"));
     (2..=3).for_each(|node| cluster.add(node));
     let acked = cluster.folder.path().join("acked.tsv").display().to_string();
     let load =

@@ -33,7 +33,7 @@ fn rows_that_a_disk_has_lost_come_back_without_being_read() {
     assert_eq!(written.code, 0, "{written:?}");
     assert!(servers.remove(1).stop().success());
     let away = stormglass(&["repair", "--node", &address]);
-    assert!(away.code == 1 && away.out.contains("n2: does not answer"), "{away:?}");
+    assert!(away.code == 1 && away.out.contains("n2: no response"), "{away:?}");
 
     let data = engine::open(files.data(2)).unwrap();
     let lost = rows(&data).into_iter().step_by(2);

@@ -276,7 +276,7 @@ fn the_dashboard_and_the_commands_say_the_same() {
         assert_eq!((status, &rows), (200, &command(&["system", table])), "{table}");
     }
     let (_, changes) = served.json("GET /v1/system/history", b"");
-    assert_eq!(changes[0]["what"], "motd is `hello`", "the newest first: {changes}");
+    assert_eq!(changes[0]["what"], "set motd to `hello`", "the newest first: {changes}");
     let (_, _, metrics) = served.ask("GET /metrics", b"");
     let metrics = String::from_utf8(metrics).unwrap();
     assert!(metrics.contains("stormglass_request_seconds_count{kind=\"write\"} 50\n"), "{metrics}");

@@ -35,7 +35,7 @@ fn an_empty_disk_and_a_stale_replica_hide_no_acknowledged_write() {
     assert!(while_it_fills.code == 0 && while_it_fills.out.contains("0 violations"), "{while_it_fills:?}");
     wait_until("n1 is rebuilt", || {
         let history = stormglass(&["metadata", "history", "--node", &n3]).out;
-        history.contains("the disk of n1 is filled")
+        history.contains("finished rebuilding n1")
     });
     wait_until("all three serve", || status(&n3).matches("well").count() == 3);
 
@@ -53,7 +53,7 @@ fn the_survivor_of_two_nodes_recovers_and_rebuilds_the_other() {
     let (n1, n2) = (cluster.address(1), cluster.address(2));
     wait_until("there is a cluster", || stormglass(&["put", "k", "v", "--node", &n1]).code == 0);
     wait_until("a leader is elected", || {
-        stormglass(&["cluster", "recover", "--node", &n1]).err.contains("needs no recovery")
+        stormglass(&["cluster", "recover", "--node", &n1]).err.contains("does not need recovery")
     });
 
     // The first one has the only vote.
@@ -61,7 +61,7 @@ fn the_survivor_of_two_nodes_recovers_and_rebuilds_the_other() {
     std::fs::remove_dir_all(cluster.data(1)).unwrap();
     servers[0] = Some(cluster.serve(1));
     let alone = stormglass(&["get", "k", "--node", &n1, "--timeout", "2s"]);
-    assert!(alone.code == 3 && alone.err.contains("`stormglass cluster recover` at n2"), "{alone:?}");
+    assert!(alone.code == 3 && alone.err.contains("`stormglass cluster recover` on n2"), "{alone:?}");
     wait_until("n2 resumed", || stormglass(&["cluster", "recover", "--node", &n2]).code == 0);
     wait_until("n1 is rebuilt", || {
         let read = stormglass(&["get", "k", "--node", &n1, "--consistency", "all"]);

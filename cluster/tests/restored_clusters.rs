@@ -139,7 +139,7 @@ fn nodes_that_were_backed_up_at_different_moments_go_on_as_one_cluster() {
     (1..=3).for_each(|node| cluster.restore(node));
     cluster.start(&[1, 2]);
     let early = cluster.ask(1, "get plain --consistency one --timeout 1s");
-    assert!(early.code == 3 && early.err.contains("n3 did not answer yet"), "{early:?}");
+    assert!(early.code == 3 && early.err.contains("is waiting for n3"), "{early:?}");
     cluster.start(&[3]);
     wait_until("all three serve", || cluster.ask(1, "put plain 2 --consistency all").code == 0);
     assert_ne!(cluster.number(1), before, "it is another cluster");
@@ -215,9 +215,9 @@ fn a_single_restored_node_serves_no_stale_data_and_is_rebuilt() {
     wait_until("n3 is rebuilt", || {
         let read = cluster.ask(3, "get plain --consistency one --timeout 300ms");
         assert!(read.code != 0 || read.out == "2", "it has served what its backup had: {read:?}");
-        cluster.ask(1, "metadata history").out.contains("the disk of n3 is filled")
+        cluster.ask(1, "metadata history").out.contains("finished rebuilding n3")
     });
-    assert!(cluster.does(1, "metadata history").contains("n3 is back with a new disk, which is being filled"));
+    assert!(cluster.does(1, "metadata history").contains("n3 rejoined with a new disk and is being rebuilt"));
     wait_until("n3 serves", || cluster.ask(3, "get plain --consistency all").out == "2");
 }
 
@@ -231,7 +231,7 @@ fn a_node_without_a_backup_is_rebuilt_from_the_restored_nodes() {
     // By its configuration file, this node would bootstrap a new cluster.
     std::fs::remove_dir_all(cluster.files.data(1)).unwrap();
     cluster.start(&[1, 2, 3]);
-    wait_until("n1 is rebuilt", || cluster.ask(1, "metadata history").out.contains("the disk of n1 is filled"));
+    wait_until("n1 is rebuilt", || cluster.ask(1, "metadata history").out.contains("finished rebuilding n1"));
     wait_until("all three serve", || cluster.ask(1, "get plain --consistency all").out == "1");
     assert_ne!(cluster.number(1), before);
 }
@@ -382,7 +382,7 @@ fn a_node_of_another_cluster_at_the_address_of_a_member_is_not_backed_up() {
     wait_until("it has its own cluster", || cluster.ask(3, "put other 1").code == 0);
     cluster.start(&[1, 2]);
     let refused = cluster.ask(1, "cluster backup");
-    assert!(refused.code == 3 && refused.err.contains("answers at its address"), "{refused:?}");
+    assert!(refused.code == 3 && refused.err.contains("its address is served by"), "{refused:?}");
     assert!(!cluster.backups(1).exists());
     let top = cluster.ask(1, "top --once").out;
     assert!(!top.contains("stored on 3 nodes") && top.contains("n3 of cluster"), "{top}");

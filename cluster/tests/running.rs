@@ -34,7 +34,7 @@ fn health_is_lost_with_the_quorum_and_found_again_with_it() {
     let (node, mut servers) = (cluster.address(1), vec![cluster.serve(1)]);
     let alone = health(&node);
     assert_eq!(alone.code, 1, "{alone:?}");
-    assert!(alone.err.contains("n2 and n3 did not answer yet"), "{alone:?}");
+    assert!(alone.err.contains("no response yet from n2 and n3"), "{alone:?}");
     let status = stormglass(&["status", "--node", &node, "--json", "--timeout", "100ms"]);
     let facts: Value = serde_json::from_str(&status.out).unwrap();
     assert_eq!((status.code, &facts["can_write"], &facts["node"]), (1, &"no".into(), &"n1".into()), "{status:?}");
@@ -42,7 +42,7 @@ fn health_is_lost_with_the_quorum_and_found_again_with_it() {
     servers.extend([2, 3].map(|node| cluster.serve(node)));
     wait_until("they have founded a cluster", || health(&node).code == 0);
     servers.drain(1..).for_each(Server::kill);
-    wait_until("n1 is alone", || health(&node).err.contains("n2 does not answer; n3 does not answer"));
+    wait_until("n1 is alone", || health(&node).err.contains("n2 does not respond; n3 does not respond"));
     servers.push(cluster.serve(2));
     wait_until("n1 has found n2", || health(&node).code == 0);
     let told = stormglass(&["health", "--node", &node, "--json"]);
@@ -63,7 +63,7 @@ fn a_node_without_a_cluster_cannot_write() {
     let _server = Server::start(Command::new(STORMGLASS).args(["serve", "--config"]).arg(&config));
     let asked = health(&format!("127.0.0.1:{port}"));
     assert_eq!(asked.code, 1, "{asked:?}");
-    assert!(asked.err.contains("belongs to no cluster yet"), "{asked:?}");
+    assert!(asked.err.contains("is not a member of a cluster yet"), "{asked:?}");
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn an_engine_that_stops_writing_says_so_once_with_what_to_do() {
     }
     let asked = health(&node);
     assert_eq!(asked.code, 1, "{asked:?}");
-    assert!(asked.err.contains("n1 cannot write: its engine stopped writing"), "{asked:?}");
+    assert!(asked.err.contains("n1 cannot write: the storage engine is read-only after a failure"), "{asked:?}");
     assert_eq!(stormglass(&["get", "k", "--node", &node]).out, value, "reads go on");
     wait_until("the log says so", || server.log().contains("restart the node"));
     let log = server.log();

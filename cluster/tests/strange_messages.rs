@@ -96,7 +96,7 @@ async fn a_backup_never_replaces_an_existing_one() {
     assert_eq!((made.last, made.failure.as_str()), (3, ""), "{made:?}");
     for number in [1, 3] {
         let refused = client.backup(number, TIMEOUT).await.unwrap_err();
-        assert!(refused.to_string().contains("give a higher number than"), "{refused}");
+        assert!(refused.to_string().contains("it must be greater than 3"), "{refused}");
     }
     assert_eq!(client.backup(0, TIMEOUT).await.unwrap(), made);
 }

@@ -142,7 +142,7 @@ fn only_one_of_two_clients_gets_a_lock_even_with_a_node_down() {
     assert_eq!(ask("get leader", &n1).code, 1, "it was deleted");
 
     let fixed = stormglass(&["keyspace", "alter", "locks", "--conflict", "lww", "--node", &n1]);
-    assert!(fixed.code != 0 && fixed.err.contains("is settled when it is made"), "{fixed:?}");
+    assert!(fixed.code != 0 && fixed.err.contains("cannot be changed; create a new keyspace"), "{fixed:?}");
     let elsewhere = stormglass(&["put", "leader", "n1", "--if-absent", "--node", &n1]);
     assert!(elsewhere.code == 2 && elsewhere.err.contains("--conflict linearizable"), "{elsewhere:?}");
 }

@@ -79,7 +79,11 @@ fn a_campaign_that_was_killed_goes_on_and_ends_as_if_it_had_not_been() {
 
     let refused = storm(&["fuzz", &file, "--seeds", "1..13", "--out", killed.to_str().unwrap()]);
     assert_eq!(refused.status.code(), Some(2), "{}", text(&refused.stderr));
-    assert!(text(&refused.stderr).contains("another campaign (seeds 1..12 there"), "{}", text(&refused.stderr));
+    assert!(
+        text(&refused.stderr).contains("another campaign (seeds 1..12 in the directory"),
+        "{}",
+        text(&refused.stderr)
+    );
     let blocked = storm(&["fuzz", &file, "--seeds", "1..2", "--out", "/proc/nowhere"]);
     assert_eq!(blocked.status.code(), Some(3), "{}", text(&blocked.stderr));
 }
@@ -116,7 +120,7 @@ fn shrinking_a_passing_run_is_rejected_with_a_remedy() {
     let file = short(scratch.path(), QUORUM, "{ linearizable: true }");
     let refused = storm(&["shrink", &file, "--seed", "3"]);
     assert_eq!(refused.status.code(), Some(2));
-    assert!(text(&refused.stderr).contains("holds with seed 3: name the seed that fails"), "{}", text(&refused.stderr));
+    assert!(text(&refused.stderr).contains("passes with seed 3; specify a failing seed"), "{}", text(&refused.stderr));
 }
 
 #[test]
@@ -173,7 +177,7 @@ fn a_file_that_is_neither_trace_nor_scenario_is_rejected() {
     for shard in ["0/4", "5/4", "half"] {
         let refused = storm(&["fuzz", "--shard", shard]);
         assert_eq!(refused.status.code(), Some(2), "{}", text(&refused.stderr));
-        assert!(text(&refused.stderr).contains("1/4 (the first)"), "{}", text(&refused.stderr));
+        assert!(text(&refused.stderr).contains("1/4 (the first of four)"), "{}", text(&refused.stderr));
     }
 }
 

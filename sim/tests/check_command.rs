@@ -51,7 +51,7 @@ fn a_non_linearizable_history_exits_with_one_and_names_and_draws_the_violation()
     let (code, printed, errors) = checked(&file, &["--model", "kv", "--out", out.to_str().unwrap()]);
     assert_eq!((code, errors.as_str()), (Some(1), ""), "{printed}");
     assert!(printed.starts_with("NOT LINEARIZABLE"), "{printed}");
-    assert!(printed.contains("read b<script> of key 0 by process 0 (lines 7 and 8) fits nowhere"), "{printed}");
+    assert!(printed.contains("read b<script> of key 0 by process 0 (lines 7 and 8) cannot be linearized"), "{printed}");
     assert!(printed.contains("3 of 4 acknowledged calls") && printed.contains("✗ process 0"), "{printed}");
     let page = std::fs::read_to_string(out.join("verdict.html")).unwrap();
     assert!(page.contains("<svg") && page.contains("b&lt;script&gt;") && !page.contains("<script"), "{page}");
@@ -79,7 +79,7 @@ fn what_cannot_be_read_ends_with_two_and_names_file_line_and_column() {
         (LEGAL[..LEGAL.len() - 10].to_string(), "kv", ":8:1: the file ends"),
         (LEGAL.to_string(), "register", ":4:1: the model `register` has no function `append`"),
         ("\u{0}garbage".to_string(), "kv", ":1:1: expected an event"),
-        (String::new(), "kv", ":1:1: the file holds no events"),
+        (String::new(), "kv", ":1:1: the file contains no events"),
     ];
     for (text, model, complaint) in cases {
         let file = written(folder.path(), "x.edn", &text);

@@ -68,7 +68,7 @@ fn clients_with_names_are_clients_and_the_nemesis_is_none() {
         ("register", &named, 1, "by reader (lines 3 and 4)"),
         ("register", &(nemesis.to_string() + &edn(&[("0", "write", "3", "3"), ("1", "read", "nil", "3")])), 0, ""),
         ("register", &(chaos.to_string() + &wrong("0", "1")), 1, "99"),
-        ("register", &(wrong("\"a\"", "\"b\"") + &wrong("\"a\"", "\"b\"")[..50]), 2, "cut off"),
+        ("register", &(wrong("\"a\"", "\"b\"") + &wrong("\"a\"", "\"b\"")[..50]), 2, "is truncated"),
     ]);
 }
 
@@ -107,7 +107,7 @@ fn files_put_together_client_by_client_are_ordered_by_their_times() {
         ("register", &seconds, 0, ""),
         ("register", &overlapping, 0, ""),
         ("register", &in_dates, 1, "can only have held 1"),
-        ("register", &half, 2, "Give every event its `time`"),
+        ("register", &half, 2, "give every event a `time`"),
     ]);
 }
 
@@ -127,16 +127,11 @@ fn objects_may_begin_with_a_value() {
         ("kv --initial a", &texts, 0, ""),
         ("kv --initial x", &texts, 1, ""),
         ("counter --initial -5", &edn(&[("0", "add", "3", "3"), ("0", "read", "nil", "-2")]), 0, ""),
-        (
-            "counter --initial 1",
-            &edn(&[("0", "add", "3", "3"), ("0", "read", "nil", "3")]),
-            1,
-            "can only have stood at 4",
-        ),
-        ("counter --initial much", &edn(&[("0", "read", "nil", "3")]), 2, "a whole number"),
-        ("queue --initial 1", &edn(&[("0", "dequeue", "nil", "1")]), 2, "begins empty"),
+        ("counter --initial 1", &edn(&[("0", "add", "3", "3"), ("0", "read", "nil", "3")]), 1, "can only have been 4"),
+        ("counter --initial much", &edn(&[("0", "read", "nil", "3")]), 2, "an integer"),
+        ("queue --initial 1", &edn(&[("0", "dequeue", "nil", "1")]), 2, "starts empty"),
         ("multi-register --initial 0", &both, 0, ""),
-        ("multi-register --initial 1", &both, 1, "fits nowhere"),
+        ("multi-register --initial 1", &both, 1, "cannot be linearized"),
     ]);
 }
 
@@ -148,7 +143,12 @@ fn the_reason_for_a_violation_is_true() {
     let never = [("0", "write", "3", "3"), ("1", "read", "nil", "99")];
     check(&[
         ("register", &edn(&never), 1, "99 was never written, and the register can only have held 3"),
-        ("register", &(failed.to_string() + &edn(&never)), 1, "99 was written only by a call that failed (line 2)"),
+        (
+            "register",
+            &(failed.to_string() + &edn(&never)),
+            1,
+            "99 was written only by an operation that failed (line 2)",
+        ),
         ("register", &later, 1, "7 was written only later (line 5)"),
         ("register", &edn(&stale), 1, "the register can only have held 4"),
         (
@@ -212,7 +212,7 @@ fn nil_reads_are_noted_when_the_verdict_depends_on_them() {
         ("register", &json, 1, "--nil-reads unknown"),
         ("register --nil-reads unknown", &json, 1, "NOTHING JUDGED"),
         ("cas-register", &cas, 0, "--failed-cas-differed"),
-        ("cas-register --failed-cas-differed", &cas, 1, "fits nowhere"),
+        ("cas-register --failed-cas-differed", &cas, 1, "cannot be linearized"),
     ]);
 }
 
@@ -315,8 +315,8 @@ fn files_come_with_marks_line_ends_and_other_encodings() {
     let cases: [(Vec<u8>, i32, &str); 6] = [
         (["\u{feff}", &wrong].concat().into(), 1, "99"),
         (wrong.replace('\n', "\r\n").into(), 1, "99"),
-        ([&[0xff, 0xfe], as_utf_16.as_slice()].concat(), 2, "UTF-16: save it as UTF-8"),
-        (as_utf_16, 2, "UTF-16: save it as UTF-8"),
+        ([&[0xff, 0xfe], as_utf_16.as_slice()].concat(), 2, "UTF-16: convert it to UTF-8"),
+        (as_utf_16, 2, "UTF-16: convert it to UTF-8"),
         (vec![0x1f, 0x8b, 8, 0], 2, "compressed"),
         (json(&[("0", "write", "'a'", "'a'")]).into(), 2, "json.dumps"),
     ];
@@ -334,7 +334,7 @@ fn a_hard_history_stops_at_the_time_limit() {
             &format!("{{\"process\":{process},\"type\":\"invoke\",\"f\":\"add\",\"value\":{}}}\n", 2_u64 << process);
     }
     history += &json(&[("99", "read", "null", "3")]);
-    check(&[("counter --time 200ms --memory 8GiB", &history, 4, "give it more with --time")]);
+    check(&[("counter --time 200ms --memory 8GiB", &history, 4, "raise it with --time")]);
 }
 
 #[test]

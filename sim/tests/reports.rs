@@ -30,7 +30,9 @@ fn a_run_is_shown_with_every_operation_and_the_messages_that_were_asked_for() {
     let plain: serde_json::Value = serde_json::from_slice(&plain.stdout).unwrap();
     assert_eq!(told["trace"], plain["trace"], "recording reports and messages must not change the run");
     let page = fs::read_to_string(told["page"].as_str().unwrap()).unwrap();
-    for words in ["those sent in 5s..5.1s, as asked", "met a partition", "replica put", "nothing by then", "isolated"] {
+    for words in
+        ["those sent in 5s..5.1s, as requested", "dropped by a partition", "replica put", "no response yet", "isolated"]
+    {
         assert!(page.contains(words), "{words} is missing");
     }
     assert!(page.contains("operations are drawn"), "the page does not say which operations it shows");

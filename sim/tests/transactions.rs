@@ -33,7 +33,7 @@ fn write_skew_is_not_serializable_and_is_reported_with_a_minimal_example() {
     let (code, printed, _) = storm(&["check", &file, "--model", "list-append"]);
     assert_eq!(code, 1, "{printed}");
     assert!(printed.starts_with("FAILS serializable") && printed.contains("1 G2-item, forbidden"), "{printed}");
-    assert!(printed.contains("T0 read key 1 while nothing was in it, before T1 appended 20"), "{printed}");
+    assert!(printed.contains("T0 read key 1 while it was empty, before T1 appended 20"), "{printed}");
     assert!(printed.contains("T1: r 2 nothing, append 1 20; committed, process 1, line 3"), "{printed}");
     assert!(
         printed.contains("this rules out serializable, strong-session-serializable, strict-serializable"),

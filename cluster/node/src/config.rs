@@ -390,7 +390,7 @@ mod tests {
         );
         let too_many = refused(&format!("{GOOD}replication: 3\n"));
         assert!(
-            too_many.starts_with("etc/node.yaml:6: replication: replication is 3, but the cluster has 2"),
+            too_many.starts_with("etc/node.yaml:6: replication: replication factor 3 exceeds the cluster's 2"),
             "{too_many}"
         );
         let stranger = refused(&GOOD.replace("node: n1", "node: n7"));
@@ -398,13 +398,16 @@ mod tests {
         let address = refused(&GOOD.replace("127.0.0.1:7102", "127.0.0.1"));
         assert!(address.starts_with("etc/node.yaml:5: n2: invalid address `127.0.0.1`"), "{address}");
         let partitions = refused(&format!("{GOOD}partitions: 100\n"));
-        assert!(partitions.contains(":6: partitions: 100 partitions"), "{partitions}");
+        assert!(partitions.contains(":6: partitions: invalid partition count 100"), "{partitions}");
         let durability = refused(&format!("{GOOD}durability: sometimes\n"));
         assert!(durability.contains("expected always, interval 10ms, or none"), "{durability}");
         let segment = refused(&format!("{GOOD}wal_segment_bytes: 100\n"));
         assert!(segment.contains(":6: wal_segment_bytes: invalid size 100: the minimum is 1024"), "{segment}");
         let segment = refused(&format!("{GOOD}wal_segment_bytes: -1\n"));
-        assert!(segment.starts_with("etc/node.yaml:6: wal_segment_bytes: -1 is less than nothing"), "{segment}");
+        assert!(
+            segment.starts_with("etc/node.yaml:6: wal_segment_bytes: invalid size -1: must not be negative"),
+            "{segment}"
+        );
     }
 
     #[test]

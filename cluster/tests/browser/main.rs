@@ -159,5 +159,5 @@ fn dashboard_shows_the_cluster(browser: &mut Chromium) {
     browser.click("nav button", "Write pressure");
     browser.says("#table td", "sorted runs in level 0");
     browser.click("nav button", "History");
-    browser.says("#table td", "n4 was met");
+    browser.says("#table td", "n4 joined");
 }

@@ -414,7 +414,7 @@ fn text_that_is_no_scenario_at_all_is_refused() {
     let path = folder.path().join("x.yaml");
     assert!(matches!(load(&path), Err(ScenarioError::Unreadable { .. })));
     std::fs::write(&path, [0xff, 0xfe]).expect("written");
-    assert!(load(&path).expect_err("refused").to_string().contains("UTF-16: save it as UTF-8"));
+    assert!(load(&path).expect_err("refused").to_string().contains("UTF-16; save it as UTF-8"));
 }
 
 #[test]

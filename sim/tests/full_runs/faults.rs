@@ -99,10 +99,10 @@ fn a_node_with_a_corrupt_current_file_refuses_to_start_and_is_reported_not_await
          - { at: 2s, crash: { node: n2, power: kept, down: 100ms } }\n",
     );
     let rest = expectation(&run, "comes to rest");
-    assert_eq!((rest.observed.as_str(), rest.held), ("yes, while n2 refuses", Held::Yes), "{}", rest.note);
+    assert_eq!((rest.observed.as_str(), rest.held), ("yes, without n2", Held::Yes), "{}", rest.note);
     assert!(rest.note.starts_with("n2 does not start: "), "{}", rest.note);
     let budget = expectation(&run, "within the fault budget");
-    assert_eq!(budget.observed, "1 of 3 copies damaged: n2 may forget");
+    assert_eq!(budget.observed, "1 of 3 copies damaged: n2 may lose data");
     assert_eq!(budget.held, Held::Yes);
 }
 
