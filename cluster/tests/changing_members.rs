@@ -139,7 +139,7 @@ fn a_node_of_another_cluster_is_not_added() {
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 2);
     let _servers: Vec<Server> = (1..=2).map(|node| nodes.serve(node)).collect();
-    refused(&nodes.ask("ring explain a"), 3, "belongs to no cluster yet");
+    refused(&nodes.ask("ring explain a"), 3, "is not a member of a cluster yet");
     done(&nodes.found(&[1]));
     done(&nodes.found(&[2]));
     refused(&nodes.ask(&format!("cluster add n2 {}", nodes.address(2))), 2, "belongs to cluster");

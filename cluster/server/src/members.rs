@@ -59,7 +59,7 @@ impl Roster {
         Ok(Self { addresses: addresses.collect(), cluster: status_of(client, timeout).await?.cluster })
     }
 
-    /// Connects to a member, and fails if another node answers. A member with an empty disk belongs to no cluster yet, and is accepted.
+    /// Connects to a member, and fails if another node answers. A member with an empty disk is not a member of a cluster yet, and is accepted.
     pub async fn connect<W: Dial>(&self, node: NodeId, timeout: Duration) -> Result<Client<W>, Error> {
         let address = self.addresses.get(&node).ok_or_else(|| Error::Invalid(format!("{node} is not a member")))?;
         let (world, found) = W::dial(address).await?;

@@ -92,7 +92,7 @@ pub(crate) async fn replace(replace: &Replace, json: bool) -> Result<ExitCode, F
         let metadata = client.topology(asked.timeout, false).await?;
         let placement = metadata
             .placement()
-            .ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node belongs to no cluster yet"))?;
+            .ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node is not a member of a cluster yet"))?;
         let held = placement.all().filter(|partition| placement.concerned(*partition).contains(old)).count();
         if held == 0 {
             break;

@@ -131,7 +131,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Starts a node that belongs to no cluster yet, and returns its address for other nodes.
+    /// Starts a node that is not a member of a cluster yet, and returns its address for other nodes.
     async fn create(&self, node: NodeId) -> Result<String, Failed> {
         let failed = |error: std::io::Error| Failed::environment(format!("cannot create {node}: {error}"));
         let free = processes::free_addresses(2).map_err(failed)?;

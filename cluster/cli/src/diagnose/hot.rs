@@ -123,7 +123,8 @@ pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
         }
     }
     let placement = client.topology(asked.timeout, true).await?.placement();
-    let placement = placement.ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node belongs to no cluster yet"))?;
+    let placement =
+        placement.ok_or_else(|| Failed::new(ErrorCode::NoCluster, "the node is not a member of a cluster yet"))?;
     let replicas = |partition: u32| {
         let partition = PartitionId(partition as u16);
         let nodes = placement.replicas(partition).iter().map(NodeId::to_string);

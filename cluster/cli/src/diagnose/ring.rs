@@ -204,8 +204,9 @@ async fn ring_of(address: &str) -> Result<Topology, Failed> {
         )
     })?;
     if placement.epoch() == 0 {
-        let reason =
-            format!("the node at {address} belongs to no cluster yet; initialize one with `stormglass cluster init`");
+        let reason = format!(
+            "the node at {address} is not a member of a cluster yet; initialize one with `stormglass cluster init`"
+        );
         return Err(Failed::new(ErrorCode::NoCluster, reason));
     }
     // In a cluster with fixed members only the configuration knows the addresses.

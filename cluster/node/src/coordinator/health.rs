@@ -36,7 +36,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             // On a single node, the local checks cover everything.
             return None;
         }
-        let mut refused = BTreeMap::new();
+        let mut refused = BTreeMap::<_, String>::new();
         let mut exchange = self.exchanges.open();
         self.ask(
             &exchange,

@@ -410,7 +410,7 @@ pub enum Request {
     },
     /// Returns the receiving node's view of the group.
     Status,
-    /// Bootstraps this node, if it belongs to no cluster yet.
+    /// Bootstraps this node, if it is not a member of a cluster yet.
     Found(Founding),
     /// Forces a new single-voter group from this node's state, after permanent quorum loss.
     Recover,

@@ -43,7 +43,7 @@ pub enum ErrorCode {
     Conflict,
     /// The operation needs a newer version on this or another node.
     UpgradeRequired,
-    /// The node belongs to no cluster yet.
+    /// The node is not a member of a cluster yet.
     NoCluster,
     /// Too few replicas, or no metadata leader, could serve the request.
     Unavailable,

@@ -181,7 +181,7 @@ impl Placement {
         Arrangement { owners, moving, new_disks: self.new_disks.clone(), zones, handover }
     }
 
-    /// The empty placement, epoch 0, of a node that belongs to no cluster yet.
+    /// The empty placement, epoch 0, of a node that is not a member of a cluster yet.
     pub fn nowhere() -> Self {
         Self {
             cluster: 0,
