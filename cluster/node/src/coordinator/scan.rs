@@ -241,7 +241,8 @@ impl<W: ClusterWorld> Coordinator<W> {
                     let silent: Vec<NodeId> =
                         members.iter().filter(|node| !heard.pages.contains_key(*node)).copied().collect();
                     let silent = super::write::join(&silent);
-                    let reason = format!("timed out waiting for a page from {silent}, which some keys need for a quorum; try a lower consistency level");
+                    let reason = format!("timed out waiting for a page from {silent}, which some keys need for a \
+                        quorum; try a lower consistency level");
                     return Err(Failure::unknown(FailureKind::Timeout, reason));
                 }
             };

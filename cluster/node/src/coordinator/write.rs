@@ -92,7 +92,8 @@ impl WriteOperation {
         Failure::unknown(
             FailureKind::Timeout,
             format!(
-                "timed out: {stored} of {required} replicas stored the write; {others}; read the key to find out whether it was applied"
+                "timed out: {stored} of {required} replicas stored the write; {others}; read the key to find out \
+                 whether it was applied"
             ),
         )
     }
@@ -102,7 +103,8 @@ impl WriteOperation {
         self.newer_epoch = Some(epoch);
         let (stored, required) = (self.stored(), self.report.required);
         let reason = format!(
-            "{stored} of {required} replicas stored the write before epoch {epoch} began; read the key to find out whether it was applied"
+            "{stored} of {required} replicas stored the write before epoch {epoch} began; read the key to find out \
+             whether it was applied"
         );
         Failure::unknown(FailureKind::Refused, reason)
     }

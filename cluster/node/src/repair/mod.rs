@@ -13,7 +13,8 @@
 //! excluded because they may still be in flight. A page is repeated until a round stores nothing, so rows lost during repair are found
 //! in the same pass. All steps are idempotent.
 //!
-//! The first live replica in the preference list leads. `workers/anti_entropy.rs` drives the repair; `replica/compare.rs` serves its requests.
+//! The first live replica in the preference list leads.
+//! `workers/anti_entropy.rs` drives the repair; `replica/compare.rs` serves its requests.
 
 mod pass;
 mod tree;

@@ -19,7 +19,8 @@ use super::Refusal;
 /// How long a request waits for its epoch to be persisted.
 const PATIENCE: Duration = Duration::from_millis(500);
 
-const UNCONFIRMED: &str = "the node restarted and is waiting for the metadata group to confirm its disk; a majority of voters must be reachable";
+const UNCONFIRMED: &str = "the node restarted and is waiting for the metadata group to confirm its disk; a majority \
+    of voters must be reachable";
 
 /// The epoch state of a replica.
 #[derive(Debug)]
@@ -130,7 +131,8 @@ impl Epochs {
                 biased;
                 () = &mut rung => {}
                 () = &mut deadline => {
-                    return Err(Refusal::definite(format!("the replica timed out persisting epoch {epoch}: its disk is too slow")));
+                    return Err(Refusal::definite(format!("the replica timed out persisting epoch {epoch}: its disk \
+                        is too slow")));
                 }
             }
         }

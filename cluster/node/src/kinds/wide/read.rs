@@ -398,7 +398,8 @@ impl<W: ClusterWorld> CellReader<'_, W> {
                 () = &mut deadline => {
                     let silent: Vec<NodeId> = members.iter().filter(|node| !pages.contains_key(*node)).copied().collect();
                     let silent = join(&silent);
-                    let reason = format!("timed out waiting for {silent}, which some cells need for a quorum; try a lower consistency level");
+                    let reason = format!("timed out waiting for {silent}, which some cells need for a quorum; try a \
+                        lower consistency level");
                     return Err(Failure::unknown(FailureKind::Timeout, reason));
                 }
             };

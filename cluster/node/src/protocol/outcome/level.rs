@@ -27,7 +27,8 @@ pub enum LevelError {
     Unknown(String),
     /// The level exceeds the replication factor.
     #[error(
-        "the consistency level requires {asked} replicas, but the replication factor is {replication}; use a lower level"
+        "the consistency level requires {asked} replicas, but the replication factor is {replication}; use a lower \
+         level"
     )]
     TooMany {
         /// The number of replicas requested.
