@@ -6,41 +6,23 @@ mechanism: >-
 check: lost writes; stale reads; linearizable
 campaign: storm run over the library
 edits:
-  - item: WriteOperation
-    replace: |-
-      answered: BTreeMap<NodeId, WriteAnswer>,
-    with: |-
-      answered: BTreeMap<NodeId, WriteAnswer>,
-      stored: usize,
-  - item: WriteOperation::new
-    replace: |-
-      Self { report, newer_epoch: None, counted: counted.into(), answered: BTreeMap::new() }
-    with: |-
-      Self { report, newer_epoch: None, counted: counted.into(), answered: BTreeMap::new(), stored: 0 }
   - item: WriteOperation::on_answer
     replace: |-
-      if !self.report.answers.contains_key(&from) || self.answered.contains_key(&from) {
-          return None;
-      }
-    with: |-
-      if !self.report.answers.contains_key(&from) {
-          return None;
-      }
+      || self.answered.contains_key(&from)
+    with: ""
   - item: WriteOperation::on_answer
     replace: |-
       self.answered.insert(from, answer);
     with: |-
-      self.stored += usize::from(answer.is_stored());
-      self.answered.insert(from, answer);
+      let is_duplicate = self.answered.contains_key(&from);
+      self.answered.insert(if is_duplicate { NodeId(u16::MAX - self.answered.len() as u16) } else { from }, answer);
   - item: WriteOperation::on_answer
     replace: |-
-      let has_stored = |node: NodeId| self.answered.get(&node).is_some_and(WriteAnswer::is_stored);
-      let quorum = self.counted.quorum();
-      let is_fenced = quorum.is_fenced(quorum.by_nodes(has_stored), self.report.required);
-      if is_fenced && quorum.is_written(quorum.by_nodes(has_stored), self.report.required) {
-          return Some(Ok(()));
-      }
+      is_fenced && quorum.is_written(quorum.by_nodes(has_stored), self.report.required)
     with: |-
-      if self.stored >= self.report.required {
-          return Some(Ok(()));
-      }
+      self.answered.values().filter(|answer| answer.is_stored()).count() >= self.report.required
+  - item: WriteOperation::on_answer
+    replace: |-
+      self.answered.len() == self.report.answers.len()
+    with: |-
+      self.report.answers.keys().all(|node| self.answered.contains_key(node))

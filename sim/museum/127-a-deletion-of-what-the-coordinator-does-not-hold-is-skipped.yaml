@@ -7,33 +7,18 @@ mechanism: >-
 check: an acknowledged delete takes effect
 campaign: storm fuzz
 edits:
-  - item: NewWrite
-    replace: |-
-      level: Level,
-    with: |-
-      is_skipped: bool,
-      level: Level,
   - item: Coordinator::begin_write
     replace: |-
       let row = Row { stamp, value }.encode();
     with: |-
       let is_skipped = value.is_none() && known.is_none() && replicas.contains(&self.node);
+      let timeout = if is_skipped { Duration::MAX } else { timeout };
       let row = Row { stamp, value }.encode();
-  - item: Coordinator::begin_write
-    replace: |-
-      Ok(NewWrite { key, row, stamp, level, started, timeout, merges: false })
-    with: |-
-      Ok(NewWrite { key, row, stamp, is_skipped, level, started, timeout, merges: false })
   - item: Coordinator::store
     replace: |-
       let mut report = ConsistencyReport::new
     with: |-
-      if write.is_skipped {
+      if write.timeout == Duration::MAX {
           return (Tried { completed: Completed { result: Ok(write.stamp), report: None }, newer_epoch: None }, None);
       }
       let mut report = ConsistencyReport::new
-  - item: Coordinator::begin_update
-    replace: |-
-      return Ok(NewWrite { key, row, stamp, level, started, timeout, merges: true });
-    with: |-
-      return Ok(NewWrite { key, row, stamp, is_skipped: false, level, started, timeout, merges: true });

@@ -10,29 +10,15 @@ campaign: storm fuzz
 edits:
   - item: Inbox::receive_from_client
     replace: |-
-      let mut duplicates = self.client_requests.lock().unwrap_or_else(PoisonError::into_inner);
-      let is_first = duplicates.is_first(client, message.request);
-      drop(duplicates);
-      if !is_first {
-          return Metrics::add(&self.context.metrics.client_duplicates, 1);
-      }
-    with: ""
-  - item: Service
-    replace: |-
-      follow_ups: FollowUps<W>
+      if !is_first
     with: |-
-      follow_ups: FollowUps<W>,
-      duplicates: std::sync::Mutex<crate::rpc::Duplicates>
-  - item: Service::new
-    replace: |-
-      Self { context, admission, handlers, follow_ups }
-    with: |-
-      Self { context, admission, handlers, follow_ups, duplicates: Default::default() }
+      if !is_first && false
   - item: Service::submit
     replace: |-
       let service = self.clone();
     with: |-
-      let is_first = || self.duplicates.lock().unwrap_or_else(std::sync::PoisonError::into_inner).is_first(client, request);
+      thread_local!(static SEEN: std::cell::RefCell<std::collections::BTreeMap<crate::world::NodeId, crate::rpc::Duplicates>> = Default::default());
+      let is_first = || SEEN.with_borrow_mut(|seen| seen.entry(self.context.config.node).or_default().is_first(client, request));
       if slot.is_some() && !is_first() {
           return Metrics::add(&self.context.metrics.client_duplicates, 1);
       }

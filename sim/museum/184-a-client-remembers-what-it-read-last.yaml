@@ -1,8 +1,8 @@
-title: a session keeps the last version read instead of the newest
+title: a session forgets the client's own writes
 origin: >-
   this design: session guarantees
 mechanism: >-
-  An older version from a scan page or another node replaces the newest version that the client has seen.
+  A put does not record its version in the session, so a later read below quorum can return an older one.
 check: read your writes
 campaign: storm fuzz scenarios/a-client-that-remembers-never-goes-back.yaml
 edits:

@@ -6,21 +6,14 @@ mechanism: >-
 check: comes to rest
 campaign: storm fuzz swarm
 edits:
-  - item: Swim
-    replace: |-
-      known: BTreeSet<NodeId>,
-    with: |-
-      known: BTreeSet<NodeId>,
-      lost: BTreeSet<NodeId>,
-  - item: Swim::new
-    replace: |-
-      Self { foca, timers: BTreeMap::new(), last_timer: 0, known: BTreeSet::new() }
-    with: |-
-      Self { foca, timers: BTreeMap::new(), last_timer: 0, known: BTreeSet::new(), lost: BTreeSet::new() }
   - item: Swim::gone
     replace: |-
       self.known.difference(&there).copied().collect()
     with: |-
-      let gone: BTreeSet<NodeId> = self.known.difference(&there).copied().collect();
-      self.lost.extend(&gone);
-      self.lost.clone()
+      thread_local!(static LOST: std::cell::RefCell<BTreeMap<(u16, u64), BTreeSet<NodeId>>> = Default::default());
+      let own = self.foca.identity();
+      LOST.with_borrow_mut(|lost| {
+          let lost = lost.entry((own.node, own.began_micros)).or_default();
+          lost.extend(self.known.difference(&there));
+          lost.clone()
+      })

@@ -6,10 +6,22 @@ mechanism: >-
   however far the size limit is exceeded.
 check: only the oldest data is dropped, and enough of it
 campaign: storm crashes
-own_build: true
 edits:
-  - item: oldest_first
+  - item: by_age
     replace: |-
-      shape.runs(level).iter().enumerate().rev()
+      oldest_first(shape)
     with: |-
-      shape.runs(level).iter().enumerate()
+      {
+          let mut runs: Vec<_> = oldest_first(shape).collect();
+          runs.sort_by_key(|(level, index, _)| (std::cmp::Reverse(*level), *index));
+          runs.into_iter()
+      }
+  - item: by_bytes
+    replace: |-
+      oldest_first(shape)
+    with: |-
+      {
+          let mut runs: Vec<_> = oldest_first(shape).collect();
+          runs.sort_by_key(|(level, index, _)| (std::cmp::Reverse(*level), *index));
+          runs.into_iter()
+      }

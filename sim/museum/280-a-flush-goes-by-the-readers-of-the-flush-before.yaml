@@ -8,26 +8,17 @@ check: snapshots
 campaign: storm crashes
 blind: true
 edits:
-  - item: flush_all
-    replace: |-
-      while !core.is_stopping()
-    with: |-
-      let look = || Some(core.registry.horizon(core.world.clock().now()));
-      let mut known = look();
-      while !core.is_stopping()
-  - item: flush_all
-    replace: |-
-      let flushed = flush(core, &frozen).await;
-    with: |-
-      let flushed = flush(core, &frozen, known.take()).await;
-      known = look();
   - item: flush
     replace: |-
-      frozen: &Arc<Frozen>
+      let horizon = core.registry.horizon(core.world.clock().now());
     with: |-
-      frozen: &Arc<Frozen>, known: Option<super::snapshot::Horizon>
+      static KNOWN: std::sync::Mutex<std::collections::BTreeMap<usize, super::snapshot::Horizon>> =
+          std::sync::Mutex::new(std::collections::BTreeMap::new());
+      let known = KNOWN.lock().unwrap().remove(&(Arc::as_ptr(core) as usize));
+      let horizon = known.unwrap_or_else(|| core.registry.horizon(core.world.clock().now()));
   - item: flush
     replace: |-
-      core.registry.horizon(core.world.clock().now())
+      remove_segments(core, frozen.log.number).await;
     with: |-
-      known.unwrap_or_else(|| core.registry.horizon(core.world.clock().now()))
+      remove_segments(core, frozen.log.number).await;
+      KNOWN.lock().unwrap().insert(Arc::as_ptr(core) as usize, core.registry.horizon(core.world.clock().now()));

@@ -37,7 +37,9 @@ fn of_item(item: &syn::Item) -> Vec<Item> {
             module.content.iter().flat_map(|(_, items)| items).flat_map(of_item).collect()
         }
         syn::Item::Impl(block) => {
-            let Type::Path(owner) = &*block.self_ty else { return Vec::new() };
+            let implemented =
+                if let Type::Reference(reference) = &*block.self_ty { &reference.elem } else { &block.self_ty };
+            let Type::Path(owner) = &**implemented else { return Vec::new() };
             let owner = owner.path.segments.last().map(|last| format!("{}::", last.ident)).unwrap_or_default();
             let of_member = |member: &ImplItem| match member {
                 ImplItem::Fn(method) => Some(new(&owner, &method.sig.ident, member, body(&method.sig, &method.block))),
