@@ -192,3 +192,20 @@ fn truncation_and_a_reused_name_never_reuse_an_id() {
     assert!(log.create(1));
     assert_eq!((log.users().id, log.metadata.keyspaces().removed().collect::<Vec<_>>()), (4, vec![2, 3]));
 }
+
+#[test]
+fn a_registered_model_stays_with_its_keyspace_until_the_drop_and_needs_version_3() {
+    let create =
+        || Command::create_keyspace_of_model("k", Keyspace { replication: 1, ..Keyspace::default() }, "counter");
+    assert_eq!(create().registered_model().as_deref(), Some("counter"));
+    assert!(!Log::new(1, 1, SPEAK_VERSION - 1).accepts(create()));
+    let mut log = Log::new(1, 1, SPEAK_VERSION);
+    for command in [create(), Command::truncate_keyspace("k")] {
+        log.apply(command);
+        let keyspaces = log.metadata.keyspaces();
+        assert_eq!(keyspaces.model("k"), Some("counter"));
+        assert!(crate::ring::has_partitioner(keyspaces.get("k").unwrap().id), "nodes must wait for the definition");
+    }
+    log.apply(Command::DropKeyspace { name: "k".to_string() });
+    assert_eq!(log.metadata.keyspaces().model("k"), None);
+}
