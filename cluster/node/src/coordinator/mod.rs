@@ -336,7 +336,8 @@ impl<W: ClusterWorld> Coordinator<W> {
                 let (replica, exchanges, node) = (self.replica.clone(), self.exchanges.clone(), self.node);
                 let (number, body) = (exchange.number(), body.clone());
                 let own_part = async move {
-                    linger(replica.world(), "a node does its own part late").await;
+                    let world = replica.world();
+                    linger(world, "a node does its own part late").await;
                     let reply = serve_replica(&replica, body).await;
                     exchanges.deliver(number, node, reply);
                 };

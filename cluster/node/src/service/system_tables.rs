@@ -19,7 +19,7 @@ use super::{Call, Handler};
 use crate::api::SystemTable;
 use crate::context::Outcome;
 use crate::metadata::{Answer, Change, Group, Request};
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::Failure;
 use crate::status;
 use crate::system::{Sample, TABLES, Totals, add_key};
 use crate::wire::{HotState, RepairState};
@@ -79,7 +79,7 @@ impl<W: ClusterWorld> Monitor<W> {
             other => {
                 let known: Vec<&str> = TABLES.iter().map(|(name, _)| *name).collect();
                 let reason = format!("unknown system table `{other}`: expected one of {}", known.join(", "));
-                return Err(Failure::bad_request(reason).with_code(ErrorCode::NotFound));
+                return Err(Failure::bad_request(reason));
             }
         })
     }

@@ -109,7 +109,7 @@ impl<W: ClusterWorld> Participant<W> {
                 if left.is_empty() || alive <= left.len() / 2 {
                     let left = left.len();
                     return Err((
-                        ErrorCode::InvalidState,
+                        if left == 0 { ErrorCode::InvalidState } else { ErrorCode::Unavailable },
                         format!(
                             "removing {node} would lose the metadata quorum: {alive} of the {left} remaining \
                                  voters are up"

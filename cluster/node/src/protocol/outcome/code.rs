@@ -31,7 +31,7 @@ pub enum ErrorCode {
     KeyspaceNotFound,
     /// The keyspace has no such index.
     IndexNotFound,
-    /// The key has no value, or the named node, table or other object does not exist.
+    /// The key has no value, or the named node or other object does not exist.
     NotFound,
     /// A keyspace, index or member with that name or address exists.
     AlreadyExists,
