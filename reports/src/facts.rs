@@ -238,6 +238,22 @@ pub struct CounterFact {
     pub value: u64,
 }
 
+impl CounterFact {
+    /// The name shown in terminal, Markdown and HTML reports. JSON reports keep `name`, which scripts match on.
+    pub(crate) fn label(&self) -> &str {
+        match self.name.as_str() {
+            "disk calls failed or spoilt" => "disk faults injected",
+            "names lost at power losses" => "directory entries lost",
+            "hints beyond room" => "hints dropped over quota",
+            "hints given" => "hints replayed",
+            "hints kept" => "hints stored",
+            "operations begun again" => "retries in a new epoch",
+            "proposals beaten" => "proposals preempted",
+            name => name,
+        }
+    }
+}
+
 /// Everything that a report of one run shows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RunFacts {

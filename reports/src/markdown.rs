@@ -139,7 +139,7 @@ fn latency(facts: &RunFacts) -> String {
 fn counters(facts: &RunFacts) -> String {
     let mut rows = Rows::new(vec![Column::Words("counter"), Column::Number("value")]);
     for counter in &facts.counters {
-        rows.push(vec![counter.name.clone(), count(counter.value)]);
+        rows.push(vec![counter.label().to_string(), count(counter.value)]);
     }
     table(&rows, facts.counters.len())
 }

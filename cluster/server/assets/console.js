@@ -131,7 +131,7 @@ const charts = [
   ["Writes per second", "writes_per_second", whole],
   ["Read latency, p99", "read_micros_p99", time],
   ["Write latency, p99", "write_micros_p99", time],
-  ["Write pressure (throttling starts at 100 %)", "pressure_percent", percent, 100],
+  ["Write pressure (limit 100 %)", "pressure_percent", percent, 100],
   ["Compaction debt", "debt_bytes", bytes],
 ];
 

@@ -113,7 +113,7 @@ fn faults(facts: &RunFacts) -> Markup {
 fn counters(facts: &RunFacts) -> Markup {
     let mut rows = Rows::new(vec![Column::Words("counter"), Column::Number("value")]);
     for counter in &facts.counters {
-        rows.push(vec![counter.name.clone(), count(counter.value)]);
+        rows.push(vec![counter.label().to_string(), count(counter.value)]);
     }
     html! { details { summary { (facts.counters.len()) " counters" } (table(&rows)) } }
 }

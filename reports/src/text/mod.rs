@@ -138,7 +138,7 @@ fn counters(facts: &RunFacts) -> Vec<String> {
         .iter()
         .map(|counter| {
             let value = count(counter.value);
-            let name = shortened(&counter.name, COUNTER - 1 - value.len());
+            let name = shortened(counter.label(), COUNTER - 1 - value.len());
             let gap = COUNTER - name.chars().count() - value.len();
             format!("{name}{}{value}", " ".repeat(gap))
         })

@@ -487,7 +487,7 @@ fn enough(plan: &Plan, observed: &Observed) -> ExpectationFact {
     let all_met = missing.is_empty();
     ExpectationFact {
         name: "enough happened".to_string(),
-        demanded: format!("{} faults, all kinds", plan.faults.len()),
+        demanded: format!("all faults hit ({})", plan.faults.len()),
         observed: if all_met { "yes" } else { "no" }.to_string(),
         examined: observed.injected.len() as u64 + observed.history.operations.len() as u64,
         held: if all_met { Held::Yes } else { Held::Vacuous },

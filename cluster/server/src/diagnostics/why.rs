@@ -127,7 +127,7 @@ fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> 
     };
     let explained = replicas.get(&node).map_or(&Value::Null, |replica| &replica.explained);
     let engine = explained["micros"].as_u64().unwrap_or(0).min(decisive);
-    let needed = if report.required > 1 { format!(" ({} answers are needed)", report.required) } else { String::new() };
+    let needed = if report.required > 1 { format!(" ({} responses required)", report.required) } else { String::new() };
     let cost =
         explained["reasons"].as_array().and_then(|reasons| reasons.first()?.as_str()).unwrap_or("served from memory");
     let from_disk = explained["cost"]["disk_reads"].as_u64().unwrap_or(0) > 0;
