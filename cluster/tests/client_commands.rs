@@ -203,7 +203,7 @@ fn ring_explain_accepts_bom_and_crlf_and_prints_the_token_without_a_node() {
     let fixed = "node: n1\ndata: n1\nnodes:\n  n1: 127.0.0.1:1\n  n2: 127.0.0.1:2\n";
     assert_eq!(explained(&format!("\u{feff}{}", fixed.replace('\n', "\r\n"))).code, 0);
     let twice = explained(&format!("{fixed}  n2: 127.0.0.1:3\n"));
-    assert!(twice.code == 2 && twice.err.contains("n2 is listed twice"), "{twice:?}");
+    assert!(twice.code == 2 && twice.err.contains("duplicate node n2"), "{twice:?}");
 }
 
 fn path(path: &Path) -> &str {

@@ -95,7 +95,7 @@ fn a_node_drained_while_down_hands_over_the_only_copies_when_it_returns() {
     wait_until("n4 is drained", || !cluster.run(1, "metadata get placement").contains("n4"));
     cluster.wait_for_status("n4 has yet to hand over");
     let blocked = cluster.ask(1, &format!("get k{} --consistency all --timeout 5s", keys[0]));
-    assert!(blocked.code == 3 && blocked.err.contains("needs n4"), "{blocked:?}");
+    assert!(blocked.code == 3 && blocked.err.contains("requires n4"), "{blocked:?}");
     assert_eq!(cluster.run(1, "get a"), "b");
     assert!(cluster.run(1, "cluster backup --without n4").contains("only writes acknowledged by 2 of 3"));
 

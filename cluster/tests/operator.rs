@@ -162,7 +162,7 @@ fn a_checkpoint_and_a_restored_backup_are_databases_of_their_own() {
         (vec!["restore", text(&backups), text(&data)], text(&data)),
         (vec!["restore", text(&backups), text(&copy)], text(&copy)),
         (vec!["restore", text(&backups), "x", "--backup", "2"], "backup-00000000000000000002.log"),
-        (vec!["backups", text(&data)], "not a folder with backups"),
+        (vec!["backups", text(&data)], "not a backup directory"),
         (vec!["backup", text(&data), text(&copy)], text(&copy)),
         (vec!["checkpoint", text(&data), text(&copy)], "copy"),
     ] {

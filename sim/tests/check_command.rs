@@ -76,7 +76,7 @@ fn what_cannot_be_read_ends_with_two_and_names_file_line_and_column() {
             "kv",
             ":3:1: process 7",
         ),
-        (LEGAL[..LEGAL.len() - 10].to_string(), "kv", ":8:1: the file ends"),
+        (LEGAL[..LEGAL.len() - 10].to_string(), "kv", ":8:1: unexpected end of file"),
         (LEGAL.to_string(), "register", ":4:1: the model `register` has no function `append`"),
         ("\u{0}garbage".to_string(), "kv", ":1:1: expected an event"),
         (String::new(), "kv", ":1:1: the file contains no events"),

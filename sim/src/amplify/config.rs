@@ -379,7 +379,7 @@ mod tests {
             ("workload: { keys: 10 }", "larger than the total data written"),
             ("workload: { keys: 1M, rate: 0 }", "workload.rate must be at least 1"),
             ("workload: { keys: 1M, colour: red }", "colour"),
-            ("workload: { keys: many }", "write 300M"),
+            ("workload: { keys: many }", "such as 300M"),
             ("workload: { rate: 5 }", "workload.keys is missing"),
             ("workload: { keys: 8000T, rate: 8000T }", "ten million times"),
             ("workload: { keys: 1T, rate: 1 }", "years"),

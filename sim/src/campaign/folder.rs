@@ -309,7 +309,7 @@ mod tests {
         filled(scratch.path(), 1..=1);
         for (other, difference) in [
             (Identity { seeds: "1..10".into(), ..identity() }, "seeds 1..9 in the directory, seeds 1..10 requested"),
-            (Identity { shard: "1/2".into(), ..identity() }, "shard 1/1 there"),
+            (Identity { shard: "1/2".into(), ..identity() }, "shard 1/1 in the directory"),
             (Identity { scenarios: vec!["b.yaml".into()], ..identity() }, "scenarios a.yaml in the directory"),
             (Identity { fingerprint: "00".into(), ..identity() }, "have changed since"),
             (Identity { program: "storm 2".into(), ..identity() }, "another build"),

@@ -200,7 +200,7 @@ fn reading_ahead_takes_few_reads_and_leaves_the_cache_alone() {
 }
 
 #[test]
-#[should_panic(expected = "entries come in order")]
+#[should_panic(expected = "entries must be sorted")]
 fn an_entry_out_of_order_ends_the_building() {
     let mut builder = Builder::new(MemoryFile::default(), NUMBER, 0, uncompressed());
     let entry = EntryRef { key: b"b", sequence: Sequence(4), value: None, expires_micros: 0 };
