@@ -34,6 +34,24 @@ fn top_level_modules_have_no_import_cycles() {
 }
 
 #[test]
+fn ring_and_coordinator_name_no_data_model() {
+    let mut violations = Vec::new();
+    for folder in ["cluster/node/src/protocol/ring/", "cluster/node/src/coordinator/"] {
+        let sources: Vec<Source> =
+            sources_of("cluster/node").into_iter().filter(|source| source.path.starts_with(folder)).collect();
+        assert!(!sources.is_empty(), "no sources in {folder}");
+        for source in &sources {
+            for (line, code) in source.production_lines() {
+                if ["cells::", "documents::", "kinds::", ".layout()"].iter().any(|name| code.contains(name)) {
+                    violations.push(Violation::new(&source.path, line, "add a method to `DataModel` instead"));
+                }
+            }
+        }
+    }
+    none(violations);
+}
+
+#[test]
 fn every_file_opens_with_a_header() {
     none(sources().iter().filter_map(files::header).collect());
 }
