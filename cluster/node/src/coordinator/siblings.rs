@@ -53,6 +53,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut candidates: Vec<NodeId> = replicas.iter().copied().filter(is_candidate).collect();
         candidates.sort_by_key(|node| *node != self.node);
         let mut refused = Vec::new();
+        let mut invalid = None;
         for node in candidates {
             let update = ReplicaUpdate { key: key.clone(), knowing: knowing.clone(), value: value.clone(), time };
             let left = (started + timeout).saturating_since(self.world.clock().now());
@@ -74,6 +75,8 @@ impl<W: ClusterWorld> Coordinator<W> {
                     return Err(failure.into());
                 }
                 refused.push(format!("{node}: {}", failure.message()));
+                // Another replica may hold fewer siblings, so the others are still asked.
+                invalid = invalid.or(Some(failure).filter(|failure| failure.code().is_caller_error()));
                 continue;
             }
             let row = reply.row.unwrap_or_default();
@@ -83,6 +86,6 @@ impl<W: ClusterWorld> Coordinator<W> {
             return Ok(NewWrite { key, row, stamp, level, started, timeout, merges: true });
         }
         let reason = if refused.is_empty() { "no replica can be reached".to_string() } else { refused.join("; ") };
-        Err(Failure::not_applied(FailureKind::Refused, reason).into())
+        Err(invalid.unwrap_or_else(|| Failure::not_applied(FailureKind::Refused, reason)).into())
     }
 }

@@ -39,6 +39,7 @@ use engine::{Batch, Db, Expected};
 
 use crate::data_model::{DataModel, KeyValue};
 use crate::metrics::Metrics;
+use crate::outcome::ErrorCode;
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
 use crate::versioning::{HybridClock, Merged, ReadRow, Stamp, merge};
@@ -81,6 +82,8 @@ pub(crate) struct Refusal {
     pub(crate) may_have_applied: bool,
     /// Whether stored data is unreadable, which is also logged for the operator.
     pub(crate) is_damage: bool,
+    /// Set if the request itself is at fault.
+    pub(crate) code: Option<ErrorCode>,
     /// A human-readable description.
     pub(crate) reason: String,
 }
@@ -108,7 +111,11 @@ impl Origin {
 
 impl Refusal {
     pub(crate) fn definite(reason: impl Into<String>) -> Self {
-        Self { may_have_applied: false, is_damage: false, reason: reason.into() }
+        Self { may_have_applied: false, is_damage: false, code: None, reason: reason.into() }
+    }
+
+    fn invalid(code: ErrorCode, reason: impl Into<String>) -> Self {
+        Self { code: Some(code), ..Self::definite(reason) }
     }
 
     fn of_read(error: &engine::Error) -> Self {

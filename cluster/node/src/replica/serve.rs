@@ -47,7 +47,8 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) ->
     let reply = answer.unwrap_or_else(|refusal| {
         replica.note(&refusal);
         let failure = Failure { unknown: refusal.may_have_applied, kind: FailureKind::Refused, reason: refusal.reason };
-        let failure = if refusal.is_damage { failure.with_code(ErrorCode::CorruptData) } else { failure };
+        let code = refusal.code.or(refusal.is_damage.then_some(ErrorCode::CorruptData));
+        let failure = code.into_iter().fold(failure, Failure::with_code);
         ReplicaReply { refused: Some(failure.to_wire()), ..Default::default() }
     });
     ReplicaReply { wall_micros: replica.wall().micros, ..reply }

@@ -9,6 +9,7 @@ use engine::world::{Clock, World};
 use engine::{Batch, Expected};
 
 use super::{Refusal, Replica, generation};
+use crate::outcome::ErrorCode;
 use crate::replica_set::Request;
 use crate::versioning::{Actor, ReadRow, SIBLING_BYTES_MAX, Seen, Stamp};
 
@@ -21,14 +22,14 @@ impl<W: World> Replica<W> {
         value: Option<Bytes>,
         time: u64,
     ) -> Result<Bytes, Refusal> {
-        let knowing =
-            Seen::decode(knowing).map_err(|error| Refusal::definite(format!("invalid causal context: {error}")))?;
+        let knowing = Seen::decode(knowing)
+            .map_err(|error| Refusal::invalid(ErrorCode::InvalidRequest, format!("invalid causal context: {error}")))?;
         if value.as_ref().is_some_and(|value| value.len() > SIBLING_BYTES_MAX) {
             let reason = format!(
                 "a value in a keyspace with siblings is limited to {SIBLING_BYTES_MAX} bytes; split it over \
                  several keys"
             );
-            return Err(Refusal::definite(reason));
+            return Err(Refusal::invalid(ErrorCode::ValueTooLarge, reason));
         }
         let engine_key = self.own_key(key, Request::Read)?;
         self.judge(Stamp { time, node: self.node })?;
@@ -46,7 +47,7 @@ impl<W: World> Replica<W> {
             let mut siblings = held.and_then(|held| held.siblings).map(|held| *held).unwrap_or_default();
             siblings
                 .update(&knowing, value.clone(), (actor, time))
-                .map_err(|too_many| Refusal::definite(too_many.to_string()))?;
+                .map_err(|too_many| Refusal::invalid(ErrorCode::InvalidState, too_many.to_string()))?;
             let row = ReadRow::of_siblings(siblings);
             let expected = entry.map_or(Expected::Absent, |entry| Expected::At(entry.sequence));
             let batch = Batch::new().put(engine_key.clone(), &row.stored).require(engine_key.clone(), expected);
