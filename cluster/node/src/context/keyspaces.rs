@@ -126,7 +126,14 @@ impl<W: ClusterWorld> Coordinators<W> {
             }
             None => Arc::new(Provisional),
         };
-        let coordinator = Arc::new(base.of_keyspace((keyspace, replication), model).map_err(Failure::bad_request)?);
+        // The metadata group has validated the factor, so a mismatch means that this node is still replaying the log.
+        let behind = |error| {
+            Failure::not_applied(
+                FailureKind::Refused,
+                format!("{} is catching up with the metadata ({error}); try again", base.node()),
+            )
+        };
+        let coordinator = Arc::new(base.of_keyspace((keyspace, replication), model).map_err(behind)?);
         cached.retain(|_, other| other.coordinator.placement().epoch() == epoch);
         cached.insert(keyspace, Cached { coordinator: coordinator.clone(), kind, catalog });
         Ok(coordinator)
@@ -226,7 +233,8 @@ impl<W: ClusterWorld> NodeContext<W> {
     pub(crate) fn coordinator_of(&self, keyspace: u32, replication: usize) -> Result<Arc<Coordinator<W>>, Failure> {
         let catalog = self.keyspaces();
         if keyspace <= DATA_KEYSPACE || self.group.is_none() || catalog.is_removed(keyspace) {
-            let reason = format!("keyspace {keyspace} was dropped or truncated");
+            let reason =
+                format!("the keyspace (id {keyspace}) was dropped or truncated after the coordinator looked it up");
             return Err(Failure::not_applied(FailureKind::Refused, reason));
         }
         self.of_keyspaces.get(&self.coordinator(), catalog, (keyspace, replication))

@@ -127,7 +127,9 @@ impl<W: ClusterWorld> NodeContext<W> {
     /// The failure of a node that has not joined a cluster.
     pub(crate) fn no_cluster(&self) -> Failure {
         let reason = self.group.as_ref().and_then(Group::waits_for).map_or_else(
-            || "this node is not a member of a cluster yet; create one with `stormglass cluster init`".to_string(),
+            || {
+"this node is not a member of a cluster yet; a former member is readmitted automatically, a new node joins with \
+                 `stormglass cluster add`, and only a new cluster needs `stormglass cluster init`".to_string() },
             |reason| reason.to_string(),
         );
         Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::NoCluster)
