@@ -558,6 +558,9 @@ async fn run<W: ClusterWorld>(
         }
         next.status.stopped = done.err().map(|stopped| stopped.reason());
         let is_over = next.status.stopped.is_some();
+        if let Some(leader) = next.status.leader.filter(|leader| shared.view.load().status.leader != Some(*leader)) {
+            tracing::info!("{leader} is the metadata leader in term {}", next.status.term);
+        }
         shared.view.store(Arc::new(next));
         if let Some(closed) = closing {
             let _ = closed.send(participant.close().await);

@@ -5,6 +5,7 @@
 //!   timers, and once a second ────────┴▶ SWIM state machine ─▶ outgoing frames, and the down nodes
 //! ```
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::swim::Swim;
 use crate::wire::{self, Body, Presence};
-use crate::world::{ClusterWorld, Network, Peer};
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
 /// The inbox capacity. Further messages are dropped, like packet loss.
 const INBOX_MAX: usize = 256;
@@ -51,13 +52,14 @@ pub(crate) struct FailureDetector<W: ClusterWorld> {
     inbox: Arc<GossipInbox>,
     swim: Swim,
     announces_at: Instant,
+    logged_down: BTreeSet<NodeId>,
 }
 
 impl<W: ClusterWorld> FailureDetector<W> {
     pub(crate) fn new(context: Arc<NodeContext<W>>, inbox: Arc<GossipInbox>) -> Self {
         let clock = context.world.clock();
         let swim = Swim::new(context.config.node, clock.wall().micros, &mut context.world.rng("presence"));
-        Self { announces_at: clock.now(), context, inbox, swim }
+        Self { announces_at: clock.now(), context, inbox, swim, logged_down: BTreeSet::new() }
     }
 }
 
@@ -65,7 +67,7 @@ impl<W: ClusterWorld> Worker for FailureDetector<W> {
     const NAME: &str = "failure detector";
 
     async fn step(&mut self) -> Next {
-        let Self { context, inbox, swim, announces_at } = self;
+        let Self { context, inbox, swim, announces_at, logged_down } = self;
         let (clock, mut inbox) = (context.world.clock(), inbox.receiver.lock().await);
         let wakes_at = swim.wakes_at().map_or(*announces_at, |wakes_at| wakes_at.min(*announces_at));
         let received = tokio::select! {
@@ -80,7 +82,11 @@ impl<W: ClusterWorld> Worker for FailureDetector<W> {
             *announces_at = now + ANNOUNCE_INTERVAL;
             send.extend(swim.greet(context.coordinator().placement().members(), now));
         }
-        context.down.set(swim.gone(), now);
+        let down = swim.gone();
+        down.difference(logged_down).for_each(|node| tracing::warn!("{node} is down"));
+        logged_down.difference(&down).for_each(|node| tracing::info!("{node} is no longer marked as down"));
+        logged_down.clone_from(&down);
+        context.down.set(down, now);
         let (cluster, epoch) = context.cluster_and_epoch();
         for (node, said) in send {
             let frame = wire::encode_in(cluster, 0, epoch, Body::Presence(Presence { said }));
