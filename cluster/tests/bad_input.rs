@@ -164,6 +164,9 @@ fn keys_values_and_levels_beyond_the_limits_are_refused_before_anything_is_sent(
         &["requires 2 replicas", "replication factor is 1"],
     );
     says(&stormglass(&["get", "k", "--node", &node, "--consistency", "most"]), 2, &["invalid consistency level"]);
+    let unknown = stormglass(&["get", "k", "--node", &node, "--consistency", "most", "--json"]);
+    assert!(unknown.out.contains(r#""code":"invalid_consistency_level""#), "{unknown:?}");
+    says(&stormglass(&["system", "nope", "--node", &node]), 2, &["not read: unknown system table"]);
     let empty = folder.path().join("embedded");
     says(&stormglass(&["put", "", "v", "--data", text(&empty)]), 2, &["the key is empty"]);
     assert!(!empty.exists(), "a refused write makes no directory");
@@ -176,10 +179,14 @@ fn a_value_above_the_limit_is_refused_and_the_node_goes_on() {
     let _server = cluster.serve(1);
     let (node, value) = (cluster.address(1), folder.path().join("value"));
     std::fs::write(&value, vec![b'v'; cluster::limits::MAX_VALUE_BYTES + 1]).unwrap();
-    says(&stormglass(&["put", "k", "--file", text(&value), "--node", &node]), 2, &["4194305 bytes", "split it"]);
+    says(
+        &stormglass(&["put", "k", "--file", text(&value), "--node", &node]),
+        2,
+        &["more than 4194304 bytes", "split it"],
+    );
     assert_eq!(stormglass(&["get", "k", "--node", &node]).code, 1, "nothing was written");
     let data = folder.path().join("embedded");
-    says(&stormglass(&["put", "k", "--file", text(&value), "--data", text(&data)]), 2, &["4194305 bytes"]);
+    says(&stormglass(&["put", "k", "--file", text(&value), "--data", text(&data)]), 2, &["more than 4194304 bytes"]);
 
     std::fs::write(&value, vec![b'v'; cluster::limits::MAX_VALUE_BYTES]).unwrap();
     let largest = stormglass(&["put", "k", "--file", text(&value), "--node", &node, "--timeout", "30s"]);

@@ -87,6 +87,12 @@ fn a_cluster_is_initialized_once_grows_and_readmits_a_node_that_lost_its_disk() 
     done(&nodes.ask("keyspace create users"));
     refused(&nodes.ask("keyspace create users"), 2, "keyspace `users` already exists");
     refused(&nodes.ask("metadata set x 1 --if-value 0"), 1, "setting `x` is not set; expected the value `0`");
+    for command in ["migration close", "migration status", "index list"] {
+        refused(&nodes.ask(&format!("keyspace {command} nope")), 2, "keyspace `nope` does not exist");
+    }
+    refused(&nodes.ask("keyspace migration close users"), 2, "keyspace `users` has no open migration");
+    done(&nodes.ask("keyspace migration status users"));
+    refused(&nodes.ask("why a --keyspace nope"), 2, "not read: ");
     refused(&nodes.ask("metadata get x"), 1, "settings are under setting/");
 
     // A node is added only if it responds at the address and belongs to no other cluster.

@@ -304,6 +304,7 @@ fn the_page_loads_only_what_the_node_serves_and_keys_stay_text() {
             .all(|unsafe_way| !script.contains(unsafe_way))
     );
     served.ask("PUT /v1/keys/%3Cb%3E%FF", b"v");
+    assert_eq!(served.json("GET /v1/why/a?consistency=most", b"").1["code"], "invalid_consistency_level");
     let (status, why) = served.json("GET /v1/why/%3Cb%3E%FF", b"");
     assert_eq!(
         (status, &why["key_base64"], &why["outcome"]),

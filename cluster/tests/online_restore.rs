@@ -129,7 +129,7 @@ fn every_kind_is_restored_into_a_smaller_and_then_a_larger_cluster() {
         source = target;
     }
     source.run("keyspace migration undo users\ncluster backup");
-    expect(&source.restore(&source, "--keyspace users --as copy"), 0, "2 row(s) written");
+    expect(&source.restore(&source, "--keyspace users --as copy"), 0, "2 rows written");
     expect(&source.ask("get bob --keyspace copy"), 0, r#"{"visits":2}"#);
     expect(&source.ask("metadata get migration/copy --json"), 0, r#""is_undone":true"#);
 }
@@ -166,7 +166,7 @@ fn a_dropped_keyspace_is_restored_under_its_own_name() {
     let original = cluster.run(DUMP);
     for _ in 0..2 {
         cluster.run("keyspace drop users");
-        expect(&cluster.restore(&cluster, "--keyspace users"), 0, "2 row(s) written");
+        expect(&cluster.restore(&cluster, "--keyspace users"), 0, "2 rows written");
         assert_eq!(cluster.run(DUMP), original);
     }
 }

@@ -104,7 +104,7 @@ fn compaction_leaves_no_old_version_and_explain_says_where_a_value_was_found() {
     assert!(before.out.contains("level 0, table") && before.out.contains("reason 1:"), "{before:?}");
     let missing = stormglass(&["explain", "nothing", "--data", text(&sample.data())]);
     assert_eq!(missing.code, 1, "{missing:?}");
-    assert!(sample.tidy("compact").contains("1 tables"), "everything fits one table");
+    assert!(sample.tidy("compact").contains("; 1 table, "), "everything fits one table");
     let table = sample.files("data", "table-").remove(0);
     let dump = done(&["inspect", "table", "--keys", text(&table)]);
     assert!(dump.contains("4 entries, 0 tombstones, 0 old versions"), "{dump}");

@@ -16,7 +16,7 @@ use stormglass_server::members::Dial;
 use stormglass_server::members::Roster;
 
 use crate::arguments::{Asked, Target};
-use crate::error::Failed;
+use crate::error::{Failed, not_read, query_failed};
 use crate::output::print;
 
 /// A client's world, and the node that answers at `address`.
@@ -53,6 +53,24 @@ pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> 
         }
         other => Err(unexpected_reply(&other)),
     }
+}
+
+/// Fails unless the keyspace exists. The empty name is the default keyspace.
+pub(crate) async fn require_keyspace(name: &str, asked: &Asked) -> Result<(), Failed> {
+    if name.is_empty() {
+        return Ok(());
+    }
+    let (mut client, wanted) = (connect(&asked.address).await?, format!("keyspace/{name}"));
+    // The node's own copy needs no leader, but may lack a keyspace that was just created.
+    for stale in [true, false] {
+        let read = Request::Read { prefix: wanted.clone(), after: String::new(), stale };
+        match client.metadata(&read, asked.timeout).await.map_err(not_read)? {
+            Answer::Documents { documents, .. } if documents.contains_key(&wanted) => return Ok(()),
+            Answer::Documents { .. } => {}
+            other => return Err(unexpected_reply(&other)),
+        }
+    }
+    Err(Failed::new(ErrorCode::KeyspaceNotFound, format!("keyspace `{name}` does not exist")))
 }
 
 /// Commits a metadata change and prints its Raft log index.
@@ -137,7 +155,7 @@ pub(crate) type Clients = BTreeMap<NodeId, NodeClient>;
 
 /// Connects to every member. Returns the clients and the unreachable members.
 pub(crate) async fn nodes(asked: &Asked) -> Result<(Clients, Vec<NodeId>), Failed> {
-    let roster = Roster::read(&mut connect(&asked.address).await?, asked.timeout).await?;
+    let roster = Roster::read(&mut connect(&asked.address).await?, asked.timeout).await.map_err(query_failed)?;
     let (mut nodes, mut away) = (BTreeMap::new(), Vec::new());
     for node in roster.nodes() {
         match roster.connect(node, asked.timeout).await {

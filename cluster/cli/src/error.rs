@@ -100,6 +100,14 @@ pub(crate) fn not_read(failure: Failure) -> Failed {
     Failed { message, ..Failed::from(failure) }
 }
 
+/// Like [`not_read`], for the errors of queries that may involve several members.
+pub(crate) fn query_failed(error: stormglass_server::Error) -> Failed {
+    match error {
+        stormglass_server::Error::Request(failure) => not_read(failure),
+        other => other.into(),
+    }
+}
+
 impl From<Failure> for Failed {
     fn from(failure: Failure) -> Self {
         let (code, message) = (failure.code(), failure.message());

@@ -37,6 +37,8 @@ mod values;
 
 use std::process::ExitCode;
 
+use stormglass_node::outcome::{ErrorCode, LevelError};
+
 use crate::cluster::{metadata, repair};
 use crate::command_line::{Arguments, Command};
 use crate::data::{cells, conditions, documents, embedded, keys, scan};
@@ -74,7 +76,9 @@ fn usage_error(error: &clap::Error) -> ExitCode {
     }
     let _ = error.print();
     let text = error.to_string();
-    Failed::usage(text.trim_start_matches("error: ").trim_end()).report(true)
+    let is_level = std::error::Error::source(error).is_some_and(|source| source.is::<LevelError>());
+    let code = if is_level { ErrorCode::InvalidConsistencyLevel } else { ErrorCode::InvalidRequest };
+    Failed::new(code, text.trim_start_matches("error: ").trim_end()).report(true)
 }
 
 async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {

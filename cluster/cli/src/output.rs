@@ -94,6 +94,11 @@ pub(crate) fn harmless(text: &str) -> String {
     shown
 }
 
+/// A count with its noun: "1 table", "2 tables".
+pub(crate) fn counted(count: u64, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
 /// Wraps text at 80 columns.
 pub(crate) fn wrapped(text: &str) -> Vec<String> {
     wrapped_at(text, 80)

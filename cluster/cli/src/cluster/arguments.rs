@@ -105,7 +105,7 @@ pub(crate) enum Cluster {
     )]
     Replication(Replication),
     /// Raise the cluster version once every node runs this build. Older builds cannot rejoin afterwards.
-    #[command(after_help = "Example:\n  stormglass cluster upgrade\n\nExit code 1: some node runs an older build.")]
+    #[command(after_help = "Example:\n  stormglass cluster upgrade\n\nExit code 3: some node runs an older build.")]
     Upgrade(Asked),
     /// Transfer metadata leadership to another voter, for example before a restart.
     #[command(after_help = "Example:\n  stormglass cluster transfer-leader n2")]

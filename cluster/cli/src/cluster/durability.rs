@@ -102,7 +102,7 @@ pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Faile
                 .await?
                 .speaks;
             if speaks.min(member.speaks) < SPEAK_VERSION {
-                return Err(Failed::negative(
+                return Err(Failed::new(
                     ErrorCode::UpgradeRequired,
                     format!("{node} has not joined with this build yet: nothing was changed"),
                 ));

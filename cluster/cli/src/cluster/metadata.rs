@@ -13,7 +13,7 @@ use stormglass_node::world::real::RealClusterWorld;
 
 use crate::arguments::Asked;
 use crate::connection::{LOOK, change, connect};
-use crate::error::Failed;
+use crate::error::{Failed, not_read};
 use crate::output::{is_unread, print};
 
 #[derive(Debug, Subcommand)]
@@ -110,7 +110,9 @@ pub(crate) async fn documents(get: &GetMetadata, json: bool) -> Result<usize, Fa
     let (mut after, mut printed) = (String::new(), 0);
     loop {
         let read = Request::Read { prefix: get.prefix.clone(), after, stale: get.stale };
-        let Answer::Documents { applied, documents } = client.metadata(&read, get.asked.timeout).await? else {
+        let Answer::Documents { applied, documents } =
+            client.metadata(&read, get.asked.timeout).await.map_err(not_read)?
+        else {
             return Err(Failed::new(ErrorCode::Internal, "unexpected reply from the node"));
         };
         let Some(last) = documents.keys().next_back().cloned() else { return Ok(printed) };
@@ -141,7 +143,9 @@ async fn history(
     let mut last = after;
     loop {
         let read = Request::Read { prefix: "change/".to_string(), after: format!("change/{last:016}"), stale };
-        let Answer::Documents { documents, .. } = client.metadata(&read, asked.timeout).await? else { return Ok(last) };
+        let Answer::Documents { documents, .. } = client.metadata(&read, asked.timeout).await.map_err(not_read)? else {
+            return Ok(last);
+        };
         if documents.is_empty() {
             return Ok(last);
         }

@@ -26,7 +26,7 @@ use crate::arguments::Asked;
 use crate::connection::connect;
 use crate::connection::dial;
 use crate::error::{Failed, checked};
-use crate::output::{print, say};
+use crate::output::{counted, print, say};
 
 pub(crate) const HELP: &str = "\
 With CONFIG files, the command recreates the data directories of stopped nodes. Move the old directories away first: nothing is \
@@ -128,7 +128,10 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
     };
     match finished.iter().map(|keyspace| keyspace.rejected).sum::<u64>() {
         0 => Ok(ExitCode::SUCCESS),
-        count => Err(Failed::check(format!("the restore is INCOMPLETE: {count} row(s) were rejected"))),
+        count => Err(Failed::check(format!(
+            "the restore is INCOMPLETE: {} rejected",
+            counted(count, "row was", "rows were")
+        ))),
     }
 }
 
@@ -171,12 +174,17 @@ fn reporter(backup: u32, json: bool) -> impl FnMut(Event<'_>) {
 
 fn summary(progress: &Progress) -> String {
     let Progress { keyspace, partitions, partitions_done, written, .. } = progress;
-    let mut parts = vec![format!("{partitions_done} of {partitions} partitions"), format!("{written} row(s) written")];
+    let written = counted(*written, "row", "rows");
+    let mut parts = vec![format!("{partitions_done} of {partitions} partitions"), format!("{written} written")];
+    let skipped = match progress.partitions_skipped {
+        1 => "partition loaded by an earlier run",
+        _ => "partitions loaded by an earlier run",
+    };
     let counts = [
         (progress.unchanged, "unchanged"),
         (progress.kept, "kept with another value"),
         (progress.rejected, "REJECTED"),
-        (u64::from(progress.partitions_skipped), "partition(s) loaded by an earlier run"),
+        (u64::from(progress.partitions_skipped), skipped),
     ];
     parts.extend(counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
     format!("{}: {}", describe_keyspace(keyspace), parts.join(", "))

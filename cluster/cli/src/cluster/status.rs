@@ -14,18 +14,18 @@ use super::STATUS;
 use super::durability::Transitions;
 use crate::arguments::Asked;
 use crate::connection::connect;
-use crate::error::Failed;
-use crate::output::print;
+use crate::error::{Failed, query_failed};
+use crate::output::{print, wrapped};
 
 pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
-    let own = status_of(&mut client, asked.timeout).await?;
-    let members = members(&mut client, asked.timeout).await?;
+    let own = status_of(&mut client, asked.timeout).await.map_err(query_failed)?;
+    let members = members(&mut client, asked.timeout).await.map_err(query_failed)?;
     // Query every node: only the leader knows the followers' log positions, and only each node its applied index and rebuild progress.
     let mut all: BTreeMap<NodeId, GroupStatus> = BTreeMap::new();
     let mut filling: BTreeMap<NodeId, String> = BTreeMap::new();
     let mut corruption: BTreeMap<NodeId, String> = BTreeMap::new();
-    let roster = Roster::read(&mut client, asked.timeout).await?;
+    let roster = Roster::read(&mut client, asked.timeout).await.map_err(query_failed)?;
     for node in members.keys() {
         if let Ok(mut client) = roster.connect::<RealClusterWorld>(*node, STATUS).await
             && let Ok(status) = status_of(&mut client, STATUS).await
@@ -57,7 +57,7 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
     let seen = leader.as_ref().unwrap_or(&own);
     let leads = leader.as_ref().map_or("no leader".to_string(), |leader| format!("{} leads", leader.node));
     print(&format!("cluster {:016x}, epoch {}, term {}: {leads}", seen.cluster, seen.epoch, seen.term));
-    seen.elected.iter().for_each(|elected| print(&format!("last election: {elected}")));
+    seen.elected.iter().flat_map(|elected| wrapped(&format!("last election: {elected}"))).for_each(|line| print(&line));
     // Omit the zone column if no member has a zone.
     let widest = members.values().map(|member| member.zone.len()).max().unwrap_or(0);
     let zone =
@@ -80,7 +80,8 @@ pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed
             _ => "-",
         };
         let own = all.get(node);
-        let held = own.map(|own| own.last).or(seen.held.get(node).copied());
+        // The leader records 0 for a follower that has not responded since the election.
+        let held = own.map(|own| own.last).or(seen.held.get(node).copied().filter(|held| *held > 0));
         let text = |number: Option<u64>| number.map_or("?".to_string(), |number| number.to_string());
         let behind = held.map(|held| seen.last.saturating_sub(held));
         let state = match filling.get(node) {

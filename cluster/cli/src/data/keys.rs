@@ -81,13 +81,18 @@ pub(crate) fn value_to_put(put: &Put) -> Result<Bytes, Failed> {
     let Some(file) = &put.file else { return Ok(Bytes::from(put.value.clone().unwrap_or_default())) };
     let mut value = Vec::new();
     // Reading one byte past the limit is enough to detect an oversized value.
-    let most = stormglass_node::limits::MAX_VALUE_BYTES as u64 + 1;
+    let limit = stormglass_node::limits::MAX_VALUE_BYTES;
+    let most = limit as u64 + 1;
     let read = if file.as_os_str() == "-" {
         std::io::stdin().lock().take(most).read_to_end(&mut value)
     } else {
         std::fs::File::open(file).and_then(|file| file.take(most).read_to_end(&mut value))
     };
     read.map_err(|error| Failed::usage(format!("{}: {error}", file.display())))?;
+    if value.len() > limit {
+        let reason = format!("the value is more than {limit} bytes, which is the limit; split it across several keys");
+        return Err(Failed::new(ErrorCode::ValueTooLarge, reason));
+    }
     Ok(Bytes::from(value))
 }
 

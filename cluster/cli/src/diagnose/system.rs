@@ -16,7 +16,7 @@ use stormglass_server::render::with_node;
 
 use crate::arguments::Asked;
 use crate::connection::connect;
-use crate::error::Failed;
+use crate::error::{Failed, not_read};
 use crate::output::print;
 use crate::values::typed_key;
 
@@ -96,7 +96,7 @@ pub(crate) async fn system(wanted: &System, json: bool) -> Result<ExitCode, Fail
             }
         }
     } else {
-        rows = client.system_table(table, key, wanted.asked.timeout).await?;
+        rows = client.system_table(table, key, wanted.asked.timeout).await.map_err(not_read)?;
     }
     match json {
         true => print(&Value::Array(rows).to_string()),

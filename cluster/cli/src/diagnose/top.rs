@@ -65,6 +65,14 @@ pub(crate) async fn top(wanted: &Top, json: bool) -> Result<ExitCode, Failed> {
 const COLUMNS: [(&str, usize); 8] =
     [("node", 5), ("reads/s", 9), ("p99", 8), ("writes/s", 9), ("p99", 8), ("pressure", 9), ("data", 10), ("hints", 9)];
 
+/// A latency in at most 8 columns.
+fn latency(micros: u64) -> String {
+    match micros {
+        0..999_950 => format!("{:.1} ms", micros as f64 / 1e3),
+        _ => format!("{:.1} s", micros as f64 / 1e6),
+    }
+}
+
 fn lines(seen: &Value) -> Vec<String> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
     let mut lines = wrapped(&text(&seen["headline"]));
@@ -81,9 +89,7 @@ fn lines(seen: &Value) -> Vec<String> {
             continue;
         }
         let rate = |name: &str| latest[name].as_f64().map_or("-".to_string(), |rate| format!("{rate:.0}"));
-        let time = |name: &str| {
-            latest[name].as_u64().map_or("-".to_string(), |micros| format!("{:.1} ms", micros as f64 / 1e3))
-        };
+        let time = |name: &str| latest[name].as_u64().map_or("-".to_string(), latency);
         let pressure =
             summary["pressure"].as_array().into_iter().flatten().filter_map(|part| part["percent"].as_u64()).max();
         let hints: u64 =
@@ -137,5 +143,6 @@ mod tests {
         let lines = lines(&seen);
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{lines:#?}");
         assert!(lines[3].starts_with("n1    123457"), "{lines:#?}");
+        assert_eq!(lines[3].find("99999"), lines[2].find("writes/s"), "{lines:#?}");
     }
 }

@@ -13,8 +13,8 @@ use stormglass_server::diagnostics::{Connections, explain};
 
 use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
 use crate::connection::connect;
-use crate::error::Failed;
-use crate::output::{print, wrapped};
+use crate::error::{Failed, query_failed};
+use crate::output::{print, wrapped, wrapped_at};
 use crate::values::typed_key;
 
 #[derive(Debug, Args)]
@@ -52,7 +52,7 @@ pub(crate) async fn why(wanted: &Why, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&wanted.node).await?.in_keyspace(&wanted.keyspace).without_session();
     let connections = Connections::default();
     let asked = (key, wanted.keyspace.clone(), wanted.consistency, wanted.timeout);
-    let answer = explain(&mut client, asked, &BTreeMap::new(), &connections).await?;
+    let answer = explain(&mut client, asked, &BTreeMap::new(), &connections).await.map_err(query_failed)?;
     match json {
         true => print(&answer.to_string()),
         false => text(&answer).iter().for_each(|line| print(line)),
@@ -69,21 +69,33 @@ fn millis(micros: u64) -> String {
     }
 }
 
+/// Wraps `text` at 80 columns, with `lead` before its first line and as many spaces before the others.
+fn hanging(lead: &str, text: &str) -> Vec<String> {
+    let width = lead.len();
+    let lines = wrapped_at(text, 80 - width).into_iter().enumerate();
+    lines.map(|(place, line)| format!("{:width$}{line}", if place == 0 { lead } else { "" })).collect()
+}
+
 /// Formats the explanation as text.
 fn text(answer: &Value) -> Vec<String> {
     let string = |value: &Value| value.as_str().unwrap_or_default().to_string();
     let time = |value: &Value| value.as_u64().map_or("-".to_string(), millis);
+    let has_failed = answer["has_decided"] == false;
     let mut lines = vec![format!(
-        "{} in {}: read at {} through {}",
-        string(&answer["outcome"]),
+        "{} in {}: consistency {}, through {}",
+        if has_failed { "failed".to_string() } else { string(&answer["outcome"]) },
         time(&answer["took_micros"]),
         string(&answer["level"]),
         string(&answer["coordinator"])
     )];
+    if has_failed {
+        lines.extend(wrapped(&format!("not read: {}", string(&answer["outcome"]))));
+    }
     for replica in answer["replicas"].as_array().into_iter().flatten() {
         let came = match replica["answered"] == true {
             true => format!("after {}", time(&replica["after_micros"])),
-            false if answer["has_decided"] == true => "not awaited".to_string(),
+            false if replica["asked"] == false => "not asked".to_string(),
+            false if !has_failed => "not awaited".to_string(),
             false => "no answer".to_string(),
         };
         let engine = match replica["blocks"].as_u64() {
@@ -99,22 +111,21 @@ fn text(answer: &Value) -> Vec<String> {
     for (number, reason) in (1..).zip(answer["reasons"].as_array().into_iter().flatten()) {
         let remedy = Some(string(&reason["remedy"])).filter(|remedy| !remedy.is_empty());
         let remedy = remedy.map_or(String::new(), |remedy| format!(". Remedy: {remedy}"));
-        let reason = wrapped(&format!("{number}. {}: {}{remedy}", time(&reason["micros"]), string(&reason["what"])));
-        lines.extend(
-            reason.iter().enumerate().map(|(place, line)| format!("{}{line}", if place == 0 { "" } else { "   " })),
-        );
+        let reason = format!("{}: {}{remedy}", time(&reason["micros"]), string(&reason["what"]));
+        lines.extend(hanging(&format!("{number}. "), &reason));
     }
     let writes: Vec<String> = answer["writes"].as_array().into_iter().flatten().map(string).collect();
     if !writes.is_empty() {
         lines.push("writes of this key".to_string());
-        lines.extend(writes.iter().map(|write| format!("  {write}")));
+        lines.extend(writes.iter().flat_map(|write| hanging("  ", write)));
     }
     let earlier = answer["earlier"].as_array().into_iter().flatten();
     let earlier: Vec<String> = earlier
-        .map(|row| {
+        .flat_map(|row| {
             let at = std::time::UNIX_EPOCH + Duration::from_micros(row["ended_micros"].as_u64().unwrap_or(0));
             let at = humantime::format_rfc3339_seconds(at);
-            format!("  {at}  {} {}: {}", string(&row["kind"]), time(&row["took_micros"]), string(&row["because"]))
+            let what = format!("{} {}: {}", string(&row["kind"]), time(&row["took_micros"]), string(&row["because"]));
+            hanging(&format!("  {at}  "), &what)
         })
         .collect();
     if !earlier.is_empty() {

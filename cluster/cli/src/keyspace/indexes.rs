@@ -20,8 +20,8 @@ use stormglass_node::wire::IndexState;
 use stormglass_node::world::NodeId;
 
 use crate::arguments::Asked;
-use crate::connection::{Clients, change, nodes};
-use crate::error::Failed;
+use crate::connection::{Clients, change, nodes, require_keyspace};
+use crate::error::{Failed, not_read};
 use crate::output::{is_unread, print, say};
 
 /// Polling interval.
@@ -135,14 +135,14 @@ async fn built(of: &OfIndex, json: bool) -> Result<(), Failed> {
 }
 
 async fn indexes_of(client: &mut crate::connection::NodeClient, of: &OfIndex) -> Result<Vec<IndexState>, Failed> {
-    Ok(client.indexes(&of.keyspace, of.asked.timeout).await?)
+    client.indexes(&of.keyspace, of.asked.timeout).await.map_err(not_read)
 }
 
 async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
     let (mut nodes, away): (Clients, _) = nodes(&list.asked).await?;
     let mut all: BTreeMap<String, IndexState> = BTreeMap::new();
     for client in nodes.values_mut() {
-        for state in client.indexes(&list.keyspace, list.asked.timeout).await? {
+        for state in client.indexes(&list.keyspace, list.asked.timeout).await.map_err(not_read)? {
             let sum = all.entry(state.name.clone()).or_insert_with(|| IndexState {
                 name: state.name.clone(),
                 path: state.path.clone(),
@@ -158,6 +158,9 @@ async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
             sum.entries += state.entries;
             sum.entry_bytes += state.entry_bytes;
         }
+    }
+    if all.is_empty() {
+        require_keyspace(&list.keyspace, &list.asked).await?;
     }
     for state in all.into_values().take_while(|_| !is_unread()) {
         let percent = (state.row_bytes > 0).then(|| 100.0 * state.entry_bytes as f64 / state.row_bytes as f64);

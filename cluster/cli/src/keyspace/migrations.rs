@@ -15,8 +15,8 @@ use stormglass_node::wire::MigrationState;
 
 use super::arguments::Named;
 use crate::arguments::Asked;
-use crate::connection::{change, nodes};
-use crate::error::Failed;
+use crate::connection::{change, nodes, require_keyspace};
+use crate::error::{Failed, not_read};
 use crate::output::{print, say};
 
 #[derive(Debug, Subcommand)]
@@ -72,7 +72,11 @@ pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitC
         Migrations::Resume(named) => (named, MigrationStep::Resume),
         Migrations::Undo(named) => (named, MigrationStep::Undo),
         Migrations::Close(named) => {
-            if !state(named).await?.is_some_and(|state| state.is_done) {
+            let Some(open) = state(named).await? else {
+                let reason = format!("keyspace `{}` has no open migration", named.name);
+                return Err(Failed::new(ErrorCode::InvalidState, reason));
+            };
+            if !open.is_done {
                 return Err(Failed::negative(
                     ErrorCode::InvalidState,
                     format!(
@@ -91,7 +95,7 @@ pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitC
 async fn state(Named { name, asked }: &Named) -> Result<Option<MigrationState>, Failed> {
     let (mut nodes, mut found) = (nodes(asked).await?.0, None);
     for client in nodes.values_mut() {
-        match client.migration(name, asked.timeout).await? {
+        match client.migration(name, asked.timeout).await.map_err(not_read)? {
             Some(state)
                 if state.is_rewriting && !found.as_ref().is_some_and(|found: &MigrationState| found.is_done) =>
             {
@@ -99,6 +103,9 @@ async fn state(Named { name, asked }: &Named) -> Result<Option<MigrationState>, 
             }
             state => found = found.or(state),
         }
+    }
+    if found.is_none() {
+        require_keyspace(name, asked).await?;
     }
     Ok(found)
 }

@@ -17,7 +17,7 @@ use crate::arguments::engine::EngineArguments;
 use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::output::print;
+use crate::output::{counted, print};
 
 pub(crate) async fn flush(flush: &Maintain, json: bool) -> Result<ExitCode, Failed> {
     // Flush only; do not compact.
@@ -44,11 +44,12 @@ async fn tidied(db: &Db<RealWorld>, json: bool) -> Result<ExitCode, Failed> {
             .to_string()
     } else {
         format!(
-            "{} flushed; {} compacted into {}, {} entries dropped; {tables} tables, {}",
+            "{} flushed; {} compacted into {}, {} dropped; {}, {}",
             format_bytes(flushed.bytes_out),
             format_bytes(merged.bytes_in),
             format_bytes(merged.bytes_out),
-            flushed.entries_dropped + merged.entries_dropped,
+            counted(flushed.entries_dropped + merged.entries_dropped, "entry", "entries"),
+            counted(tables, "table", "tables"),
             format_bytes(statistics.table_bytes())
         )
     });

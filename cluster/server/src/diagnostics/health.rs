@@ -179,7 +179,8 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
     if failures >= FAILURES_A_SECOND
         && let Some(reason) = text("request_failure")
     {
-        let what = format!("{failures:.0} requests per second fail; the last error was: {reason}");
+        let requests = if failures < 1.5 { "request" } else { "requests" };
+        let what = format!("is failing {failures:.0} {requests} per second; the last error was: {reason}");
         found.push(trouble(Level::Warning, what, "The slow request log shows which replica each one waited for."));
     }
     if let Some(corruption) = text("corruption") {

@@ -81,11 +81,13 @@ pub async fn explain<W: Dial>(
         Ok(_) => "no value".to_string(),
         Err(failure) => failure.message().to_string(),
     };
+    let was_sent = !failed_fast(&report);
     let parts = report.answers.iter().map(|(node, said)| {
         let explained = replicas.get(node).map_or(&Value::Null, |replica| &replica.explained);
         json!({
             "node": node.to_string(),
             "after_micros": said.after_micros,
+            "asked": was_sent,
             "answered": said.has_answered(),
             "engine_micros": explained["micros"],
             "blocks": explained["cost"]["blocks"],
@@ -110,14 +112,23 @@ pub async fn explain<W: Dial>(
     Ok(Value::Object(answer))
 }
 
+/// Whether the coordinator failed the read without sending it. It then records the unavailable replicas as refusing at time 0.
+fn failed_fast(report: &ConsistencyReport) -> bool {
+    let mut recorded = report.answers.values().filter(|answer| answer.said != Said::Nothing).peekable();
+    recorded.peek().is_some() && recorded.all(|answer| !answer.has_answered() && answer.after_micros == Some(0))
+}
+
 /// The causes of a read's latency, largest first.
 fn reasons(report: &ConsistencyReport, replicas: &BTreeMap<NodeId, Replica>) -> Vec<Reason> {
     let mut found = Vec::new();
     let Some((decisive, node)) = report.decisive() else {
+        let was_sent = !failed_fast(report);
         for (node, answer) in report.answers.iter().filter(|(_, answer)| !answer.has_answered()) {
             let why = match &answer.said {
-                Said::Refused(reason) => format!("refused: {reason}"),
-                _ => "did not answer".to_string(),
+                Said::Refused(reason) if was_sent => format!("refused: {reason}"),
+                Said::Refused(reason) => format!("is unavailable: {reason}"),
+                _ if was_sent => "did not answer".to_string(),
+                _ => continue,
             };
             let what = format!("{node} {why}, and {} of {} replicas are needed", report.required, report.answers.len());
             let remedy = "check it with `stormglass top`; a lower consistency level needs fewer replicas".to_string();
@@ -204,6 +215,16 @@ mod tests {
         assert_eq!(found[0].micros, 90_000);
         assert_eq!(found[0].what, "the engine of n2: 2 blocks were read from the disk");
         assert_eq!((found[1].micros, found[2].micros), (10_000, 1_000));
+    }
+
+    #[test]
+    fn a_read_that_failed_fast_names_only_the_unavailable_replica() {
+        let mut report = report(20, &[(1, None), (2, None), (3, None)]);
+        let down = Answer { said: Said::Refused("down".to_string()), after_micros: Some(0), repaired: false };
+        report.answers.insert(NodeId(3), down);
+        let found = reasons(&report, &BTreeMap::new());
+        assert_eq!(found.len(), 1);
+        assert!(found[0].what.starts_with("n3 is unavailable: down"), "{found:?}");
     }
 
     #[test]

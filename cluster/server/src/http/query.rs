@@ -15,6 +15,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, percent_decode
 use stormglass_node::client::{Client, Condition};
 use stormglass_node::config::parse_duration;
 use stormglass_node::coordinator::Level;
+use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_node::world::ClusterWorld;
 
@@ -60,7 +61,8 @@ impl Query {
             None => Ok(None),
         };
         let keyspace = text("keyspace")?.unwrap_or_default();
-        let level = text("consistency")?.map(|level| level.parse()).transpose().map_err(Problem::bad_request)?;
+        let level = text("consistency")?.map(|level| level.parse::<Level>()).transpose();
+        let level = level.map_err(|error| Problem::new(ErrorCode::InvalidConsistencyLevel, error.to_string()))?;
         let timeout = text("timeout")?.map(|timeout| parse_duration(&timeout)).transpose();
         let timeout = timeout.map_err(Problem::bad_request)?.unwrap_or(USUAL_TIMEOUT);
         let wants_report = text("report")?.is_some_and(|wants| wants != "false");
