@@ -194,6 +194,13 @@ fn errors_have_the_same_codes_over_http_and_on_the_command_line() {
     }
     let (exit_code, error) = command("keyspace create users");
     assert_eq!((exit_code, &error["code"]), (2, &json!("already_exists")), "{error}");
+    served.keyspace("carts", "siblings");
+    let put = |value: &[u8]| served.json("PUT /v1/keys/a?keyspace=carts", value);
+    let (status, problem) = put(&vec![b'x'; (1 << 20) + 1]);
+    assert_eq!((status, &problem["code"]), (413, &json!("value_too_large")), "{problem}");
+    (0..100).for_each(|_| assert_eq!(served.ask("PUT /v1/keys/a?keyspace=carts", b"x").0, 200));
+    let (status, problem) = put(b"x");
+    assert_eq!((status, &problem["code"]), (409, &json!("invalid_state")), "{problem}");
 }
 
 #[test]

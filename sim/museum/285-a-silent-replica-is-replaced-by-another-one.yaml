@@ -28,6 +28,6 @@ edits:
       };
   - item: Coordinator::begin_update
     replace: |-
-      Err(Failure::not_applied(FailureKind::Refused, reason).into())
+      || Failure::not_applied(FailureKind::Refused, reason)
     with: |-
-      Err(Failure { unknown: is_silent, ..Failure::not_applied(FailureKind::Refused, reason) }.into())
+      || Failure { unknown: is_silent, ..Failure::not_applied(FailureKind::Refused, reason) }
