@@ -6,7 +6,7 @@ mechanism: >-
 check: resurrections
 campaign: storm fuzz scenarios/a-deletion-that-has-left-every-disk-is-not-undone.yaml
 edits:
-  - item: Replica::take
+  - item: Replica::take_distinct
     replace: |-
       if !fills && self.floors.above(of, time).is_some_and(|floor| time < floor.closed) {
           continue;

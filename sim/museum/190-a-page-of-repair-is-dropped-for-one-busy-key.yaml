@@ -8,7 +8,7 @@ mechanism: >-
 check: replicas stay different
 campaign: storm fuzz swarm
 edits:
-  - item: Replica::take
+  - item: Replica::take_distinct
     replace: |-
       Err(engine::Error::PreconditionFailed { .. }) => {}
     with: |-

@@ -9,6 +9,6 @@ campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:
   - item: Replica::take
     replace: |-
-      if let Some(again) = rows.iter().position(|(key, _)| !keys.insert(key))
+      rows.iter().position(|(key, _)| !keys.insert(key))
     with: |-
-      if let Some(again) = rows.iter().position(|(key, _)| !keys.insert(key) && fills)
+      rows.iter().position(|(key, _)| !keys.insert(key) && fills)

@@ -9,7 +9,7 @@ check: each replica's indexes are compared with its rows
 campaign: storm fuzz scenarios/documents-that-move-are-found.yaml
 blind: true
 edits:
-  - item: Replica::take
+  - item: Replica::take_distinct
     replace: |-
       batch = self.with_entries(batch, key, before.as_ref(), Some(&new)).await?;
     with: |-

@@ -128,13 +128,20 @@ impl<W: World> Replica<W> {
         }
     }
 
-    async fn take(&self, rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
-        let mut keys = BTreeSet::new();
-        if let Some(again) = rows.iter().position(|(key, _)| !keys.insert(key)) {
-            // Hints may hold several versions of a key. Split the batch, so that each merges with the result of the earlier ones.
-            let (first, second) = rows.split_at(again);
-            return Ok(Box::pin(self.take(first, fills)).await? + Box::pin(self.take(second, fills)).await?);
+    async fn take(&self, mut rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
+        let mut count = 0;
+        while !rows.is_empty() {
+            // Hints may hold thousands of versions of a key. Split the batch, so that each merges with the result of the earlier ones.
+            let mut keys = BTreeSet::new();
+            let again = rows.iter().position(|(key, _)| !keys.insert(key));
+            let distinct;
+            (distinct, rows) = rows.split_at(again.unwrap_or(rows.len()));
+            count += self.take_distinct(distinct, fills).await?;
         }
+        Ok(count)
+    }
+
+    async fn take_distinct(&self, rows: &[(Bytes, Bytes)], fills: bool) -> Result<usize, Refusal> {
         loop {
             let (mut batch, mut count) = (Batch::new(), 0);
             for (key, row) in rows {
@@ -182,7 +189,8 @@ impl<W: World> Replica<W> {
                 // Documents with many indexed values produce many entries.
                 Err(engine::Error::BatchTooLarge { .. }) if rows.len() > 1 => {
                     let (first, second) = rows.split_at(rows.len() / 2);
-                    return Ok(Box::pin(self.take(first, fills)).await? + Box::pin(self.take(second, fills)).await?);
+                    return Ok(Box::pin(self.take_distinct(first, fills)).await?
+                        + Box::pin(self.take_distinct(second, fills)).await?);
                 }
                 Err(error) => return Err(Refusal::of_write(&error)),
             }

@@ -1,0 +1,12 @@
+title: hints for one key overflow the stack
+origin: a bug of 161a69c
+mechanism: >-
+  A replica recurses once for each further version of a key in a page of hints.
+check: no crash
+campaign: storm fuzz thousands-of-hints-for-one-key-are-replayed
+edits:
+  - item: Replica::take
+    replace: |-
+      count += self.take_distinct(distinct, fills).await?;
+    with: |-
+      count += self.take_distinct(distinct, fills).await? + Box::pin(self.take(std::mem::take(&mut rows), fills)).await?;
