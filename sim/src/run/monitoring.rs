@@ -37,7 +37,7 @@ use super::sessions::key_name;
 use super::setup::{DATA, keyspace_of};
 use crate::check::soundness::NodeAtRest;
 use crate::scenario::{Injection, Member, Plan, ScheduledFault, Target};
-use crate::world::{ClientWorld, DiskSettings, Laboratory, SimulatedTask, SoloMachine, SoloWorld};
+use crate::world::{ClientWorld, DiskSettings, Fate, Laboratory, SimulatedTask, SoloMachine, SoloWorld, Survivor};
 
 const FIRST_CLIENT: u64 = 1 << 43;
 
@@ -484,11 +484,15 @@ pub(super) fn judge(answers: &Answers) -> Option<ExpectationFact> {
 /// Compares the reported table statistics with the disk. Other checks cover unreadable disks.
 fn miscounted(told: &Told) -> Option<String> {
     let NodeAtRest { node, image } = &told.disk;
-    let machine = SoloMachine::found(image, &image.everything(), DiskSettings::default(), 0);
-    let look = async |world: SoloWorld| verify(world.disk(), Path::new(DATA), |_, _| ()).await;
-    let found = machine.run(0, look).ok().filter(Report::is_sound)?;
-    let (there, said) = ((found.tables, found.table_bytes), (told.tables, told.bytes));
-    (there != said).then(|| {
+    let tables_in = |state: Survivor| {
+        let machine = SoloMachine::found(image, &state, DiskSettings::default(), 0);
+        let look = async |world: SoloWorld| verify(world.disk(), Path::new(DATA), |_, _| ()).await;
+        machine.run(0, look).ok().filter(Report::is_sound).map(|found| (found.tables, found.table_bytes))
+    };
+    let (there, said) = (tables_in(image.everything())?, (told.tables, told.bytes));
+    // A flush or compaction counts only once its manifest edit is synced, and that sync may be in progress.
+    let synced = Survivor { files: vec![Fate::Lost; image.unsynced_files()], ..image.everything() };
+    (there != said && tables_in(synced) != Some(said)).then(|| {
         format!("{node} reports {} tables with {} bytes, but has {} with {}", said.0, said.1, there.0, there.1)
     })
 }
