@@ -136,7 +136,10 @@ fn a_cluster_is_initialized_once_grows_and_readmits_a_node_that_lost_its_disk() 
     done(&nodes.ask("cluster transfer-leader n2"));
     done(&nodes.ask("cluster transfer-leader n2"));
     let status = nodes.ask("cluster status");
-    assert!(status.out.contains("n2 leads") && status.out.contains("leadership was transferred to it"), "{status:?}");
+    assert!(
+        status.out.contains("n2 leads") && status.out.replace('\n', " ").contains("leadership was transferred to it"),
+        "{status:?}"
+    );
     assert!(nodes.ask("metadata history").out.contains("n3 rejoined with a new disk"));
 }
 
