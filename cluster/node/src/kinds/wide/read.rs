@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A cell or tombstone that too few replicas hold is re-read individually, which writes it back. A reverse read first finds the rows and
-//! then reads them forwards.
+//! then reads them forwards. If one row exceeds a page, its paging token points into that row.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -65,12 +65,15 @@ impl Section {
     fn first_of(placement: &Placement, layout: &Layout, selection: &Selection) -> Self {
         let (mut selection, mut next) = (selection.clone(), None);
         let Selection { from, until, .. } = &selection;
-        let row = Scopes::of(from).row;
-        if row > 0 && !until.is_empty() && until[..] <= next_row(from, row)[..] {
-            let partition = Some(placement.partition_of(from));
-            // A single row is always read forwards.
-            selection.backwards = false;
-            return Self { partition, selection, next };
+        if selection.is_single_row() {
+            return Self { partition: Some(placement.partition_of(from)), selection, next };
+        }
+        let row = Scopes::of(until).row;
+        if selection.backwards && row > 0 && until.len() > row {
+            // Finish the row in which the last page ended, then go on with the rows before it.
+            let (partition, next) = (Some(placement.partition_of(until)), Some(until.slice(..row)));
+            let (from, until) = (until.clone(), next_row(until, row).into());
+            return Self { partition, selection: Selection { from, until, backwards: false, ..selection }, next };
         }
         if !layout.is_ordered() {
             return Self { partition: None, selection, next };
@@ -153,6 +156,8 @@ impl<W: ClusterWorld> CellReader<'_, W> {
                 .with_code(ErrorCode::UnsupportedOperation)
         })?;
         selection.check().map_err(Failure::bad_request)?;
+        // A single row is always read forwards.
+        selection.backwards &= !selection.is_single_row();
         let began = self.world.clock().now();
         let half = began + terms.deadline.saturating_since(began) / 2;
         let (limit, mut found, mut bytes) = (selection.limit as usize, CellsFound::default(), 0);
@@ -171,7 +176,6 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             add_costs(&mut found.costs, page.costs);
             let next = page.next.or(section.next.map(|key| Resume { key, ..Resume::default() }));
             let Some(next) = next else { return Ok(found) };
-            selection.backwards = section.selection.backwards;
             // A long range may be empty, so return a partial page before the timeout.
             if found.cells.len() >= limit || bytes >= PAGE_BYTES || self.world.clock().now() >= half {
                 found.next = Some(next);
@@ -336,11 +340,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             add_costs(&mut costs, found.costs);
             if found.next.is_some() {
                 if count == 1 {
-                    let row = crate::cells::row_of(&start).escape_ascii().to_string();
-                    let reason = format!(
-                        "row {row} has more cells than fit one page of a reverse read; limit the versions, or read the row alone"
-                    );
-                    return Err(Failure::bad_request(reason).with_code(ErrorCode::RowTooLarge));
+                    return Ok(CellsFound { cells: Vec::new(), next: Some(self.resume_within(&start)?), costs });
                 }
                 count /= 4;
                 count = count.max(1);
@@ -363,6 +363,18 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             let next = (!is_first).then(|| Resume { key: reached, ..Resume::default() });
             return Ok(CellsFound { cells, next, costs });
         }
+    }
+
+    /// The token that makes a reverse read page through a row. A coordinator of an older build would misread it.
+    fn resume_within(&self, row: &[u8]) -> Result<Resume, Failure> {
+        if self.placement.handover().is_none() {
+            let reason = format!(
+                "row {} exceeds one page of a reverse read; read the row alone, or run `stormglass cluster upgrade`",
+                crate::cells::row_of(row).escape_ascii()
+            );
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::RowTooLarge));
+        }
+        Ok(Resume { key: [row, &[0]].concat().into(), ..Resume::default() })
     }
 
     /// Collects responses until every partition of the section has a quorum.

@@ -93,3 +93,17 @@ fn a_row_is_in_one_partition_and_a_range_of_ordered_rows_in_few() {
     assert_eq!((back.partition, back.next.as_deref()), (Some(PartitionId(5)), Some(&b"p"[..])));
     assert_eq!((&back.selection.from[..], &back.selection.until[..]), (&b"p"[..], &b"r"[..]));
 }
+
+#[test]
+fn a_reverse_page_that_ended_within_a_row_finishes_that_row_first() {
+    let (placement, layout) = (placement(layout(None, &[])), layout(None, &[]));
+    let resume = Resume { key: key("m", 7), newer: 2, taken: 1 };
+    let range = Selection { backwards: true, ..Selection::of(&Rows::Between("b".into(), "r".into()), &[]) };
+    let section = Section::first_of(&placement, &layout, &range.after(resume.clone()));
+    let row = Selection::of(&Rows::One("m".into()), &[]);
+    assert_eq!(section.selection, row.clone().after(resume.clone()));
+    assert_eq!((section.partition, section.next), (Some(placement.partition_of(&resume.key)), Some(row.from.clone())));
+
+    let reversed = Selection { backwards: true, ..row.clone() }.after(resume.clone());
+    assert_eq!((reversed.from, reversed.until), (resume.key, row.until), "a single row pages forwards");
+}

@@ -37,7 +37,7 @@ pub struct Column {
 /// A paging token.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Resume {
-    /// The first key not yet scanned. In a reverse scan, the last row scanned.
+    /// The first key not yet scanned. In a reverse scan, the last row scanned, unless the page ended within a row.
     #[prost(bytes = "bytes", tag = "1")]
     pub key: Bytes,
     /// The number of newer cells in that column, including deleted ones.
@@ -153,12 +153,18 @@ impl Selection {
     /// Continues the selection after a page.
     pub fn after(mut self, resume: Resume) -> Self {
         let Resume { key, newer, taken } = resume;
-        if self.backwards {
+        if self.backwards && !self.is_single_row() {
             self.until = key
         } else {
             self.from = key
         }
         Self { newer, taken, ..self }
+    }
+
+    /// Whether all selected keys are in one row. Such a selection is read forwards.
+    pub(crate) fn is_single_row(&self) -> bool {
+        let row = Scopes::of(&self.from).row;
+        row > 0 && !self.until.is_empty() && self.until[..] <= behind(&self.from[..row])[..]
     }
 
     /// Validates the request's limits.
