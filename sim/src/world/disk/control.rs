@@ -113,6 +113,11 @@ impl DiskControl {
         state.seat_mut(self.seat).files.faults.stall_until(until);
     }
 
+    /// Declares that the current bandwidth limit ends at `micros`, so that no call queued under it waits any longer.
+    pub(crate) fn end_throttle_at(&self, micros: u64) {
+        self.shared.lock().seat_mut(self.seat).files.faults.throttled_until_micros = micros;
+    }
+
     /// Sets the quota so that `bytes` of free space remain.
     pub fn leave_room(&self, bytes: u64) {
         let mut state = self.shared.lock();

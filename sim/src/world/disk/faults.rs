@@ -41,6 +41,8 @@ pub(super) struct Faults {
     pub(super) rules: Rules,
     /// When the device queue drains.
     free_micros: u64,
+    /// When a throttle ends. Whatever it has queued by then is transferred at once.
+    pub(super) throttled_until_micros: u64,
     /// No call completes before this time.
     stalled_until_micros: u64,
 }
@@ -62,6 +64,9 @@ impl Faults {
     pub(super) fn transfer(&mut self, now_micros: u64, bytes: u64, bytes_per_second: u64) -> u64 {
         if let Some(micros) = bytes.saturating_mul(MILLION).checked_div(bytes_per_second) {
             self.free_micros = self.free_micros.max(now_micros).saturating_add(micros);
+            if now_micros < self.throttled_until_micros {
+                self.free_micros = self.free_micros.min(self.throttled_until_micros);
+            }
         }
         now_micros.max(self.free_micros)
     }
