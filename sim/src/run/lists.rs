@@ -6,9 +6,9 @@
 //! ```
 //!
 //! The other patches in the document workload are idempotent. Each entry is a unique number, so every read shows how often each earlier
-//! append was applied.
+//! append was applied. An acknowledged entry may be missing only after faults have damaged a majority of its list's replicas.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -47,6 +47,8 @@ enum Entry {
 #[derive(Debug, Default)]
 struct Ledger {
     entries: BTreeMap<u64, Entry>,
+    /// The replica sets that each list has had.
+    replica_sets: BTreeMap<u64, BTreeSet<Vec<NodeId>>>,
     wrong: Vec<String>,
 }
 
@@ -55,11 +57,10 @@ type Shared = Arc<Mutex<Ledger>>;
 /// Appends until `end` and returns the violations found.
 pub(super) async fn append(laboratory: &Laboratory, cluster: &Cluster, end: u64) -> Vec<String> {
     let ledger = Shared::default();
-    let nodes: Vec<NodeId> = cluster.nodes().collect();
     let clients = (0..CLIENTS).map(|client| {
-        let (laboratory, ledger, nodes) = (laboratory.clone(), ledger.clone(), nodes.clone());
+        let (laboratory, ledger, cluster) = (laboratory.clone(), ledger.clone(), cluster.clone());
         let rng = laboratory.rng("lists").fork(&client.to_string());
-        laboratory.clone().spawn(async move { serve(&laboratory, (client, nodes), rng, &ledger, end).await })
+        laboratory.clone().spawn(async move { serve(&laboratory, (client, &cluster), rng, &ledger, end).await })
     });
     for client in clients.collect::<Vec<_>>() {
         let _ = client.join().await;
@@ -71,7 +72,8 @@ fn lock(ledger: &Shared) -> std::sync::MutexGuard<'_, Ledger> {
     ledger.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn serve(laboratory: &Laboratory, (number, nodes): (u64, Vec<NodeId>), mut rng: Rng, ledger: &Shared, end: u64) {
+async fn serve(laboratory: &Laboratory, (number, cluster): (u64, &Cluster), mut rng: Rng, ledger: &Shared, end: u64) {
+    let nodes: Vec<NodeId> = cluster.nodes().collect();
     let id = ClientId(FIRST_CLIENT + number);
     let near = nodes[number as usize % nodes.len()];
     let mut client = Client::new(laboratory.client(id, Some(near)), near).in_keyspace(KEYSPACE).without_session();
@@ -83,21 +85,29 @@ async fn serve(laboratory: &Laboratory, (number, nodes): (u64, Vec<NodeId>), mut
         client.ask_node(*rng.pick(&nodes).unwrap_or(&near));
         let (list, entry) = lock(ledger).begin();
         let timeout = Duration::from_micros(TIMEOUT_MICROS_LEAST << rng.below(5));
-        let outcome = add(&mut client, (list, entry), timeout, ledger).await;
+        let outcome = add(&mut client, cluster, (list, entry), timeout, ledger).await;
         lock(ledger).entries.insert(entry, outcome);
     }
     laboratory.end_client(id);
 }
 
 /// Reads a list, checks it, and appends an entry.
-async fn add(client: &mut Client<ClientWorld>, (list, entry): (u64, u64), timeout: Duration, ledger: &Shared) -> Entry {
+async fn add(
+    client: &mut Client<ClientWorld>,
+    cluster: &Cluster,
+    (list, entry): (u64, u64),
+    timeout: Duration,
+    ledger: &Shared,
+) -> Entry {
     // Outside the range that the scans cover.
     let key = Bytes::from(format!("a list {list}"));
     let before = lock(ledger).entries.clone();
+    lock(ledger).replica_sets.entry(list).or_default().insert(cluster.placement().explain(&key).replicas);
     let Ok(read) = client.get(key.clone(), Level::Quorum, timeout).await.result else { return Entry::Refused };
     if let Some(document) = &read.value {
         let mut ledger = lock(ledger);
-        let wrong = judge(document, list, &before, &ledger.entries);
+        let is_excused = ledger.may_have_lost(list, &cluster.ledger.damaged_nodes());
+        let wrong = judge(document, list, &if is_excused { BTreeMap::new() } else { before }, &ledger.entries);
         // Report only the first violation; later reads would repeat it.
         if ledger.wrong.is_empty() {
             ledger.wrong.extend(wrong);
@@ -120,6 +130,12 @@ impl Ledger {
         let entry = self.entries.len() as u64;
         self.entries.insert(entry, Entry::UnderWay);
         (entry / ENTRIES_MOST, entry)
+    }
+
+    /// Whether a majority of one of the list's replica sets is among the `damaged` nodes.
+    fn may_have_lost(&self, list: u64, damaged: &BTreeSet<NodeId>) -> bool {
+        let is_lost = |set: &Vec<NodeId>| set.iter().filter(|node| damaged.contains(node)).count() > set.len() / 2;
+        self.replica_sets.get(&list).is_some_and(|sets| sets.iter().any(is_lost))
     }
 }
 
@@ -156,5 +172,18 @@ mod tests {
         for wrong in ["[]", "[0,0]", "[0,1,1]", "[0,2]"] {
             assert!(judged(wrong).is_some(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn only_damage_to_a_majority_of_its_own_replicas_excuses_a_list() {
+        let nodes = |numbers: &[u16]| numbers.iter().copied().map(NodeId).collect::<Vec<_>>();
+        let replica_sets = [(0, [nodes(&[1, 2, 3])].into()), (1, [nodes(&[4])].into())].into();
+        let ledger = Ledger { replica_sets, ..Ledger::default() };
+        let excused =
+            |damaged: &[u16]| [0, 1].map(|list| ledger.may_have_lost(list, &nodes(damaged).into_iter().collect()));
+        assert_eq!(
+            [excused(&[1, 5]), excused(&[1, 4]), excused(&[1, 3])],
+            [[false, false], [false, true], [true, false]]
+        );
     }
 }

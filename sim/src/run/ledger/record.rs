@@ -5,7 +5,7 @@
 //!   rate-limited  soon after a placement change or a crash, when the next operation arrives
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use cluster::coordinator::Failure;
@@ -131,6 +131,14 @@ impl Recorder {
             self.keep(Snapshot { loss: Some((*node, Cause::Operator, None)), ..before });
         }
         answer
+    }
+
+    /// The nodes on which a fault may have destroyed copies so far.
+    pub(in crate::run) fn damaged_nodes(&self) -> BTreeSet<NodeId> {
+        let state = self.lock();
+        let losses = state.snapshots.iter().filter_map(|snapshot| snapshot.loss.as_ref());
+        let destroyed = losses.filter(|(_, cause, _)| *cause != Cause::Operator).map(|(node, ..)| *node);
+        destroyed.chain(state.corrupt.keys().copied()).collect()
     }
 
     /// Takes the last snapshot. The workload began at `zero_micros`.
