@@ -64,12 +64,17 @@ impl Keeper {
     async fn restore(&mut self, restored: &mut Restored, cold: &[cold::Written]) -> Result<(), String> {
         let nodes: Vec<NodeId> = self.cluster.nodes().collect();
         let loses_power = self.rng.chance(1, 2);
+        let damaged = self.cluster.ledger.damaged_nodes();
         for node in &nodes {
-            if loses_power {
-                self.cluster.power_loss(*node)
+            if damaged.contains(node) {
+                // A disk that lied about a sync of the backup must write it back before it loses power.
+                self.cluster.kill(*node);
+                self.cluster.member(*node).machine.power_loss(Survival::Everything);
+            } else if loses_power {
+                self.cluster.power_loss(*node);
             } else {
-                self.cluster.kill(*node)
-            };
+                self.cluster.kill(*node);
+            }
         }
         let chosen = self.choose(&nodes).await?;
         let made = chosen.values().map(|number| self.made.get(number).cloned().unwrap_or_default()).reduce(Made::and);
