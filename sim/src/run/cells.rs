@@ -129,11 +129,11 @@ pub(crate) async fn read<W: ClusterWorld>(
     }
 }
 
-/// The outcome of a failed read. No row here has more cells than fit on a page, so that error is a bug.
+/// The outcome of a failed read. A reverse read must page through a row of any size.
 fn refusal(failure: Failure) -> Outcome {
     if failure.code() == ErrorCode::RowTooLarge {
         return Outcome::Fail {
-            reason: format!("{}the row has only a few cells: {}", registers::WRONGLY, failure.reason),
+            reason: format!("{}a page may end within a row: {}", registers::WRONGLY, failure.reason),
         };
     }
     outcome(failure)

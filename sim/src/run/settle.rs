@@ -201,11 +201,8 @@ impl Readers {
         let count = self.clients.len();
         let (node, client) = self.clients.iter_mut().nth(place % count).expect("a cluster that serves has nodes");
         // A node that is not serving will never respond.
-        let mut level = if count < self.cluster.nodes().count() {
-            answering(&self.cluster, self.keyspace, key).await
-        } else {
-            Level::All
-        };
+        let is_node_missing = count < self.cluster.nodes().count();
+        let mut level = if is_node_missing { answering(&self.cluster, self.keyspace, key).await } else { Level::All };
         if self.target == Target::Settings {
             return (*node, read_setting(client, key, &self.laboratory, self.deadline).await);
         }
@@ -217,7 +214,9 @@ impl Readers {
             }
             if self.target == Target::Cells {
                 let now = || self.laboratory.now_micros();
-                let read = cells::read(client, (&key_name(key), key % 3), level, READ_TIMEOUT, &now).await;
+                // The level fits this key's replicas only, and a scan needs it in every partition.
+                let way = if is_node_missing { 0 } else { key % 3 };
+                let read = cells::read(client, (&key_name(key), way), level, READ_TIMEOUT, &now).await;
                 match read {
                     Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
                     Err(failure) if reads >= self.reads_least && self.laboratory.now_micros() >= self.deadline => {

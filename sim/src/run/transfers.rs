@@ -2,11 +2,14 @@
 //!
 //! ```text
 //!   a rebuild asks for it                       `accept-loss`, but only in a run that has lost or damaged a disk
+//!   a corrupt block and a new disk block it     `scrub --accept-loss`: each of the two needs the other as a source
 //!   a corrupt node that does not start blocks   its data directory is moved away, and it is rebuilt
 //! ```
 
 use std::time::Duration;
 
+use cluster::client::Client;
+use cluster::maintenance::MaintenanceTask;
 use cluster::metadata::{Command, GroupStatus, Request};
 use cluster::outcome::ErrorCode;
 use cluster::world::NodeId;
@@ -47,7 +50,11 @@ pub(super) async fn finish(
     let Err(reason) = wait(laboratory, cluster, deadline_micros).await else { return Ok(Vec::new()) };
     let corrupt: Vec<NodeId> = cluster.nodes().filter(|node| is_corrupt(cluster, *node)).collect();
     if corrupt.is_empty() {
-        return Err(Blocked::Stuck(reason));
+        if !give_up_corrupt_blocks(cluster).await {
+            return Err(Blocked::Stuck(reason));
+        }
+        let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
+        return wait(laboratory, cluster, deadline_micros).await.map(|()| Vec::new()).map_err(Blocked::Stuck);
     }
     let newest =
         cluster.nodes().filter_map(|node| status(cluster, node)).max_by_key(|status| (status.term, status.last));
@@ -66,6 +73,24 @@ pub(super) async fn finish(
     let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
     cluster.wait_until_started(laboratory, deadline_micros).await;
     wait(laboratory, cluster, deadline_micros).await.map(|()| corrupt).map_err(Blocked::Stuck)
+}
+
+/// Runs `scrub --accept-loss` on the damaged nodes if another node has lost its disk. Returns whether that removed a corrupt block.
+async fn give_up_corrupt_blocks(cluster: &Cluster) -> bool {
+    let placement = cluster.placement();
+    let is_rebuilding = |node: NodeId| status(cluster, node).is_some_and(|it| placement.is_filling(node, it.disk));
+    let mut has_removed = false;
+    for node in cluster.ledger.damaged_nodes() {
+        if cluster.nodes().any(|other| other != node && is_rebuilding(other))
+            && let Some(serving) = cluster.member(node).serving()
+        {
+            let mut client = Client::within(&serving);
+            let scrub = client.maintain(MaintenanceTask::ScrubAcceptingLoss, Duration::from_secs(1));
+            let report = cluster.unless_it_dies(scrub, Duration::from_micros(REBUILD_MICROS)).await;
+            has_removed |= matches!(report, Some(Ok(report)) if report.blocks_healed > 0);
+        }
+    }
+    has_removed
 }
 
 fn status(cluster: &Cluster, node: NodeId) -> Option<GroupStatus> {
@@ -112,5 +137,16 @@ fn unfinished(cluster: &Cluster) -> Vec<String> {
     let pending = cluster.newest().map(|newest| newest.pending_sources()).unwrap_or_default();
     let pending =
         pending.iter().map(|(node, partitions)| format!("{node} has not handed over {} partitions", partitions.len()));
-    filling.chain(pending).collect()
+    let awaited = cluster.nodes().filter(|node| cluster.member(*node).lock().is_corrupt && receives(cluster, *node));
+    let awaited = awaited.map(|node| format!("partitions are moving to {node}, which does not start"));
+    filling.chain(pending).chain(awaited).collect()
+}
+
+/// Whether some partition is moving to a node.
+fn receives(cluster: &Cluster, node: NodeId) -> bool {
+    let placement = cluster.placement();
+    let is_new = |partition| {
+        placement.next_replicas(partition).contains(&node) && !placement.replicas(partition).contains(&node)
+    };
+    placement.all().any(is_new)
 }

@@ -37,7 +37,7 @@ fn cold_keyspaces(plan: &Plan, rng: &mut Rng) -> Vec<ColdKeyspace> {
     if !plan.cluster.metadata {
         return Vec::new();
     }
-    // The only replica of a corrupt block waits for `scrub --accept-loss`, which no simulated operator runs.
+    // The only replica of a corrupt block waits for `scrub --accept-loss`, which the simulated operator runs only to unblock a rebuild.
     let rots = plan.faults.iter().any(|fault| matches!(fault.action, Action::BitRot { .. }));
     let factors: &[u16] = if rots { &[2, 3, 3, 5] } else { &[1, 1, 2, 3, 3, 5] };
     let count = one_of(rng, &[0, 0, 1, 1, 2, 3]);
