@@ -18,7 +18,10 @@ impl<W: World> Replica<W> {
 
     /// The version to report for a stored write. A newer covering tombstone supersedes it like a newer version.
     pub(super) async fn beaten(&self, key: &[u8], stored: Stamp) -> Result<Stamp, Refusal> {
-        Ok(self.deletion_above(key).await?.max(Some(stored)).unwrap_or(stored))
+        // The row is stored already, even if the tombstones cannot be read.
+        let deletion =
+            self.deletion_above(key).await.map_err(|refusal| Refusal { may_have_applied: true, ..refusal })?;
+        Ok(deletion.max(Some(stored)).unwrap_or(stored))
     }
 
     /// The stamp of the newest tombstone that covers a key.
