@@ -95,7 +95,12 @@ async fn compare_once(
             continue;
         }
         compared.unhealed += 1;
-        let newest = rows.iter().filter_map(|(_, row)| Some(row.as_ref()?.0.stamp.wall_micros())).max();
+        let mut newest = rows.iter().filter_map(|(_, row)| Some(row.as_ref()?.0.stamp.wall_micros())).max();
+        // `rows` may hide a tombstone, and one that is newer than the claim does not contradict it.
+        for serving in placed.replicas.iter().filter_map(|node| cluster.member(*node).serving()) {
+            let stored = serving.local_row(keyspace, name.as_bytes()).await.ok().flatten();
+            newest = newest.max(stored.map(|row| row.stamp.wall_micros()));
+        }
         let was_claimed = equal.get(&u32::from(placed.partition.0)).is_some_and(|proven| newest < Some(*proven));
         if was_claimed {
             let told = |(node, row): &(NodeId, Option<HeldRow>)| {
