@@ -132,6 +132,10 @@ fn unfinished(cluster: &Cluster) -> Vec<String> {
         (None, Some(group)) if group.placement().epoch() == 0 => {
             Some(format!("{node} was not readmitted with its new disk"))
         }
+        // A disk that was away starts with its old placement, in which it has nothing to do.
+        (None, Some(group)) if !is_serving_disk(cluster, *node, group.view().status.disk) => {
+            Some(format!("the rebuild of {node} has not begun"))
+        }
         _ => None,
     });
     let pending = cluster.newest().map(|newest| newest.pending_sources()).unwrap_or_default();
@@ -149,4 +153,11 @@ fn receives(cluster: &Cluster, node: NodeId) -> bool {
         placement.next_replicas(partition).contains(&node) && !placement.replicas(partition).contains(&node)
     };
     placement.all().any(is_new)
+}
+
+/// Whether the newest placement neither expects another disk in a node nor waits for the rebuild of this one.
+fn is_serving_disk(cluster: &Cluster, node: NodeId, disk: u64) -> bool {
+    let placement = cluster.placement();
+    let new = placement.new_disks().get(&node).filter(|_| placement.members().contains(&node));
+    new.is_none_or(|new| new.disk == disk && new.instead_of == 0)
 }
