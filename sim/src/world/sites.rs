@@ -29,6 +29,7 @@ pub const BUGGIFY_SITES: &[&str] = &[
     "a replica answers late",
     "a replica is asked twice",
     "a replica refuses although it has room",
+    "a reverse page ends within a row",
     "a row is written back to those who hold it too",
     "an index grows by a few rows at a time",
     "an opening waits between its log and its manifest",

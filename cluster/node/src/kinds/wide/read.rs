@@ -338,7 +338,10 @@ impl<W: ClusterWorld> CellReader<'_, W> {
             let forwards = Section { partition: section.partition, selection: forwards, next: None };
             let found = self.forwards_on(forwards, layout, terms, newer_epoch).await?;
             add_costs(&mut costs, found.costs);
-            if found.next.is_some() {
+            let may_split = count == 1 && self.placement.handover().is_some();
+            if found.next.is_some()
+                || (may_split && self.world.buggify().fires_one_in(2, "a reverse page ends within a row"))
+            {
                 if count == 1 {
                     return Ok(CellsFound { cells: Vec::new(), next: Some(self.resume_within(&start)?), costs });
                 }
