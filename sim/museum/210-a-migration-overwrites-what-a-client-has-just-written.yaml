@@ -8,6 +8,19 @@ campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:
   - item: Backfill::reshape_page
     replace: |-
-      let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
+      Ok(converted) => old.extend(converted.map(|_| key)),
     with: |-
-      let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)).filter(|_| false));
+      Ok(converted) => old.extend(converted.map(|converted| (key, converted))),
+  - item: Backfill::reshape_page
+    replace: |-
+      let rewriting = keys.iter().map(|key| {
+    with: |-
+      let rewriting = keys.iter().map(|(key, scanned)| {
+  - item: Backfill::reshape_page
+    replace: |-
+      let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));
+    with: |-
+      let wanted = |_| {
+          let written = Written { value: Some(scanned.clone()), warnings: Vec::new() };
+          Ok(Wanted::Change(Update::new(move |_| Effect::Write(written.clone()))))
+      };

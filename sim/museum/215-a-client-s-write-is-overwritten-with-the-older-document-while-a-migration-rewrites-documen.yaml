@@ -1,6 +1,6 @@
 title: a migration overwrites a client's write with the older document
 origin: >-
-  this design: documents are rewritten by compare-and-set (kinds/documents/backfill.rs, Condition::Value); written from the
+  this design: a document is converted within its proposal (kinds/documents/backfill.rs); written from the
   mechanism alone
 mechanism: >-
   The migration reads a page of documents and rewrites each in the new schema unconditionally. A client's update
@@ -12,7 +12,19 @@ blind: true
 edits:
   - item: Backfill::reshape_page
     replace: |-
-      let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
+      Ok(converted) => old.extend(converted.map(|_| key)),
     with: |-
-      drop(document);
-      let wanted = Wanted::Change(Some(new), None);
+      Ok(converted) => old.extend(converted.map(|converted| (key, converted))),
+  - item: Backfill::reshape_page
+    replace: |-
+      let rewriting = keys.iter().map(|key| {
+    with: |-
+      let rewriting = keys.iter().map(|(key, scanned)| {
+  - item: Backfill::reshape_page
+    replace: |-
+      let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));
+    with: |-
+      let wanted = |_| {
+          let written = Written { value: Some(scanned.clone()), warnings: Vec::new() };
+          Ok(Wanted::Change(Update::new(move |_| Effect::Write(written.clone()))))
+      };

@@ -20,7 +20,7 @@ use crate::storage::arguments::{
 /// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
 const GROUPS: [(&str, &[&str]); 7] = [
     ("Run a node", &["serve", "demo"]),
-    ("Read and write data", &["get", "put", "delete", "scan", "document", "cell"]),
+    ("Read and write data", &["get", "put", "delete", "increment", "scan", "document", "cell"]),
     ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
     ("Monitor and diagnose", &["status", "health", "top", "hot", "why", "system", "ring"]),
     ("Inspect and maintain storage", &["inspect", "verify", "explain", "statistics", "flush", "compact", "scrub"]),
@@ -92,6 +92,8 @@ pub(crate) enum Command {
     Put(Put),
     /// Delete a key.
     Delete(Delete),
+    /// Atomically add to an integer.
+    Increment(crate::data::increment::Increment),
     /// List keys in order.
     Scan(Scan),
     /// Read, write, patch and query JSON documents.

@@ -100,6 +100,7 @@ async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
             None => keys::delete(&delete, json).await,
         },
         Command::Cell(command) => cells::cell(command, json).await,
+        Command::Increment(arguments) => data::increment::increment(&arguments, json).await,
         Command::Document(command) => documents::document(command, json).await,
         Command::Scan(scan) => match scan.target.data.clone() {
             Some(data) => scan::on_directory(&data, &scan, json).await,

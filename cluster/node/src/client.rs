@@ -22,8 +22,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::Clock;
 
-use crate::api::{GetReply, NodeStatus, Rpc, ScanReply, WriteReply, malformed};
-use crate::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level, Page};
+use crate::api::{GetReply, NodeStatus, Rpc, ScanReply, WriteReply, completed, malformed};
+use crate::coordinator::{Completed, Failure, FailureKind, Level, Page};
 use crate::limits;
 use crate::metadata::{Answer, Request};
 use crate::node::Node;
@@ -32,6 +32,7 @@ use crate::wire::{self, BackupState, Body, ClientReply, HotState, RepairState, S
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
+pub use crate::api::{MigrationReport, Unconverted};
 pub use backups::{ClusterBackup, back_up_cluster};
 pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
@@ -73,8 +74,10 @@ pub struct Client<W: ClusterWorld> {
     patience: Duration,
     /// Schema warnings from the last reply.
     warnings: Vec<String>,
-    /// The schema version in which the last document was served.
-    shape: u64,
+    /// The revision in which the last document was served.
+    revision: u64,
+    /// The schema version that writes state.
+    schema_version: Option<u32>,
 }
 
 impl<W: ClusterWorld> Client<W> {
@@ -82,7 +85,19 @@ impl<W: ClusterWorld> Client<W> {
     pub fn new(world: W, node: NodeId) -> Self {
         let (keyspace, session) = (String::new(), Some(Session::default()));
         let patience = Duration::from_millis(500);
-        Self { world, node, within: None, last_request: 0, keyspace, session, patience, warnings: Vec::new(), shape: 0 }
+        let (within, warnings, schema_version) = (None, Vec::new(), None);
+        Self {
+            world,
+            node,
+            within,
+            last_request: 0,
+            keyspace,
+            session,
+            patience,
+            warnings,
+            revision: 0,
+            schema_version,
+        }
     }
 
     /// Creates an in-process client of `node`, for API front ends. [`Client::ask_node`] has no effect on it.
@@ -140,8 +155,8 @@ impl<W: ClusterWorld> Client<W> {
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let token = self.token(&key);
         let get = wire::ClientGet { key: key.clone(), level, timeout_micros, keyspace, token };
-        let read = self.call(get, timeout).await.map(|GetReply { value, version, siblings, schema_version }| {
-            self.shape = schema_version;
+        let read = self.call(get, timeout).await.map(|GetReply { value, version, siblings, revision }| {
+            self.revision = revision;
             let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
             let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
             Values { values, version, context }
@@ -172,6 +187,13 @@ impl<W: ClusterWorld> Client<W> {
     ) -> Completed<Stamp> {
         if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
             return Completed { result: Err(error.into()), report: None };
+        }
+        if self.schema_version.is_some() && context.is_empty() {
+            let changed = Box::pin(self.change((key, Some(value)), None, None, level.into(), timeout)).await;
+            return changed.and_then(|changed| match changed {
+                Changed::Made(version) => Ok(version),
+                Changed::Differs(_) => Err(malformed()),
+            });
         }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());
@@ -286,7 +308,7 @@ impl<W: ClusterWorld> Client<W> {
         let clock = self.world.clock();
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);
-        let mut reply = tokio::select! {
+        let reply = tokio::select! {
             biased;
             reply = self.reply(self.last_request, request.into_body(micros(timeout))) => reply,
             () = &mut deadline => {
@@ -294,12 +316,7 @@ impl<W: ClusterWorld> Client<W> {
                 return Completed { result: Err(failure), report: None };
             }
         };
-        let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
-        let result = match reply.failure.take() {
-            Some(failure) => Err(Failure::from_wire(failure)),
-            None => R::decode(reply),
-        };
-        Completed { result, report }
+        completed::<R>(reply)
     }
 
     async fn reply(&self, request: u64, body: Body) -> ClientReply {

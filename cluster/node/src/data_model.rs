@@ -8,9 +8,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use crate::documents::{DocumentError, Modification, check};
 use crate::metadata::Keyspaces;
-use crate::outcome::Failure;
+use crate::outcome::{ErrorCode, Failure};
+use crate::register::{Rejection, Written};
 use crate::ring::Partitioner;
+use crate::versioning::Tagged;
 
 /// A keyspace's entry in the catalog, which has the settings that can change at run time.
 #[derive(Clone, Copy)]
@@ -36,14 +39,44 @@ pub(crate) trait DataModel: Any + Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Whether [`DataModel::schema_version`] can change. If so, requests wait until the node has applied the metadata of its epoch.
+    /// Whether [`DataModel::revision`] can change. If so, requests wait until the node has applied the metadata of its epoch.
     fn has_schema_versions(&self) -> bool {
         false
     }
 
-    /// The conversion applied to every value that a client reads or writes.
-    fn schema_version(&self, _keyspace: Definition<'_>) -> SchemaVersion {
-        SchemaVersion::default()
+    /// Changes whenever [`DataModel::serve`] does; 0 while values are served as stored.
+    fn revision(&self, _keyspace: Definition<'_>) -> u64 {
+        0
+    }
+
+    /// Converts a stored value of a linearizable keyspace to what clients see.
+    fn serve(&self, _keyspace: Definition<'_>, stored: Tagged) -> Bytes {
+        stored.value
+    }
+
+    /// Validates a client's value for a linearizable keyspace, and converts it to what is stored.
+    fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Failure> {
+        if matches!(stated, Stated::Version(_)) {
+            let reason = "only a keyspace created with `--kind document` has schema versions";
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+        }
+        let warnings = self.validate(keyspace, &value)?;
+        Ok(Written { value: Some(Tagged::plain(value)), warnings })
+    }
+
+    /// Like [`DataModel::accept`], for a value that is computed from the current one.
+    fn modify(
+        &self,
+        keyspace: Definition<'_>,
+        current: Option<&Tagged>,
+        how: &Modification,
+        stated: Stated,
+    ) -> Result<Written, Rejection> {
+        // The modifications work on JSON, which this keyspace does not enforce.
+        let current = current.map(|current| &current.value[..]);
+        let not_json = |_| DocumentError::Conflict("the current value is not JSON".to_string());
+        let modified = current.map_or(Ok(()), check).map_err(not_json).and_then(|()| how.apply(current));
+        self.accept(keyspace, modified.map_err(Rejection::Inapplicable)?, stated).map_err(Rejection::Invalid)
     }
 
     /// Whether a replica must update secondary index entries with each row.
@@ -86,25 +119,64 @@ impl DataModel for Provisional {
     }
 }
 
-/// Returns the converted value, or `None` if it needs no conversion.
-type Conversion = Box<dyn Fn(&Bytes) -> Option<Bytes> + Send + Sync>;
+/// What a writer says about the schema version of its value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Stated {
+    Nothing,
+    /// It is derived from a value that this keyspace has just served.
+    AsServed,
+    Version(u32),
+}
 
-/// The form in which clients currently see a keyspace's values, regardless of what is stored.
-#[derive(Default)]
-pub(crate) struct SchemaVersion(Option<(u64, Conversion)>);
+/// A keyspace's data model with the catalog of one moment. The default keyspace has neither.
+#[derive(Clone, Default)]
+pub(crate) struct Rules(Option<(Arc<dyn DataModel>, String, Arc<Keyspaces>)>);
 
-impl SchemaVersion {
-    pub(crate) fn new(number: u64, convert: impl Fn(&Bytes) -> Option<Bytes> + Send + Sync + 'static) -> Self {
-        Self(Some((number, Box::new(convert))))
+impl Rules {
+    pub(crate) fn new(model: Arc<dyn DataModel>, name: String, catalog: Arc<Keyspaces>) -> Self {
+        Self(Some((model, name, catalog)))
     }
 
-    /// The version number; 0 if values are served as stored.
-    pub(crate) fn number(&self) -> u64 {
-        self.0.as_ref().map_or(0, |(number, _)| *number)
+    fn parts(&self) -> Option<(&dyn DataModel, Definition<'_>)> {
+        self.0.as_ref().map(|(model, name, catalog)| (&**model, Definition { name, catalog }))
     }
 
-    /// Converts a value to this version.
-    pub(crate) fn apply(&self, value: Bytes) -> Bytes {
-        self.0.as_ref().and_then(|(_, convert)| convert(&value)).unwrap_or(value)
+    pub(crate) fn definition(&self) -> Option<Definition<'_>> {
+        self.parts().map(|(_, keyspace)| keyspace)
+    }
+
+    /// See [`DataModel::validate`].
+    pub(crate) fn validate(&self, value: Option<&Bytes>) -> Result<Vec<String>, Failure> {
+        self.parts().zip(value).map_or(Ok(Vec::new()), |((model, keyspace), value)| model.validate(keyspace, value))
+    }
+
+    /// See [`DataModel::revision`].
+    pub(crate) fn revision(&self) -> u64 {
+        self.parts().map_or(0, |(model, keyspace)| model.revision(keyspace))
+    }
+
+    /// See [`DataModel::serve`].
+    pub(crate) fn serve(&self, stored: Tagged) -> Bytes {
+        match self.parts() {
+            Some((model, keyspace)) => model.serve(keyspace, stored),
+            None => stored.value,
+        }
+    }
+
+    /// See [`DataModel::accept`].
+    pub(crate) fn accept(&self, value: Bytes, stated: Stated) -> Result<Written, Failure> {
+        let (model, keyspace) = self.parts().expect("a linearizable keyspace has a name");
+        model.accept(keyspace, value, stated)
+    }
+
+    /// See [`DataModel::modify`].
+    pub(crate) fn modify(
+        &self,
+        current: Option<&Tagged>,
+        how: &Modification,
+        stated: Stated,
+    ) -> Result<Written, Rejection> {
+        let (model, keyspace) = self.parts().expect("a linearizable keyspace has a name");
+        model.modify(keyspace, current, how, stated)
     }
 }

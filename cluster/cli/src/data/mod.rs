@@ -6,6 +6,7 @@ pub(crate) mod cells;
 pub(crate) mod conditions;
 pub(crate) mod documents;
 pub(crate) mod embedded;
+pub(crate) mod increment;
 pub(crate) mod keys;
 mod queries;
 pub(crate) mod scan;

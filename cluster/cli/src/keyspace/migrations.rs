@@ -8,16 +8,18 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
+use stormglass_node::client::MigrationReport;
 use stormglass_node::documents::Reshape;
-use stormglass_node::metadata::{Command, MigrationStep};
+use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::MigrationState;
 
 use super::arguments::Named;
+use super::dry_run::{dry_run, unconverted_json, unconverted_text};
 use crate::arguments::Asked;
-use crate::connection::{change, nodes, require_keyspace};
+use crate::connection::{change, connect, document, nodes, require_keyspace};
 use crate::error::{Failed, not_read};
-use crate::output::{print, say};
+use crate::output::{counted, print, say};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Migrations {
@@ -47,32 +49,38 @@ pub(crate) enum Migrations {
     {\"at\": \"phones\"}}]'\n  \
     stormglass keyspace migration begin people '[{\"split\": {\"at\": \"name\", \"by\": \" \", \"into\": [\"first\", \
     \"last\"]}}]'\n\n\
-    The changes are move, wrap and unwrap (between \"x\" and [\"x\"]), split and join. Each is reversible. The paths in \
-    one migration must not overlap, except that a wrap may follow a move to the same path. Documents that clients still \
-    write in the old structure are converted. Drop any index on a changed field first, and recreate it after the \
-    migration is closed.")]
+    The changes are move, wrap and unwrap (between \"x\" and [\"x\"]), split and join, applied in order and once to each \
+    document. A path such as items[].price leads into every element of an array. A document that could not be converted back \
+    stays as it is and is reported. Writes in the old structure are converted. Drop any index on a changed field first, and \
+    recreate it after the migration is closed.\n\n\
+    With --dry-run, the exit code is 1 if some document cannot be converted.")]
 pub(crate) struct Begin {
     /// A keyspace created with `--kind document`.
     keyspace: String,
     /// A list of changes, as JSON.
     changes: String,
+    /// Only show what would happen to the documents.
+    #[arg(long)]
+    dry_run: bool,
     #[command(flatten)]
     asked: Asked,
 }
 
 pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitCode, Failed> {
     let (named, step) = match command {
-        Migrations::Begin(Begin { keyspace, changes, asked }) => {
+        Migrations::Begin(Begin { keyspace, changes, dry_run: is_dry_run, asked }) => {
             let changes = Reshape::read(changes).map_err(|error| Failed::usage(error.to_string()))?;
-            let step = MigrationStep::Begin { changes };
-            return change(Command::Migrate { keyspace: keyspace.clone(), step }, asked, json).await;
+            return match is_dry_run {
+                true => dry_run(keyspace, &changes, asked, json).await,
+                false => begin(keyspace, changes, asked, json).await,
+            };
         }
         Migrations::Status(named) => return show(named, json).await,
         Migrations::Pause(named) => (named, MigrationStep::Pause),
         Migrations::Resume(named) => (named, MigrationStep::Resume),
         Migrations::Undo(named) => (named, MigrationStep::Undo),
         Migrations::Close(named) => {
-            let Some(open) = state(named).await? else {
+            let Some((open, report)) = state(named).await? else {
                 let reason = format!("keyspace `{}` has no open migration", named.name);
                 return Err(Failed::new(ErrorCode::InvalidState, reason));
             };
@@ -85,23 +93,37 @@ pub(crate) async fn migrations(command: &Migrations, json: bool) -> Result<ExitC
                     ),
                 ));
             }
+            if let Some(report) = report.filter(|report| report.unconverted > 0) {
+                say(&format!(
+                    "warning: {} not converted",
+                    counted(report.unconverted, "document was", "documents were")
+                ));
+            }
             (named, MigrationStep::Close)
         }
     };
     change(Command::Migrate { keyspace: named.name.clone(), step }, &named.asked, json).await
 }
 
-/// The state reported by the node that runs the backfill, or else by any node; `None` if no migration is open.
-async fn state(Named { name, asked }: &Named) -> Result<Option<MigrationState>, Failed> {
-    let (mut nodes, mut found) = (nodes(asked).await?.0, None);
+async fn begin(keyspace: &str, changes: Vec<Reshape>, asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
+    let schema: Option<KeyspaceSchema> = document(&format!("schema/{keyspace}"), asked).await?;
+    let step = MigrationStep::Begin { changes };
+    let code = change(Command::Migrate { keyspace: keyspace.to_string(), step }, asked, json).await?;
+    if schema.is_some() {
+        say("the schema now accepts either structure; update it before you close the migration");
+    }
+    Ok(code)
+}
+
+/// The state reported by the node that runs the backfill, or else by any node; `None` if no migration is open. A node of an older build
+/// has no report.
+async fn state(Named { name, asked }: &Named) -> Result<Option<(MigrationState, Option<MigrationReport>)>, Failed> {
+    let (mut nodes, mut found) = (nodes(asked).await?.0, None::<(MigrationState, _)>);
     for client in nodes.values_mut() {
-        match client.migration(name, asked.timeout).await.map_err(not_read)? {
-            Some(state)
-                if state.is_rewriting && !found.as_ref().is_some_and(|found: &MigrationState| found.is_done) =>
-            {
-                found = Some(state)
-            }
-            state => found = found.or(state),
+        if let Some(state) = client.migration(name, asked.timeout).await.map_err(not_read)?
+            && found.as_ref().is_none_or(|(found, _)| state.is_rewriting && !found.is_done)
+        {
+            found = Some((state, client.migration_report(name, asked.timeout).await.ok()));
         }
     }
     if found.is_none() {
@@ -111,15 +133,22 @@ async fn state(Named { name, asked }: &Named) -> Result<Option<MigrationState>, 
 }
 
 async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
-    let Some(state) = state(named).await? else {
-        say(&format!("keyspace `{}` has no open migration", named.name));
+    let Some((state, report)) = state(named).await? else {
+        let report = connect(&named.asked.address).await?.migration_report(&named.name, named.asked.timeout).await;
+        let version = report.map(|report| format!("; its schema version is {}", report.schema_version));
+        say(&format!("keyspace `{}` has no open migration{}", named.name, version.unwrap_or_default()));
         return Ok(ExitCode::SUCCESS);
     };
     let MigrationState { number, is_undone, is_paused, seen, rewritten, is_done, .. } = state;
+    let examples = report.iter().flat_map(|report| &report.examples);
     if json {
         let fields = json!({
             "step": number, "is_undone": is_undone, "is_paused": is_paused, "documents_seen": seen,
             "documents_rewritten": rewritten, "is_done": is_done,
+            "schema_version": report.as_ref().map(|report| report.schema_version),
+            "other_schema_version": report.as_ref().and_then(|report| report.other_schema_version),
+            "documents_unconverted": report.as_ref().map(|report| report.unconverted),
+            "unconverted": Vec::from_iter(examples.map(|example| unconverted_json(&example.key, &example.reason))),
         });
         print(&fields.to_string());
         return Ok(ExitCode::SUCCESS);
@@ -131,5 +160,12 @@ async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
         _ => format!("{seen} documents scanned in this pass"),
     };
     print(&format!("migration {number}, {way}: {stage}; {rewritten} documents rewritten"));
+    if let Some(MigrationReport { schema_version, other_schema_version: Some(other), unconverted, .. }) = &report {
+        print(&format!("reads return schema version {schema_version}; writers may also use version {other}"));
+        if *unconverted > 0 {
+            print(&format!("{} not be converted", counted(*unconverted, "document could", "documents could")));
+        }
+    }
+    examples.for_each(|example| print(&format!("  {}", unconverted_text(&example.key, &example.reason))));
     Ok(ExitCode::SUCCESS)
 }

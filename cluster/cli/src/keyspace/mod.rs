@@ -3,6 +3,7 @@
 //! A node that has not applied a drop or a truncation accepts writes that vanish, so truncating and reusing a name wait for all nodes.
 
 pub(crate) mod arguments;
+mod dry_run;
 mod indexes;
 mod kind;
 mod migrations;

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 
-use super::{Rpc, malformed};
+use super::{RegisterReply, Rpc, malformed};
 use crate::outcome::Failure;
 use crate::versioning::Stamp;
 use crate::wire::{
@@ -17,8 +17,16 @@ pub(crate) struct GetReply {
     pub(crate) value: Option<Bytes>,
     pub(crate) version: Option<Stamp>,
     pub(crate) siblings: Option<Box<SiblingValues>>,
-    /// The schema version in which `value` is served.
-    pub(crate) schema_version: u64,
+    /// Changes whenever values are served in another form; 0 if they are served as stored.
+    pub(crate) revision: u64,
+}
+
+impl GetReply {
+    /// The size of its values.
+    pub(crate) fn bytes(&self) -> usize {
+        let siblings = self.siblings.as_ref().map(|siblings| siblings.values.iter().map(Bytes::len).sum());
+        siblings.or(self.value.as_ref().map(Bytes::len)).unwrap_or(0)
+    }
 }
 
 impl Rpc for ClientGet {
@@ -28,14 +36,14 @@ impl Rpc for ClientGet {
         Body::ClientGet(self)
     }
 
-    fn encode(GetReply { value, version, siblings, schema_version }: GetReply) -> ClientReply {
-        let documents = DocumentReply { shape: schema_version, ..Default::default() }.boxed();
+    fn encode(GetReply { value, version, siblings, revision }: GetReply) -> ClientReply {
+        let documents = DocumentReply { shape: revision, ..Default::default() }.boxed();
         ClientReply { value, version: version.map(Into::into), siblings, documents, ..Default::default() }
     }
 
     fn decode(ClientReply { value, version, siblings, documents, .. }: ClientReply) -> Result<GetReply, Failure> {
-        let schema_version = documents.map_or(0, |documents| documents.shape);
-        Ok(GetReply { value, version: stamp(version)?, siblings, schema_version })
+        let revision = documents.map_or(0, |documents| documents.shape);
+        Ok(GetReply { value, version: stamp(version)?, siblings, revision })
     }
 }
 
@@ -85,6 +93,17 @@ pub(crate) enum ChangeReply {
     Applied(WriteReply),
     /// The condition failed on this state of the key.
     Differs(GetReply),
+}
+
+impl ChangeReply {
+    /// The reply to a write of a whole value.
+    pub(crate) fn of(reply: RegisterReply) -> Result<Self, Failure> {
+        match reply {
+            RegisterReply::Applied(written, _) => Ok(Self::Applied(written)),
+            RegisterReply::Current(current) => Ok(Self::Differs(current)),
+            RegisterReply::Inapplicable(_) => Err(malformed()),
+        }
+    }
 }
 
 impl Rpc for Box<ClientChange> {

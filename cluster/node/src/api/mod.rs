@@ -9,13 +9,18 @@
 
 mod admin;
 mod data;
+mod migrations;
+mod register;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::admin::*;
 pub(crate) use self::data::*;
-use crate::outcome::{Failure, FailureKind};
+pub(crate) use self::migrations::MigrationReportRequest;
+pub use self::migrations::{MigrationReport, Unconverted};
+pub(crate) use self::register::*;
+use crate::outcome::{Completed, ConsistencyReport, Failure, FailureKind};
 use crate::wire::{Body, ClientMetadata, ClientReply};
 
 /// A client request and the type of its reply.
@@ -67,6 +72,16 @@ fn json_reply(reply: &impl Serialize) -> ClientReply {
         metadata: serde_json::to_vec(reply).expect("a reply serializes to JSON").into(),
         ..Default::default()
     }
+}
+
+/// Converts any reply from the wire format.
+pub(crate) fn completed<R: Rpc>(mut reply: ClientReply) -> Completed<R::Reply> {
+    let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
+    let result = match reply.failure.take() {
+        Some(failure) => Err(Failure::from_wire(failure)),
+        None => R::decode(reply),
+    };
+    Completed { result, report }
 }
 
 /// The failure for a reply that lacks the fields of its request type.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Client, Versioned};
-use crate::api::{ChangeReply, GetReply};
+use crate::api::{ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
 use crate::coordinator::{Completed, Level};
 use crate::limits;
 pub use crate::register::Condition;
@@ -64,12 +64,12 @@ impl<W: ClusterWorld> Client<W> {
         self.change((key, value), condition.into(), None, level.into(), timeout).await
     }
 
-    /// Sends a conditional write. For a patched document, `shape` is the schema version in which it was read.
+    /// Sends a conditional write. For a patched document, `revision` is the one in which it was read.
     pub(super) async fn change(
         &mut self,
         (key, value): (Bytes, Option<Bytes>),
         condition: Option<Condition>,
-        shape: Option<u64>,
+        revision: Option<u64>,
         level: Option<Level>,
         timeout: Duration,
     ) -> Completed<Changed> {
@@ -77,16 +77,35 @@ impl<W: ClusterWorld> Client<W> {
         if let Err(error) = checked {
             return Completed { result: Err(error.into()), report: None };
         }
-        let (level, timeout_micros, keyspace) = self.common(level, timeout);
-        let condition = condition.map(|condition| condition.to_wire());
-        let change = ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape };
-        self.call(Box::new(change), timeout).await.map(|reply| match reply {
+        let replied = if self.schema_version.is_some() {
+            let command =
+                RegisterCommand { condition, ..RegisterCommand::new(key.clone(), RegisterOperation::Write(value)) };
+            self.register(command, level, timeout).await.and_then(ChangeReply::of)
+        } else {
+            let (level, timeout_micros, keyspace) = self.common(level, timeout);
+            let (condition, shape) = (condition.map(|condition| condition.to_wire()), revision);
+            let change = ClientChange { key: key.clone(), value, level, timeout_micros, keyspace, condition, shape };
+            self.call(Box::new(change), timeout).await
+        };
+        replied.map(|reply| match reply {
             ChangeReply::Applied(written) => Changed::Made(self.note_write(&key, written)),
-            ChangeReply::Differs(GetReply { value, version, schema_version, .. }) => {
+            ChangeReply::Differs(GetReply { value, version, revision, .. }) => {
                 self.note(&key, version);
-                self.shape = schema_version;
+                self.revision = revision;
                 Changed::Differs(Versioned { value, version })
             }
         })
+    }
+
+    /// Sends a command with this client's schema version.
+    pub(super) async fn register(
+        &mut self,
+        command: RegisterCommand,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> Completed<RegisterReply> {
+        let ((level, _, keyspace), schema_version) = (self.common(level, timeout), self.schema_version);
+        let request = RegisterRequest { keyspace, level, command: RegisterCommand { schema_version, ..command } };
+        self.call(Box::new(request), timeout).await
     }
 }

@@ -1,13 +1,7 @@
-//! Partial document updates in linearizable keyspaces (`--conflict linearizable`), implemented as a compare-and-set loop.
+//! Atomic read-modify-write operations in linearizable keyspaces (`--conflict linearizable`): patches and increments.
 //!
-//! ```text
-//!   read ─▶ version 7, {"n": 1} ─▶ patched: {"n": 2} ─▶ written if it is still 7 ─┬─▶ done
-//!             ▲───────────── conflict: retry with the current document ◀──────────┘
-//! ```
-//!
-//! The client also retries if a migration changes the schema version in between, because the patch may then mean something else.
-//!
-//! An attempt with an unknown outcome is not retried, since it may already have been applied.
+//! The node applies them to the current value, so concurrent ones do not conflict. Against a node of an older build, a patch falls back
+//! to a compare-and-set loop. An attempt with an unknown outcome is never retried, since it may already have been applied.
 
 use std::time::Duration;
 
@@ -15,8 +9,10 @@ use bytes::Bytes;
 use engine::world::Clock;
 
 use super::{Changed, Client, Condition, Versioned};
+use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply};
 use crate::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level};
-use crate::documents::{DocumentError, Patch};
+use crate::documents::{DocumentError, Modification, Patch};
+use crate::outcome::ErrorCode;
 use crate::versioning::Stamp;
 use crate::world::ClusterWorld;
 
@@ -29,7 +25,7 @@ pub enum Patched {
         version: Stamp,
         /// The document as it is now.
         document: Bytes,
-        /// The number of retries caused by concurrent writes.
+        /// The number of retries caused by concurrent writes. Only nodes of older builds cause any.
         begun_again: u32,
     },
     /// The document does not have the expected version, so nothing was written. Holds its current value and version.
@@ -39,6 +35,12 @@ pub enum Patched {
 }
 
 impl<W: ClusterWorld> Client<W> {
+    /// States the schema version in which this client's later puts, patches and increments are written, or stops doing so. During a
+    /// migration the node converts them; a version that the keyspace does not accept is refused.
+    pub fn set_schema_version(&mut self, version: Option<u32>) {
+        self.schema_version = version;
+    }
+
     /// Applies a patch atomically. If `version` is given, the document must have that version.
     pub async fn patch(
         &mut self,
@@ -48,10 +50,61 @@ impl<W: ClusterWorld> Client<W> {
         level: impl Into<Option<Level>>,
         timeout: Duration,
     ) -> Completed<Patched> {
-        let (level, started) = (level.into(), self.world.clock().now());
-        if let Err(error) = patch.check() {
+        let level = level.into();
+        let patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout).await;
+        let is_unknown_request = patched.result.as_ref().is_err_and(|it| it.code() == ErrorCode::InvalidRequest);
+        if is_unknown_request && self.schema_version.is_none() {
+            return Box::pin(self.patch_here(key, patch, version, level, timeout)).await;
+        }
+        patched
+    }
+
+    /// Atomically adds `by` to the integer at `path` in a JSON value, or to the whole value if `path` is empty. A missing key or member
+    /// counts as 0. If `version` is given, the key must have that version.
+    pub async fn increment(
+        &mut self,
+        key: Bytes,
+        (path, by): (&str, i64),
+        version: Option<Stamp>,
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Completed<Patched> {
+        self.modify(key, Modification::Increment { path: path.to_string(), by }, version, level.into(), timeout).await
+    }
+
+    async fn modify(
+        &mut self,
+        key: Bytes,
+        modification: Modification,
+        version: Option<Stamp>,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> Completed<Patched> {
+        if let Err(error) = modification.check() {
             return Completed { result: Ok(Patched::Refused(error)), report: None };
         }
+        let command = RegisterCommand::new(key.clone(), RegisterOperation::Modify(modification));
+        let command = RegisterCommand { condition: version.map(Condition::Version), ..command };
+        self.register(command, level, timeout).await.map(|reply| match reply {
+            RegisterReply::Applied(written, document) => {
+                let version = self.note_write(&key, written);
+                Patched::Made { version, document: document.unwrap_or_default(), begun_again: 0 }
+            }
+            RegisterReply::Current(GetReply { value, version, .. }) => Patched::Differs(Versioned { value, version }),
+            RegisterReply::Inapplicable(error) => Patched::Refused(error),
+        })
+    }
+
+    /// Reads, patches and conditionally writes, and starts again after a concurrent write or a change of schema version.
+    async fn patch_here(
+        &mut self,
+        key: Bytes,
+        patch: &Patch,
+        version: Option<Stamp>,
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> Completed<Patched> {
+        let started = self.world.clock().now();
         let Completed { result, mut report } = self.get(key.clone(), level, timeout).await;
         let mut there = match result {
             Ok(there) => there,
@@ -74,8 +127,8 @@ impl<W: ClusterWorld> Client<W> {
                 (Some(_), Some(version)) => Condition::Version(version),
                 _ => Condition::Absent,
             };
-            let (written, shape) = ((key.clone(), Some(document.clone())), Some(self.shape));
-            let changed = self.change(written, Some(condition), shape, level, left).await;
+            let (written, revision) = ((key.clone(), Some(document.clone())), Some(self.revision));
+            let changed = self.change(written, Some(condition), revision, level, left).await;
             match changed.result {
                 Ok(Changed::Made(version)) => {
                     let made = Patched::Made { version, document, begun_again };

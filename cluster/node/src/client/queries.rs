@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::Client;
-use crate::api::{IndexStatus, ScanReply, malformed};
+use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, ScanReply, malformed};
 use crate::coordinator::{Completed, Failure, Level};
 use crate::wire::{ClientScan, IndexQuery, IndexState, MigrationState, QueryCost};
 use crate::world::ClusterWorld;
@@ -62,6 +62,11 @@ impl<W: ClusterWorld> Client<W> {
     /// Returns the node's progress on the keyspace's active migration, if there is one.
     pub async fn migration(&mut self, keyspace: &str, timeout: Duration) -> Result<Option<MigrationState>, Failure> {
         Ok(self.call(IndexStatus { keyspace: keyspace.to_string() }, timeout).await.result?.1)
+    }
+
+    /// Returns the keyspace's schema versions, and the documents that this node's backfill could not convert.
+    pub async fn migration_report(&mut self, keyspace: &str, timeout: Duration) -> Result<MigrationReport, Failure> {
+        self.call(MigrationReportRequest { migration_report: keyspace.to_string() }, timeout).await.result
     }
 
     /// Returns the status of a keyspace's indexes on the node.

@@ -9,12 +9,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::NodeContext;
 use crate::coordinator::Coordinator;
-use crate::data_model::{DataModel, Definition, Provisional, SchemaVersion};
+use crate::data_model::{DataModel, Provisional, Rules};
 use crate::metadata::{Conflict, Keyspaces, Kind};
 use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
 use crate::ring::{DATA_KEYSPACE, has_partitioner};
@@ -47,6 +46,7 @@ pub(crate) struct Route {
 }
 
 /// A request resolved to its keyspace's coordinator and settings.
+#[derive(Clone)]
 pub(crate) struct Target<W: ClusterWorld> {
     pub(crate) coordinator: Arc<Coordinator<W>>,
     pub(crate) level: Level,
@@ -67,18 +67,18 @@ impl<W: ClusterWorld> Target<W> {
         (self.timeout, self.waited) = (self.timeout.saturating_sub(time), self.waited + time);
     }
 
-    /// The form in which the client sees values now.
-    pub(crate) fn schema_version(&self, context: &NodeContext<W>) -> SchemaVersion {
-        let Some(model) = self.model.as_ref().filter(|model| model.has_schema_versions()) else {
-            return SchemaVersion::default();
-        };
-        model.schema_version(Definition { name: &self.keyspace, catalog: &context.keyspaces() })
+    /// How values are validated and converted now.
+    pub(crate) fn rules(&self, context: &NodeContext<W>) -> Rules {
+        let rules = |model| Rules::new(model, self.keyspace.clone(), context.keyspaces());
+        self.model.clone().map(rules).unwrap_or_default()
     }
 
-    /// Rejects a value that is invalid in the keyspace. Returns any warnings for the client.
-    pub(crate) fn validate(&self, context: &NodeContext<W>, value: Option<&Bytes>) -> Result<Vec<String>, Failure> {
-        let Some((model, value)) = self.model.as_ref().zip(value) else { return Ok(Vec::new()) };
-        model.validate(Definition { name: &self.keyspace, catalog: &context.keyspaces() }, value)
+    /// Like [`Target::rules`], but first waits for the schema version of the current epoch.
+    pub(crate) async fn current_rules(&self, context: &NodeContext<W>, deadline: Instant) -> Result<Rules, Failure> {
+        if self.model.as_ref().is_some_and(|model| model.has_schema_versions()) {
+            context.wait_for_metadata(deadline).await?;
+        }
+        Ok(self.rules(context))
     }
 }
 

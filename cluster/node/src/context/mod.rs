@@ -22,7 +22,9 @@ use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::{Group, Keyspaces};
 use crate::metrics::Metrics;
 use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::rpc::Exchanges;
 use crate::swim::DownNodes;
+use crate::wire::ClientReply;
 use crate::world::{ClusterWorld, NodeId};
 
 /// See the module.
@@ -33,6 +35,8 @@ pub(crate) struct NodeContext<W: ClusterWorld> {
     pub(crate) group: Option<Group<W>>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) down: Arc<DownNodes>,
+    /// The requests that this node has forwarded to others.
+    pub(crate) forwarded: Exchanges<ClientReply>,
     /// The coordinator of the default keyspace.
     coordinator: ArcSwap<Coordinator<W>>,
     of_keyspaces: Coordinators<W>,
@@ -51,6 +55,7 @@ impl<W: ClusterWorld> NodeContext<W> {
             group,
             metrics: coordinator.metrics().clone(),
             down: coordinator.gone().clone(),
+            forwarded: Exchanges::new(coordinator.world().rng("forwarded requests").next_u64()),
             coordinator: ArcSwap::from_pointee(coordinator),
             of_keyspaces: Coordinators::new(models),
         }

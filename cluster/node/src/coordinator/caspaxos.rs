@@ -7,25 +7,25 @@
 //!                   ╰─ preempted ─▶ back off ─▶ retry with a higher ballot
 //! ```
 //!
-//! This node serializes its proposals per key, and back-to-back proposals can skip the prepare phase (`proposal_queue.rs`).
+//! This node batches its requests per key, and back-to-back proposals can skip the prepare phase (`proposal_queue.rs`).
 //!
 //! The protocol needs a majority to persist each decision, so lower consistency levels are raised to quorum.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::fail_fast::{Wanted as Asked, in_vain};
-use super::proposal_queue::Turn;
+use super::proposal_queue::{Pending, Place, Turn, WAITING_MAX};
 use super::write::join;
 use super::{
     Completed, ConsistencyReport, Coordinator, Counted, Failure, FailureKind, LateWrite, Level, Said, Tried, majority,
 };
-use crate::limits;
 use crate::metrics::Metrics;
-use crate::register::{Ballot, Decision, Ended, Proposer, Standing, Tally, Vote, Wanted};
+use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Proposer, Standing, Tally, Vote, Wanted};
 use crate::replica_set::Configuration;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
@@ -48,7 +48,7 @@ pub(crate) struct Agreement {
     level: Level,
     started: Instant,
     deadline: Instant,
-    proposer: Proposer,
+    pending: Arc<Pending>,
     /// What the next ballot must exceed.
     ahead: Option<Stamp>,
     /// The number of preemptions so far.
@@ -61,7 +61,8 @@ pub(crate) struct Agreement {
 
 /// The result of one ballot.
 enum Round {
-    Ended(Ended, Option<Box<LateWrite>>),
+    /// Without a result if it is unknown whether an earlier ballot applied the request.
+    Ended(Option<Ended>, Option<Box<LateWrite>>),
     /// Preempted by a higher ballot.
     Beaten,
     /// Too few responses; a request or reply may have been lost.
@@ -85,13 +86,23 @@ impl Asking {
 
 impl Agreement {
     pub(crate) fn new(key: Bytes, wanted: Wanted, level: Level, (started, timeout): (Instant, Duration)) -> Self {
-        let (deadline, proposer) = (started + timeout, Proposer::new(wanted));
-        Self { key, level, started, deadline, proposer, ahead: None, beaten: 0, took: Duration::ZERO, silence: SILENCE }
+        let (deadline, pending) = (started + timeout, Pending::new(Proposer::new(wanted)));
+        Self { key, level, started, deadline, pending, ahead: None, beaten: 0, took: Duration::ZERO, silence: SILENCE }
+    }
+
+    /// Replaces the operation for the next epoch, and keeps the record of earlier proposals.
+    pub(crate) fn set_wanted(&self, wanted: Wanted) {
+        self.pending.state().proposer.wanted = wanted;
     }
 
     /// Marks a failure as unknown if any proposal may have been accepted.
-    fn failed(&self, failure: Failure) -> Failure {
-        Failure { unknown: failure.unknown || self.proposer.may_have_applied(), ..failure }
+    pub(crate) fn failed(&self, failure: Failure) -> Failure {
+        Failure { unknown: failure.unknown || self.pending.state().proposer.may_have_applied(), ..failure }
+    }
+
+    fn looks_first(&self) -> bool {
+        let proposer = &self.pending.state().proposer;
+        proposer.looks_first() && !proposer.may_have_applied()
     }
 
     fn pause(&self, stamp: Stamp) -> Duration {
@@ -114,46 +125,83 @@ impl<W: ClusterWorld> Coordinator<W> {
         if let Some(failure) = in_vain(&mut report, &asking.counted, Asked::Write, &self.gone.load()) {
             return (Tried::given_up(agreement.failed(failure), report), None);
         }
+        // Behind a busy queue, a look would rarely find the replicas in agreement.
+        let is_busy =
+            || self.queues.find(self.placement.keyspace(), &agreement.key).is_some_and(|queue| queue.is_busy());
         let mut round = None;
-        if agreement.proposer.looks_first() && !agreement.proposer.may_have_applied() {
+        if agreement.looks_first() && !is_busy() {
             round = self.look(agreement, &asking, &mut report).await;
         }
-        let clock = self.world.clock();
-        let turn = self.turns.wait(self.placement.keyspace(), agreement.key.clone());
-        let mut turn = match &round {
-            Some(_) => None,
-            None => tokio::select! {
-                biased;
-                turn = turn => Some(turn),
-                () = clock.sleep_until(agreement.deadline) => None,
-            },
+        let round = match round {
+            Some(round) => round,
+            None => self.queue_up(agreement, &asking, &mut report).await,
         };
+        let (result, newer_epoch, late) = match round {
+            Round::Ended(Some(ended), late) => (Ok(ended), None, late.map(|late| *late)),
+            Round::Ended(None, late) => {
+                let reason = "concurrent writes hide whether this write was applied; read the key to find out";
+                (Err(Failure::unknown(FailureKind::Refused, reason)), None, late.map(|late| *late))
+            }
+            Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
+            Round::NewerEpoch(epoch) => {
+                let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
+                (Err(agreement.failed(Failure::not_applied(FailureKind::Refused, reason))), Some(epoch), None)
+            }
+            Round::Beaten | Round::Silence => unreachable!("another ballot follows these"),
+        };
+        report.took_micros = self.micros_since(agreement.started);
+        (Tried { completed: Completed { result, report: Some(report) }, newer_epoch }, late)
+    }
+
+    /// The node that should propose for a key instead of this one: its first live replica, while other nodes compete for the key.
+    pub(crate) fn preferred_proposer(&self, key: &Bytes) -> Option<NodeId> {
+        self.queues
+            .find(self.placement.keyspace(), key)
+            .filter(|queue| queue.is_contended(self.world.clock().now()))?;
+        let replicas = self.placement.replicas(self.placement.partition_of(key));
+        replicas.iter().copied().find(|node| !self.gone.has(*node)).filter(|node| *node != self.node)
+    }
+
+    /// Prolongs or ends the time in which a key has a [preferred proposer](Self::preferred_proposer).
+    pub(crate) fn set_contended(&self, key: &Bytes, is_contended: bool) {
+        if let Some(queue) = self.queues.find(self.placement.keyspace(), key) {
+            queue.set_contended(is_contended.then(|| self.world.clock().now()));
+        }
+    }
+
+    /// Waits until another request's ballot has settled this one, or until it may run ballots itself.
+    async fn queue_up(&self, agreement: &mut Agreement, asking: &Asking, report: &mut ConsistencyReport) -> Round {
+        let (clock, pending) = (self.world.clock(), agreement.pending.clone());
+        let terms = (self.placement.epoch(), agreement.level);
+        let Some(place) = self.queues.join(self.placement.keyspace(), agreement.key.clone(), &pending, terms) else {
+            let reason = format!("{WAITING_MAX} requests are waiting for this key; try again later");
+            return Round::Failed(Failure::not_applied(FailureKind::Overloaded, reason));
+        };
+        let turn = tokio::select! {
+            biased;
+            () = pending.answered() => None,
+            turn = place.turn() => Some(turn),
+            () = clock.sleep_until(agreement.deadline) => None,
+        };
+        if let Some((ended, shared)) = pending.take_answer() {
+            *report = shared;
+            return Round::Ended(ended, None);
+        }
+        let Some(mut turn) = turn else { return Round::Failed(not_its_turn()) };
         loop {
-            let round = match (round.take(), &mut turn) {
-                (Some(round), _) => round,
-                (None, Some(turn)) => self.propose(agreement, &asking, &mut report, turn).await,
-                (None, None) => Round::Failed(not_its_turn()),
-            };
-            let (result, newer_epoch, late) = match round {
+            match self.propose(agreement, asking, report, (&place, &mut turn)).await {
                 Round::Beaten => {
                     Metrics::add(&self.metrics.proposals_beaten, 1);
+                    place.queue.set_contended(Some(clock.now()));
                     agreement.beaten += 1;
-                    continue;
                 }
-                Round::Silence => {
-                    agreement.silence *= 2;
-                    continue;
+                Round::Silence => agreement.silence *= 2,
+                round => {
+                    // Leave before the next request gets the turn.
+                    drop(place);
+                    return round;
                 }
-                Round::Ended(ended, late) => (Ok(ended), None, late.map(|late| *late)),
-                Round::Failed(failure) => (Err(agreement.failed(failure)), None, None),
-                Round::NewerEpoch(epoch) => {
-                    let reason = format!("the coordinator has not received epoch {epoch} yet; try again");
-                    let failure = Failure::not_applied(FailureKind::Refused, reason);
-                    (Err(agreement.failed(failure)), Some(epoch), None)
-                }
-            };
-            report.took_micros = self.micros_since(agreement.started);
-            return (Tried { completed: Completed { result, report: Some(report) }, newer_epoch }, late);
+            }
         }
     }
 
@@ -162,10 +210,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     fn asking(&self, agreement: &mut Agreement) -> Result<Asking, Failure> {
-        let Agreement { key, level, proposer, .. } = agreement;
-        if let Wanted::Change(Some(value), _) = &proposer.wanted {
-            limits::check_value(value).map_err(Failure::bad_request)?;
-        }
+        let Agreement { key, level, .. } = agreement;
         // Validate the level before raising it.
         let replication = self.placement.replication();
         let asked = level.required(replication).map_err(Failure::bad_request)?;
@@ -197,7 +242,10 @@ impl<W: ClusterWorld> Coordinator<W> {
                     return Some(Round::Failed(refused(report)));
                 }
                 _ if heard == Standing::InVain => {}
-                Some((row, true)) => return agreement.proposer.seen(row).map(|ended| Round::Ended(ended, None)),
+                Some((row, true)) => {
+                    let seen = agreement.pending.state().proposer.seen(row.as_ref());
+                    return seen.map(|ended| Round::Ended(Some(ended), None));
+                }
                 Some((_, false)) => return None,
                 None if heard == Standing::Enough && patience.is_none() => {
                     // Wait as long again as the request has taken so far.
@@ -210,13 +258,13 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// One ballot: prepare, decide, accept.
+    /// One ballot for this request and those that wait behind it: prepare, decide, accept.
     async fn propose(
         &self,
         agreement: &mut Agreement,
         asking: &Asking,
         report: &mut ConsistencyReport,
-        turn: &mut Turn,
+        (place, turn): (&Place, &mut Turn),
     ) -> Round {
         if let Some(ahead) = agreement.ahead.filter(|_| agreement.beaten > 0) {
             let clock = self.world.clock();
@@ -229,6 +277,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         if began >= agreement.deadline {
             return Round::Failed(not_its_turn());
         }
+        let waiting = place.batch();
         let promised = turn.take(self.placement.epoch(), began).filter(|_| agreement.beaten == 0);
         let prepared = match promised {
             // The cached row has not been reconfirmed, so it does not count as chosen.
@@ -240,16 +289,12 @@ impl<W: ClusterWorld> Coordinator<W> {
             Ok(prepared) => prepared,
             Err(round) => return round,
         };
-        let (row, ended) = match agreement.proposer.decide(ballot, newest, is_chosen) {
-            Decision::Propose(row, ended) => (row, ended),
-            Decision::Answer(ended) => return Round::Ended(ended, None),
-            Decision::Unclear => {
-                let reason = "concurrent writes hide whether this write was applied; read the key to find out";
-                return Round::Failed(Failure::unknown(FailureKind::Refused, reason));
-            }
-        };
+        let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest.as_ref(), is_chosen);
+        let Some(row) = row else { return Round::Ended(answer(&batch, results, report), None) };
         let at = self.world.clock().now();
-        let next = turn.expects_another(&row, at).then(|| self.ballot_above(Some(ballot.stamp)));
+        // Leave space for the versions of the next batch.
+        let above_versions = Stamp { time: ballot.stamp.time.saturating_add(BATCH_MAX as u64), ..ballot.stamp };
+        let next = turn.expects_another(&row, at).then(|| self.ballot_above(Some(above_versions)));
         let (key, new) = (agreement.key.clone(), Some(row.stored.clone()));
         let accept = ReplicaVote { key: key.clone(), ballot: next.map(Into::into), row: new };
         match self.gather_votes(accept, agreement, (asking, asking.required), report).await {
@@ -259,7 +304,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 let awaited = missed.iter().copied().filter(|node| !held.contains_key(node)).collect();
                 let late = LateWrite::missed((missed, awaited), exchange, (key, &row), agreement.deadline);
                 turn.note(row, next, at);
-                Round::Ended(ended, late.map(Box::new))
+                Round::Ended(answer(&batch, results, report), late.map(Box::new))
             }
             Err(round) => round,
         }
@@ -326,7 +371,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
         let failure = timed_out(report);
         // A promise alone changes nothing.
-        let unknown = agreement.proposer.wanted == Wanted::Read || agreement.proposer.may_have_applied();
+        let proposer = &agreement.pending.state().proposer;
+        let unknown = matches!(proposer.wanted, Wanted::Read) || proposer.may_have_applied();
         Err(Round::Failed(Failure { unknown, ..failure }))
     }
 
@@ -365,6 +411,29 @@ impl<W: ClusterWorld> Coordinator<W> {
         votes.held.entry(from).or_insert(vote);
         Ok(true)
     }
+}
+
+/// Decides for those of the `waiting` requests that are still there and fit the ballot, and returns them. The first always does.
+fn decide<'w>(
+    waiting: &'w [Arc<Pending>],
+    level: Level,
+    ballot: Ballot,
+    newest: Option<&ReadRow>,
+    is_chosen: bool,
+) -> (Vec<&'w Pending>, Decision) {
+    let states = waiting.iter().map(|pending| (&**pending, pending.state()));
+    let (batch, mut states): (Vec<_>, Vec<_>) =
+        states.filter(|(_, state)| state.terms == Some((ballot.epoch, level))).unzip();
+    let mut proposers: Vec<&mut Proposer> = states.iter_mut().map(|state| &mut state.proposer).collect();
+    (batch, register::decide(&mut proposers, ballot, newest, is_chosen))
+}
+
+/// Returns the result of the batch's first request, and delivers the others.
+fn answer(batch: &[&Pending], results: Vec<Option<Ended>>, report: &ConsistencyReport) -> Option<Ended> {
+    let mut results = batch.iter().zip(results);
+    let (_, own) = results.next().expect("a batch includes the request that proposes it");
+    results.for_each(|(pending, ended)| pending.answer(ended, report));
+    own
 }
 
 /// A request to all replicas of a key and their votes. A refusal is recorded as `None`.

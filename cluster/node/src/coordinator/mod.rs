@@ -125,7 +125,7 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     metrics: Arc<Metrics>,
     /// Nodes considered down. Operations do not wait for them.
     gone: Arc<DownNodes>,
-    turns: Arc<proposal_queue::Turns>,
+    queues: Arc<proposal_queue::Queues>,
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
@@ -152,7 +152,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             probing: Arc::default(),
             metrics,
             gone: Arc::default(),
-            turns: Arc::default(),
+            queues: Arc::default(),
         }
     }
 

@@ -1,38 +1,49 @@
-//! The per-key proposal queue. A node serializes its proposals for a key, which would otherwise preempt each other. A proposal that
-//! closely follows another can reuse a promise piggybacked on its accept.
+//! The per-key proposal queue. One request at a time has the turn, and proposes for all that wait behind it (`register/batch.rs`).
+//! A proposal that closely follows another can reuse a promise piggybacked on its accept.
 //!
 //! ```text
-//!   put a   prepare ─▶ accept                                     two round trips
-//!   put b   prepare ─▶ accept, with a promise for 4, 12@n1        the key was just written, so another write is likely
-//!   put c              accept at 4, 12@n1, with the next promise  one round trip, unless another node has preempted it
+//!   put a          prepare ─▶ accept                                     two round trips
+//!   put b          prepare ─▶ accept, with a promise for 4, 12@n1        the key was just written, so another write is likely
+//!   put c, d, e               accept at 4, 12@n1, with the next promise  one round trip, unless another node has preempted it
 //! ```
 //!
 //! No ballot is used twice: each turn consumes the cached promise.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::Instant;
-use tokio::sync::OwnedMutexGuard;
+use tokio::sync::{Notify, OwnedMutexGuard};
 
-use crate::register::Ballot;
+use super::{ConsistencyReport, Level};
+use crate::register::{BATCH_MAX, Ballot, Ended, Proposer};
 use crate::versioning::{ReadRow, Stamp};
 
 /// At `KEYS_MAX` cached keys, all idle ones are evicted. Rows above `ROW_BYTES_MAX` get no piggybacked promise.
 const KEYS_MAX: usize = 1_024;
 const ROW_BYTES_MAX: usize = 4 << 10;
 
+/// Requests beyond this many for one key are rejected, so that a hot key leaves request slots for the others.
+pub(super) const WAITING_MAX: usize = 2_048;
+
 /// The lifetime of a cached promise. It bounds the age of the next stamp, and repair excludes only rows younger than two seconds.
 const SOON: Duration = Duration::from_millis(500);
 
 /// A node's proposal queues, by keyspace and key.
 #[derive(Debug, Default)]
-pub(super) struct Turns(Mutex<BTreeMap<(u32, Bytes), Shared>>);
+pub(super) struct Queues(Mutex<BTreeMap<(u32, Bytes), Arc<Queue>>>);
 
-/// The lock holder may propose.
-type Shared = Arc<tokio::sync::Mutex<Last>>;
+/// The requests for one key.
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    /// The lock holder may propose.
+    last: Arc<tokio::sync::Mutex<Last>>,
+    waiting: Mutex<VecDeque<Arc<Pending>>>,
+    /// The last sign that other nodes propose for this key too.
+    contended_at: Mutex<Option<Instant>>,
+}
 
 /// The state left by the last proposal for a key.
 #[derive(Debug, Default)]
@@ -44,16 +55,124 @@ pub(super) struct Last {
 /// The right to propose.
 pub(super) type Turn = OwnedMutexGuard<Last>;
 
-impl Turns {
-    pub(super) async fn wait(&self, keyspace: u32, key: Bytes) -> Turn {
-        let last = {
-            let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            if turns.len() >= KEYS_MAX {
-                turns.retain(|_, last| Arc::strong_count(last) > 1);
-            }
-            turns.entry((keyspace, key)).or_default().clone()
-        };
-        last.lock_owned().await
+/// The epoch and consistency level of a request. Only requests with equal terms share a ballot.
+pub(super) type Terms = (u64, Level);
+
+/// The part of a request that the holder of the turn works on.
+#[derive(Debug)]
+pub(super) struct Pending {
+    state: Mutex<PendingState>,
+    answered: Notify,
+}
+
+#[derive(Debug)]
+pub(super) struct PendingState {
+    pub(super) proposer: Proposer,
+    /// Set while it is in a queue.
+    pub(super) terms: Option<Terms>,
+    answer: Option<(Option<Ended>, ConsistencyReport)>,
+}
+
+/// A request's place in a queue. Dropping it keeps the request out of all later ballots.
+pub(super) struct Place {
+    pub(super) queue: Arc<Queue>,
+    pending: Arc<Pending>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Queues {
+    /// The queue of a key that has had a recent proposal.
+    pub(super) fn find(&self, keyspace: u32, key: &Bytes) -> Option<Arc<Queue>> {
+        lock(&self.0).get(&(keyspace, key.clone())).cloned()
+    }
+
+    /// Appends a request to a key's queue; `None` if that is full.
+    pub(super) fn join(&self, keyspace: u32, key: Bytes, pending: &Arc<Pending>, terms: Terms) -> Option<Place> {
+        let mut queues = lock(&self.0);
+        if queues.len() >= KEYS_MAX {
+            queues.retain(|_, queue| Arc::strong_count(queue) > 1);
+        }
+        let queue = queues.entry((keyspace, key)).or_default().clone();
+        drop(queues);
+        pending.state().terms = Some(terms);
+        let place = Place { queue, pending: pending.clone() };
+        let mut waiting = lock(&place.queue.waiting);
+        waiting.push_back(pending.clone());
+        let has_space = waiting.len() <= WAITING_MAX;
+        if !has_space {
+            waiting.pop_back();
+        }
+        drop(waiting);
+        has_space.then_some(place)
+    }
+}
+
+impl Queue {
+    pub(super) fn is_busy(&self) -> bool {
+        !lock(&self.waiting).is_empty()
+    }
+
+    pub(super) fn is_contended(&self, now: Instant) -> bool {
+        lock(&self.contended_at).is_some_and(|at| now.saturating_since(at) < SOON)
+    }
+
+    pub(super) fn set_contended(&self, at: Option<Instant>) {
+        *lock(&self.contended_at) = at;
+    }
+}
+
+impl Place {
+    pub(super) async fn turn(&self) -> Turn {
+        self.queue.last.clone().lock_owned().await
+    }
+
+    /// This request, followed by those that may share its ballot. A read must not join a ballot that began before it arrived.
+    pub(super) fn batch(&self) -> Vec<Arc<Pending>> {
+        let waiting = lock(&self.queue.waiting);
+        let others = waiting.iter().filter(|other| !Arc::ptr_eq(other, &self.pending));
+        std::iter::once(&self.pending).chain(others).take(BATCH_MAX).cloned().collect()
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        self.pending.state().terms = None;
+        let mut waiting = lock(&self.queue.waiting);
+        if let Some(position) = waiting.iter().position(|other| Arc::ptr_eq(other, &self.pending)) {
+            waiting.remove(position);
+        }
+    }
+}
+
+impl Pending {
+    pub(super) fn new(proposer: Proposer) -> Arc<Self> {
+        Arc::new(Self {
+            state: Mutex::new(PendingState { proposer, terms: None, answer: None }),
+            answered: Notify::new(),
+        })
+    }
+
+    pub(super) fn state(&self) -> MutexGuard<'_, PendingState> {
+        lock(&self.state)
+    }
+
+    /// Delivers the result of another request's ballot.
+    pub(super) fn answer(&self, ended: Option<Ended>, report: &ConsistencyReport) {
+        let mut state = self.state();
+        (state.terms, state.answer) = (None, Some((ended, report.clone())));
+        drop(state);
+        self.answered.notify_one();
+    }
+
+    pub(super) async fn answered(&self) {
+        self.answered.notified().await;
+    }
+
+    pub(super) fn take_answer(&self) -> Option<(Option<Ended>, ConsistencyReport)> {
+        self.state().answer.take()
     }
 }
 

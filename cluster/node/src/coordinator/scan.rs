@@ -27,7 +27,7 @@ use crate::limits::MAX_SCAN_ROWS;
 use crate::register::{Ended, Wanted};
 use crate::replica::PAGE_BYTES;
 use crate::rpc::together;
-use crate::versioning::Row;
+use crate::versioning::{ReadRow, Tagged};
 use crate::wire::{Body, FoundBy, ReplicaReply, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
@@ -63,7 +63,7 @@ pub(crate) struct Listing {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Listed {
     /// Keys and values in their order.
-    pub(crate) rows: Vec<(Bytes, Bytes)>,
+    pub(crate) rows: Vec<(Bytes, Tagged)>,
     /// Where the next page begins.
     pub(crate) next: Option<Bytes>,
     /// Nodes whose pages were used, and the rows in them.
@@ -75,7 +75,7 @@ pub(crate) struct Listed {
 /// One node's page, decoded.
 #[derive(Debug, Clone)]
 struct NodePage {
-    rows: BTreeMap<Bytes, Row>,
+    rows: BTreeMap<Bytes, ReadRow>,
     complete_until: Option<Bytes>,
     /// Rows that do not count as the node's vote.
     undecided: BTreeSet<Bytes>,
@@ -104,7 +104,7 @@ impl Listing {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Merged {
     /// Enough replicas hold this version.
-    Agreed(Bytes, Option<Bytes>),
+    Agreed(Bytes, Option<Tagged>),
     /// Too few replicas hold the newest version, or it is not settled. The key must be re-read.
     Differs(Bytes),
 }
@@ -152,7 +152,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             let values = self.read_all_again(listing, keys, (level, started + timeout), newer_epoch).await?;
             for (key, value) in keys.iter().zip(values) {
                 // A concurrently updated row may have moved in the index. Return it only at its new position.
-                let at = value.as_ref().and_then(|value| listing.place(key, value));
+                let at = value.as_ref().and_then(|value| listing.place(key, &value.value));
                 let is_here = |at: &Bytes| *at >= listing.from && next.as_ref().is_none_or(|next| at < next);
                 read_again.insert(key.clone(), at.filter(is_here).zip(value));
             }
@@ -160,7 +160,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         rows.retain(|at, _| !read_again.contains_key(&listing.key(at)));
         let times_read_again = read_again.len();
         rows.extend(read_again.into_values().flatten());
-        let mut rows: Vec<(Bytes, Bytes)> = rows.into_iter().collect();
+        let mut rows: Vec<(Bytes, Tagged)> = rows.into_iter().collect();
         if let Some(cut) = fitting(&rows, limit) {
             next = Some(rows[cut].0.clone());
             rows.truncate(cut);
@@ -176,7 +176,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         keys: &[Bytes],
         (level, deadline): (Level, Instant),
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Vec<Option<Bytes>>, Failure> {
+    ) -> Result<Vec<Option<Tagged>>, Failure> {
         let terms = || (level, deadline.saturating_since(self.world.clock().now()));
         let read = |key| Box::pin(async move { self.read_again(listing, key, terms(), &mut None).await });
         let reads = together(keys.iter().map(read).collect()).await;
@@ -198,24 +198,23 @@ impl<W: ClusterWorld> Coordinator<W> {
         key: &Bytes,
         (level, timeout): (Level, Duration),
         newer_epoch: &mut Option<u64>,
-    ) -> Result<Option<Bytes>, Failure> {
+    ) -> Result<Option<Tagged>, Failure> {
         let key = key.clone();
-        let read = if listing.is_agreed {
+        Ok(if listing.is_agreed {
             let mut reading = Agreement::new(key, Wanted::Read, level, (self.world.clock().now(), timeout));
             let (read, late) = Box::pin(self.agree(&mut reading)).await;
             drop(late);
             *newer_epoch = read.newer_epoch;
             match read.completed.result? {
-                Ended::Holds(row) | Ended::Differs(row) => row,
-                Ended::Made(_) => None,
+                Ended::Holds(current) => current.value,
+                other => unreachable!("a read ended with {other:?}"),
             }
         } else {
             let (read, late) = self.get(key, level, timeout, None).await;
             drop(late);
             *newer_epoch = read.newer_epoch;
-            read.completed.result?
-        };
-        Ok(read.and_then(|read| read.row.value))
+            read.completed.result?.and_then(|row| row.tagged())
+        })
     }
 
     /// Collects pages until every partition has a quorum.
@@ -284,10 +283,10 @@ impl Heard {
 }
 
 /// How many rows fit a page, when not all of them do. One row always does.
-fn fitting(rows: &[(Bytes, Bytes)], limit: usize) -> Option<usize> {
+fn fitting(rows: &[(Bytes, Tagged)], limit: usize) -> Option<usize> {
     let mut bytes = 0;
     rows.iter().enumerate().position(|(place, (key, value))| {
-        bytes += key.len() + value.len();
+        bytes += key.len() + value.value.len();
         place >= limit || (place > 0 && bytes > PAGE_BYTES)
     })
 }
@@ -300,7 +299,7 @@ fn decode_page(reply: ReplicaReply) -> Result<NodePage, String> {
     let undecided = undecided.collect();
     let mut rows = BTreeMap::new();
     for row in reply.rows {
-        rows.insert(row.key, Row::decode(row.row).map_err(|error| error.to_string())?);
+        rows.insert(row.key, ReadRow::decode(row.row).map_err(|error| error.to_string())?);
     }
     let complete_until = (!reply.complete_until.is_empty()).then_some(reply.complete_until);
     Ok(NodePage { rows, complete_until, undecided })
@@ -328,10 +327,10 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
         let partition = placement.partition_of(&listing.key(key));
         let is_moving = placement.next_replicas(partition) != placement.replicas(partition);
         let (replicas, required) = through.wanted(placement.replicas(partition));
-        let held: Vec<Option<&Row>> =
+        let held: Vec<Option<&ReadRow>> =
             replicas.iter().filter_map(|node| pages.get(node)).map(|page| page.rows.get(key)).collect();
-        let newest = held.iter().copied().flatten().max_by_key(|row| row.stamp);
-        let holders = held.iter().filter(|row| row.map(|row| row.stamp) == newest.map(|row| row.stamp)).count();
+        let newest = held.iter().copied().flatten().max_by_key(|row| row.row.stamp);
+        let holders = held.iter().filter(|row| row.map(|row| row.row.stamp) == newest.map(|row| row.row.stamp)).count();
         let is_undecided = pages.values().any(|page| page.undecided.contains(key));
         merged.push(match newest {
             Some(row)
@@ -339,7 +338,7 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
                     && !is_undecided
                     && holders >= ReadOperation::holders_required(replicas.len(), required) =>
             {
-                Merged::Agreed(key.clone(), row.value.clone())
+                Merged::Agreed(key.clone(), row.tagged())
             }
             _ => Merged::Differs(key.clone()),
         });
@@ -351,12 +350,13 @@ fn merge(through: Through<'_>, pages: &BTreeMap<NodeId, NodePage>, listing: &Lis
 mod tests {
     use super::*;
     use crate::ring::Placement;
-    use crate::versioning::Stamp;
+    use crate::versioning::{Row, Stamp};
 
     fn page(rows: &[(&str, u64)], complete_until: Option<&str>) -> NodePage {
         let rows = rows.iter().map(|(key, time)| {
             let stamp = Stamp { time: *time, node: NodeId(1) };
-            (Bytes::from(key.to_string()), Row { stamp, value: Some(Bytes::from(time.to_string())) })
+            let row = Row { stamp, value: Some(Bytes::from(time.to_string())) };
+            (Bytes::from(key.to_string()), ReadRow::decode(row.encode()).unwrap())
         });
         let complete_until = complete_until.map(|key| Bytes::from(key.to_string()));
         NodePage { rows: rows.collect(), complete_until, undecided: BTreeSet::new() }
@@ -384,7 +384,7 @@ mod tests {
         assert_eq!(
             merged,
             [
-                Merged::Agreed(Bytes::from("a"), Some(Bytes::from("5"))),
+                Merged::Agreed(Bytes::from("a"), Some(Tagged::plain(Bytes::from("5")))),
                 Merged::Differs(Bytes::from("c")),
                 Merged::Differs(Bytes::from("f")),
             ]
@@ -416,7 +416,7 @@ mod tests {
 
     #[test]
     fn rows_that_are_too_many_or_too_large_wait_for_the_next_page() {
-        let row = |bytes: usize| (Bytes::from_static(b"k"), Bytes::from(vec![0; bytes]));
+        let row = |bytes: usize| (Bytes::from_static(b"k"), Tagged::plain(Bytes::from(vec![0; bytes])));
         assert_eq!(fitting(&[row(1), row(1), row(1)], 3), None);
         assert_eq!(fitting(&[row(1), row(1), row(1)], 2), Some(2));
         assert_eq!(fitting(&[row(PAGE_BYTES), row(1)], 3), Some(1));

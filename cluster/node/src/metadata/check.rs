@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::disks::{Started, node_of};
 use super::handover::HANDOVER;
 use super::kinds::{Index, KeyspaceSchema, Kind};
-use super::migrations::Migration;
+use super::migrations::{Migration, MigrationOrigin};
 use super::outcome::StoredChange;
 use super::rebalance::{BALANCE, OWNERS, STEP, Step, arrangement};
 use super::records::{Balance, Keyspace, Member, Plan, Setting};
@@ -45,6 +45,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "model" => is::<String>(document),
             "index" => is::<Index>(document),
             "migration" => is::<Migration>(document),
+            "origin" => is::<MigrationOrigin>(document),
             "schema" => is::<KeyspaceSchema>(document),
             "setting" => is::<Setting>(document),
             "gate" => is::<u64>(document),

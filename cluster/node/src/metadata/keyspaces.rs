@@ -12,7 +12,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::kinds::{Index, KeyspaceSchema, Kind};
-use super::migrations::Migration;
+use super::migrations::{Migration, MigrationOrigin};
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace};
 use super::replication::check_levels;
@@ -30,6 +30,7 @@ pub struct Keyspaces {
     indexes: BTreeMap<String, Vec<(String, Index)>>,
     schemas: BTreeMap<String, KeyspaceSchema>,
     migrations: BTreeMap<String, Migration>,
+    origins: BTreeMap<String, MigrationOrigin>,
     /// The names of registered data models, by keyspace.
     models: BTreeMap<String, String>,
     names_by_id: BTreeMap<u32, String>,
@@ -61,6 +62,7 @@ impl Keyspaces {
             indexes,
             schemas,
             migrations,
+            origins: table.scan("origin/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?))).collect(),
             models,
             names_by_id,
         }
@@ -94,6 +96,11 @@ impl Keyspaces {
     /// The keyspace's open migration, if any.
     pub fn migration(&self, name: &str) -> Option<&Migration> {
         self.migrations.get(name).filter(|migration| !migration.changes.is_empty())
+    }
+
+    /// The keyspace's latest migration, open or closed. It has no origin if it began below cluster version 3.
+    pub(crate) fn last_migration(&self, name: &str) -> Option<(&Migration, Option<MigrationOrigin>)> {
+        Some((self.migrations.get(name)?, self.origins.get(name).copied()))
     }
 
     /// All keyspace names, sorted.

@@ -177,7 +177,7 @@ impl Metadata {
             return Err(Refused::IndexExists(same.0.clone(), same.1.on.path.clone()));
         }
         if let Some(open) = self.keyspaces().migration(keyspace)
-            && open.changes.iter().flat_map(Reshape::paths).any(|path| on.depends_on(path))
+            && open.changes.iter().flat_map(Reshape::paths).any(|path| on.depends_on(self.migrated_path(path)))
         {
             return Err(Refused::MigrationUnderIndex(open.number));
         }
@@ -202,6 +202,7 @@ impl Metadata {
         self.table.remove(&format!("model/{keyspace}"));
         self.table.remove(&format!("schema/{keyspace}"));
         self.table.remove(&format!("migration/{keyspace}"));
+        self.table.remove(&format!("origin/{keyspace}"));
         for (index, _) in self.keyspaces().clone().indexes(keyspace) {
             self.table.remove(&format!("index/{keyspace}/{index}"));
         }

@@ -5,6 +5,7 @@
 //!              pause, resume                                       undo ─▶ the same, back to the old shape ─▶ close 3
 //!
 //!   migration/people   {"id":57,"number":3,"changes":[{"move":{...}}],"is_undone":false,"is_paused":false}
+//!   origin/people      {"tag":57,"old_version":2}
 //! ```
 //!
 //! Begin, undo and close each start an epoch, so a node that has not applied them cannot reach a quorum.
@@ -17,7 +18,10 @@ use super::kinds::Kind;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Plan};
 use super::state::Metadata;
-use crate::documents::Reshape;
+use crate::documents::{Reshape, outside_arrays};
+
+/// The cluster version from which documents are stored with their schema versions.
+const VERSIONED_FROM: u32 = 3;
 
 /// The latest migration of a keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,16 +75,27 @@ pub enum Turn {
 }
 
 impl Migration {
-    /// The transformations that bring any document into the target shape.
-    pub(crate) fn wanted(&self) -> Vec<Reshape> {
-        match self.is_undone {
-            true => self.changes.iter().rev().map(Reshape::inverse).collect(),
-            false => self.changes.clone(),
-        }
+    /// The schema version that it starts from. Its own number is the version that it leads to.
+    pub(crate) fn old_version(&self, origin: Option<MigrationOrigin>) -> u32 {
+        origin.map_or(self.number.saturating_sub(1), |origin| origin.old_version)
     }
 }
 
+/// What cluster version 3 records when a migration begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct MigrationOrigin {
+    /// Stored with each document that has the new version: the log index at which the migration began.
+    pub(crate) tag: u64,
+    /// Skips the migrations that were closed after an undo.
+    pub(crate) old_version: u32,
+}
+
 impl Metadata {
+    /// The path that decides whether an index depends on a change.
+    pub(super) fn migrated_path<'p>(&self, path: &'p str) -> &'p str {
+        if self.version() >= VERSIONED_FROM { outside_arrays(path) } else { path }
+    }
+
     pub(super) fn migrate(&mut self, index: u64, keyspace: &str, step: &MigrationStep) -> Result<Done, Refused> {
         let settings = self.existing(keyspace)?;
         if self.keyspaces().kind(keyspace) != Kind::Document {
@@ -98,10 +113,19 @@ impl Metadata {
                 Reshape::check(changes).map_err(|_| Refused::BadChanges)?;
                 let touched = |path: &str| {
                     let indexes = self.keyspaces().indexes(keyspace).iter();
-                    indexes.clone().find(|(_, index)| index.on.depends_on(path)).map(|(name, _)| name.clone())
+                    indexes
+                        .clone()
+                        .find(|(_, index)| index.on.depends_on(self.migrated_path(path)))
+                        .map(|(name, _)| name.clone())
                 };
                 if let Some(index) = changes.iter().flat_map(Reshape::paths).find_map(touched) {
                     return Err(Refused::IndexOnMigration(index));
+                }
+                if self.version() >= VERSIONED_FROM {
+                    let origin = format!("origin/{keyspace}");
+                    let old_version =
+                        if before.is_undone { before.old_version(self.table.get(&origin)) } else { before.number };
+                    self.table.put(origin, &MigrationOrigin { tag: index, old_version });
                 }
                 Migration { number: before.number + 1, changes: changes.clone(), ..Migration::default() }
             }

@@ -45,6 +45,7 @@ pub(crate) use handover::{PLACEMENT_PREFIX, SetSources};
 pub use keyspaces::Keyspaces;
 pub use kinds::{Index, KeyspaceSchema, Kind};
 pub(crate) use member::NodesOfFile;
+pub(crate) use migrations::MigrationOrigin;
 pub use migrations::{Migration, MigrationStep, Turn};
 pub use outcome::{Done, Refused};
 pub use rebalance::{Planned, PlannedNode};

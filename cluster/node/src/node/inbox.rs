@@ -25,7 +25,7 @@ pub(super) struct Inbox<W: ClusterWorld> {
     pub(super) replicas: Arc<ReplicaService<W>>,
     pub(super) gossip: Arc<GossipInbox>,
     pub(super) client_requests: Mutex<Duplicates>,
-    /// Deduplicates metadata requests forwarded by other nodes.
+    /// Deduplicates the requests forwarded by other nodes.
     pub(super) forwarded: Mutex<RecentRequests>,
 }
 
@@ -66,6 +66,19 @@ impl<W: ClusterWorld> Inbox<W> {
                     return Metrics::add(&context.metrics.frames_malformed, 1);
                 }
                 if !context.coordinator().exchanges().deliver(message.request, node, reply) {
+                    Metrics::add(&context.metrics.replies_late, 1);
+                }
+            }
+            Body::ClientMetadata(_) if context.observe_epoch(node, message.cluster, message.epoch) => {
+                let mut recent = self.forwarded.lock().unwrap_or_else(PoisonError::into_inner);
+                if !recent.is_first(node, message.request) {
+                    return Metrics::add(&context.metrics.client_duplicates, 1);
+                }
+                drop(recent);
+                self.service.submit((ClientId(u64::from(node.0)), message.request), message.body, ReplyTo::Node(node));
+            }
+            Body::ClientReply(reply) => {
+                if !context.forwarded.deliver(message.request, node, reply) {
                     Metrics::add(&context.metrics.replies_late, 1);
                 }
             }

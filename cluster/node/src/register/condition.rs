@@ -7,7 +7,8 @@
 
 use bytes::Bytes;
 
-use crate::versioning::{ReadRow, Stamp};
+use super::Current;
+use crate::versioning::{Stamp, Tagged};
 use crate::wire;
 
 /// The condition under which a write or delete is applied.
@@ -22,11 +23,12 @@ pub enum Condition {
 }
 
 impl Condition {
-    pub(crate) fn holds(&self, row: Option<&ReadRow>) -> bool {
+    /// `is_value` compares the stored value with the expected one, which may be in another schema version.
+    pub(crate) fn holds(&self, current: &Current, is_value: impl FnOnce(&Tagged, &Bytes) -> bool) -> bool {
         match self {
-            Self::Absent => row.is_none_or(|row| row.row.value.is_none()),
-            Self::Version(version) => row.is_some_and(|row| row.version() == *version),
-            Self::Value(value) => row.is_some_and(|row| row.row.value.as_ref() == Some(value)),
+            Self::Absent => current.value.is_none(),
+            Self::Version(version) => current.version == Some(*version),
+            Self::Value(value) => current.value.as_ref().is_some_and(|stored| is_value(stored, value)),
         }
     }
 

@@ -17,16 +17,20 @@
 //! This module does no I/O. `replica/acceptor.rs` persists promises and rows; `coordinator/caspaxos.rs` exchanges the messages.
 
 mod acceptor;
+mod batch;
 mod condition;
 mod proposer;
 #[cfg(test)]
 mod tests;
+mod update;
 
 use crate::versioning::{ReadRow, Stamp};
 
 pub(crate) use acceptor::{Acceptor, Promise, Refused};
+pub(crate) use batch::{BATCH_MAX, Decision, decide};
 pub use condition::Condition;
-pub(crate) use proposer::{Decision, Ended, Proposer, Standing, Tally, Vote, Wanted};
+pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
+pub(crate) use update::{Current, Effect, Rejection, Update, Written};
 
 /// A CASPaxos ballot, ordered by epoch and then stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,7 @@
-//! The CASPaxos proposer: counts the replicas' votes, finds the current value and decides what to propose.
+//! The CASPaxos proposer: counts the replicas' votes, finds the current value, and remembers what a request has proposed.
 //!
 //! ```text
-//!   votes ─▶ Tally: quorum reached, or impossible?     newest row, chosen or not ─▶ Proposer::decide ─▶ a row to propose, or the result
+//!   votes ─▶ Tally: quorum reached, or impossible?     newest row, chosen or not ─▶ batch::decide ─▶ a row to propose, or the result
 //! ```
 //!
 //! If a replica may have accepted an earlier attempt, the proposer checks the newest row's history before retrying. A write listed there
@@ -9,20 +9,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bytes::Bytes;
-
-use super::{Ballot, Condition};
+use super::{Ballot, Current, Effect, Rejection, Update, Written};
 use crate::replica_set::Configuration;
-use crate::versioning::{Agreed, ReadRow, Row, Stamp, covers};
+use crate::versioning::{ReadRow, Stamp, covers};
 use crate::world::NodeId;
 
 /// The requested operation.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) enum Wanted {
     /// Read the current value.
     Read,
-    /// Write this value, or delete if `None`, provided the condition holds.
-    Change(Option<Bytes>, Option<Condition>),
+    /// Write or delete, depending on the current state.
+    Change(Update),
 }
 
 /// The row that a replica reports.
@@ -80,30 +78,21 @@ impl<'c> Tally<'c> {
 #[derive(Debug)]
 pub(crate) struct Proposer {
     pub(crate) wanted: Wanted,
-    /// The stamps of proposed rows that a replica may have accepted.
-    sent: Vec<Stamp>,
+    /// The stamps of proposed rows that a replica may have accepted, each with the result that it gives this request.
+    sent: Vec<(Stamp, Ended)>,
 }
 
 /// The result of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Ended {
-    /// The row that was read.
-    Holds(Option<ReadRow>),
+    /// The state that was read.
+    Holds(Current),
     /// The change was applied with this version.
-    Made(Stamp),
-    /// The condition failed against this row.
-    Differs(Option<ReadRow>),
-}
-
-/// The next action after a majority has promised.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Decision {
-    /// Propose this row, and return the result once it is accepted.
-    Propose(ReadRow, Ended),
-    /// Return the result without proposing.
-    Answer(Ended),
-    /// It is unknown whether an earlier ballot applied the change.
-    Unclear,
+    Made(Stamp, Written),
+    /// The condition failed against this state.
+    Differs(Current),
+    /// The change cannot be made to the current value.
+    Rejected(Rejection),
 }
 
 impl Proposer {
@@ -118,15 +107,17 @@ impl Proposer {
 
     /// Whether to read before preparing. Reads and put-if-absent polls should not preempt other proposers.
     pub(crate) fn looks_first(&self) -> bool {
-        matches!(self.wanted, Wanted::Read | Wanted::Change(_, Some(Condition::Absent)))
+        matches!(self.wanted, Wanted::Read | Wanted::Change(Update { is_poll: true, .. }))
     }
 
     /// The result if the chosen `row` settles the request without a proposal.
-    pub(crate) fn seen(&self, row: Option<ReadRow>) -> Option<Ended> {
+    pub(crate) fn seen(&self, row: Option<&ReadRow>) -> Option<Ended> {
+        let current = Current::of(row);
         match &self.wanted {
-            Wanted::Read => Some(Ended::Holds(row)),
-            Wanted::Change(_, Some(condition)) if !condition.holds(row.as_ref()) => Some(Ended::Differs(row)),
-            Wanted::Change(..) => None,
+            Wanted::Read => Some(Ended::Holds(current)),
+            Wanted::Change(update) => {
+                matches!(update.effect(&current), Effect::Differs).then_some(Ended::Differs(current))
+            }
         }
     }
 
@@ -156,38 +147,29 @@ impl Proposer {
         }
     }
 
-    /// Decides the next action after a majority has promised `ballot`.
-    pub(crate) fn decide(&mut self, ballot: Ballot, newest: Option<ReadRow>, is_chosen: bool) -> Decision {
+    /// The result of an earlier ballot that `newest` builds on. `Some(None)` if its history is too short to tell.
+    pub(super) fn earlier_result(&self, newest: Option<&ReadRow>) -> Option<Option<Ended>> {
         let mut made = None;
-        for version in &self.sent {
+        for (version, ended) in &self.sent {
             // A row with a lower stamp cannot include this attempt, which would supersede it.
-            match newest.as_ref().filter(|row| row.row.stamp >= *version).map(|row| includes(row, *version)) {
-                Some(Some(true)) => made = Some(*version),
-                Some(None) => return Decision::Unclear,
+            match newest.filter(|row| row.row.stamp >= *version).map(|row| includes(row, *version)) {
+                Some(Some(true)) => made = Some(Some(ended.clone())),
+                Some(None) => return Some(None),
                 Some(Some(false)) | None => {}
             }
         }
-        // Only a chosen row may be returned, or later reads might miss it.
-        let tell = |row: ReadRow, ended| match is_chosen {
-            true => Decision::Answer(ended),
-            false => Decision::Propose(carry(&row, ballot), ended),
-        };
-        match (&self.wanted, newest) {
-            (_, Some(row)) if let Some(version) = made => tell(row, Ended::Made(version)),
-            (Wanted::Read, Some(row)) => tell(row.clone(), Ended::Holds(Some(row))),
-            (Wanted::Read, None) => Decision::Answer(Ended::Holds(None)),
-            (Wanted::Change(_, Some(condition)), newest) if !condition.holds(newest.as_ref()) => match newest {
-                Some(row) => tell(row.clone(), Ended::Differs(Some(row))),
-                None if self.sent.is_empty() => Decision::Answer(Ended::Differs(None)),
-                None => Decision::Unclear,
-            },
-            (Wanted::Change(value, _), newest) => {
-                let agreed = Agreed::after(newest.as_ref(), ballot.epoch, ballot.stamp);
-                let row = ReadRow::of_agreed(Row { stamp: ballot.stamp, value: value.clone() }, agreed);
-                self.sent.push(ballot.stamp);
-                Decision::Propose(row, Ended::Made(ballot.stamp))
-            }
-        }
+        made
+    }
+
+    /// Records that the row with this stamp applies the request, and returns `ended`.
+    pub(super) fn send(&mut self, stamp: Stamp, ended: Ended) -> Ended {
+        self.sent.push((stamp, ended.clone()));
+        ended
+    }
+
+    /// Whether a result stays true whatever becomes of the rows that were sent.
+    pub(super) fn is_settled_by(&self, ended: Option<&Ended>) -> bool {
+        self.sent.is_empty() || matches!(ended, Some(Ended::Made(..)) | None)
     }
 }
 
@@ -202,13 +184,4 @@ fn is_for(vote: &Vote, newest: Option<&ReadRow>, epoch: u64) -> bool {
 
 fn includes(row: &ReadRow, version: Stamp) -> Option<bool> {
     row.agreed.as_ref().map_or(Some(false), |agreed| agreed.includes(version))
-}
-
-/// Re-proposes the same write under `ballot`.
-fn carry(row: &ReadRow, ballot: Ballot) -> ReadRow {
-    let agreed = match &row.agreed {
-        Some(agreed) => agreed.carried_into(ballot.epoch),
-        None => Agreed::after(None, ballot.epoch, row.row.stamp),
-    };
-    ReadRow::of_agreed(Row { stamp: ballot.stamp, value: row.row.value.clone() }, agreed)
 }

@@ -67,6 +67,8 @@ struct World {
     time: u64,
     /// Versions that every later request must include.
     known: Vec<Stamp>,
+    /// Every proposed row, by version.
+    rows: BTreeMap<Stamp, ReadRow>,
     reads: u64,
     at_once: u64,
 }
@@ -82,6 +84,7 @@ impl World {
             last: vec![0; count],
             time: 100 << 12,
             known: Vec::new(),
+            rows: BTreeMap::new(),
             reads: 0,
             at_once: 0,
         }
@@ -96,7 +99,11 @@ impl World {
     }
 
     fn begin(&mut self, place: usize) {
-        let wanted = if self.rng.chance(1, 2) { Wanted::Read } else { Wanted::Change(None, None) };
+        let wanted = if self.rng.chance(1, 2) {
+            Wanted::Read
+        } else {
+            Wanted::Change(Update::new(|_| Effect::Write(Written::default())))
+        };
         let epoch = self.replicas.iter().map(|replica| replica.epoch).max().unwrap_or(1);
         let (proposer, known) = (Proposer::new(wanted), self.known.len());
         let step = if proposer.looks_first() {
@@ -128,24 +135,28 @@ impl World {
         (newest, is_chosen): (Option<ReadRow>, bool),
     ) -> bool {
         request.votes = BTreeMap::new();
-        match request.proposer.decide(ballot, newest, is_chosen) {
-            Decision::Propose(row, ended) => {
+        let Decision { row, mut results } = decide(&mut [&mut request.proposer], ballot, newest.as_ref(), is_chosen);
+        self.rows.extend(row.iter().chain(&newest).map(|row| (row.version(), row.clone())));
+        match (row, results.remove(0)) {
+            (Some(row), Some(ended)) => {
                 let next = self.rng.chance(1, 2).then(|| self.stamp(place, Some(ballot.stamp)));
                 request.step = Step::Accept(row, next.map(|stamp| Ballot { stamp, ..ballot }), Box::new(ended));
                 false
             }
-            Decision::Answer(ended) => {
+            (None, Some(ended)) => {
                 self.end(request.known, ended);
                 true
             }
-            Decision::Unclear => true,
+            (_, None) => true,
         }
     }
 
     fn end(&mut self, known: usize, ended: Ended) {
         match ended {
-            Ended::Made(version) => self.known.push(version),
-            Ended::Holds(row) | Ended::Differs(row) => {
+            Ended::Made(version, _) => self.known.push(version),
+            Ended::Rejected(rejection) => panic!("{rejection:?}"),
+            Ended::Holds(current) | Ended::Differs(current) => {
+                let row = current.version.map(|version| self.rows[&version].clone());
                 self.reads += 1;
                 let includes = |version: &Stamp| {
                     row.as_ref()
@@ -205,7 +216,8 @@ impl World {
             (Standing::Enough, Step::Look) => {
                 match Proposer::look(&request.votes, (&configuration, 2), request.epoch) {
                     Some((row, true)) => {
-                        let ended = request.proposer.seen(row).expect("only reads skip the prepare phase");
+                        self.rows.extend(row.iter().map(|row| (row.version(), row.clone())));
+                        let ended = request.proposer.seen(row.as_ref()).expect("only reads skip the prepare phase");
                         self.end(request.known, ended);
                         return true;
                     }

@@ -4,7 +4,8 @@
 
 use std::time::Duration;
 
-use super::{Read, Replication, Write};
+use super::{Read, Replication, Write, get_reply};
+use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, NewWrite, Tried};
 use crate::outcome::Level;
@@ -14,16 +15,21 @@ use crate::world::ClusterWorld;
 pub(super) struct LastWriteWins;
 
 impl Replication for LastWriteWins {
-    async fn read<W: ClusterWorld>(
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        read: Read,
-    ) -> Outcome<Option<ReadRow>, W> {
-        context.across_epochs(target, read).await
+    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
+        context.across_epochs(target, read).await.map(get_reply)
     }
 
-    async fn write<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, write: Write) -> Outcome<Stamp, W> {
-        context.across_epochs(target, TimestampedWrite { write, stamped: None }).await
+    async fn write<W: ClusterWorld>(
+        context: &NodeContext<W>,
+        target: &Target<W>,
+        write: Write,
+    ) -> Outcome<WriteReply, W> {
+        let warnings = match target.rules(context).validate(write.value.as_ref()) {
+            Ok(warnings) => warnings,
+            Err(failure) => return Outcome::of(Err(failure)),
+        };
+        let written = context.across_epochs(target, TimestampedWrite { write, stamped: None }).await;
+        written.map(|version| WriteReply { version, warnings })
     }
 }
 

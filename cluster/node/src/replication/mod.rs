@@ -8,6 +8,7 @@
 //!
 //! Each protocol is made of the coordinator's steps, and is retried across epochs by `context/epochs.rs`.
 
+mod forwarding;
 mod last_write_wins;
 mod linearizable;
 mod siblings;
@@ -18,13 +19,15 @@ use bytes::Bytes;
 
 use self::last_write_wins::LastWriteWins;
 use self::linearizable::Linearizable;
-pub(crate) use self::linearizable::propose;
+pub(crate) use self::linearizable::{execute, execute_here, propose};
 use self::siblings::Siblings;
+use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Listed, Listing, Tried};
 use crate::metadata::Conflict;
 use crate::outcome::Level;
 use crate::versioning::{ReadRow, Stamp};
+use crate::wire::SiblingValues;
 use crate::world::ClusterWorld;
 
 /// A client's read of one key.
@@ -46,13 +49,13 @@ pub(crate) struct Write {
 
 /// A way to keep the replicas of a key consistent.
 trait Replication {
-    async fn read<W: ClusterWorld>(
+    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W>;
+
+    async fn write<W: ClusterWorld>(
         context: &NodeContext<W>,
         target: &Target<W>,
-        read: Read,
-    ) -> Outcome<Option<ReadRow>, W>;
-
-    async fn write<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, write: Write) -> Outcome<Stamp, W>;
+        write: Write,
+    ) -> Outcome<WriteReply, W>;
 }
 
 /// Reads a key. The less common protocols are boxed to keep the future of every other request small.
@@ -60,7 +63,7 @@ pub(crate) async fn read<W: ClusterWorld>(
     context: &NodeContext<W>,
     target: &Target<W>,
     read: Read,
-) -> Outcome<Option<ReadRow>, W> {
+) -> Outcome<GetReply, W> {
     match target.conflict {
         Conflict::Lww => LastWriteWins::read(context, target, read).await,
         Conflict::Siblings => Box::pin(Siblings::read(context, target, read)).await,
@@ -68,17 +71,26 @@ pub(crate) async fn read<W: ClusterWorld>(
     }
 }
 
-/// Writes or deletes a key, and returns the new version.
+/// Validates and writes a value, or deletes a key.
 pub(crate) async fn write<W: ClusterWorld>(
     context: &NodeContext<W>,
     target: &Target<W>,
     write: Write,
-) -> Outcome<Stamp, W> {
+) -> Outcome<WriteReply, W> {
     match target.conflict {
         Conflict::Lww => LastWriteWins::write(context, target, write).await,
         Conflict::Siblings => Box::pin(Siblings::write(context, target, write)).await,
         Conflict::Linearizable => Box::pin(Linearizable::write(context, target, write)).await,
     }
+}
+
+/// The reply for a row of a keyspace that is not linearizable, and so has no migrations.
+fn get_reply(row: Option<ReadRow>) -> GetReply {
+    let Some(row) = row else { return GetReply::default() };
+    let version = Some(row.version());
+    let siblings = (row.siblings)
+        .map(|siblings| Box::new(SiblingValues { values: siblings.values(), context: siblings.seen().encode() }));
+    GetReply { value: row.row.value, version, siblings, revision: 0 }
 }
 
 /// A scan reads one page in every conflict mode.

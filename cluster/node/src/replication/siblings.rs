@@ -4,27 +4,32 @@
 
 use std::time::Duration;
 
-use super::{Read, Replication, Write};
+use super::{Read, Replication, Write, get_reply};
+use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, NewWrite, NotBegun, Tried};
 use crate::outcome::Level;
-use crate::versioning::{ReadRow, Stamp};
+use crate::versioning::Stamp;
 use crate::world::{ClusterWorld, NodeId};
 
 pub(super) struct Siblings;
 
 impl Replication for Siblings {
-    async fn read<W: ClusterWorld>(
-        context: &NodeContext<W>,
-        target: &Target<W>,
-        read: Read,
-    ) -> Outcome<Option<ReadRow>, W> {
-        context.across_epochs(target, read).await
+    async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
+        context.across_epochs(target, read).await.map(get_reply)
     }
 
-    async fn write<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, write: Write) -> Outcome<Stamp, W> {
-        match target.coordinator.time_of_update() {
-            Ok(time) => context.across_epochs(target, SiblingWrite { write, time, pinned: None, derived: None }).await,
+    async fn write<W: ClusterWorld>(
+        context: &NodeContext<W>,
+        target: &Target<W>,
+        write: Write,
+    ) -> Outcome<WriteReply, W> {
+        let validated = target.rules(context).validate(write.value.as_ref());
+        match validated.and_then(|warnings| Ok((warnings, target.coordinator.time_of_update()?))) {
+            Ok((warnings, time)) => {
+                let write = SiblingWrite { write, time, pinned: None, derived: None };
+                context.across_epochs(target, write).await.map(|version| WriteReply { version, warnings })
+            }
             Err(failure) => Outcome::of(Err(failure)),
         }
     }

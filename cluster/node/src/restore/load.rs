@@ -15,6 +15,7 @@ use super::target::{Retry, first_cell};
 use super::{Existing, Progress, describe_keyspace};
 use crate::cells::{Address, Column, Rows, Selection};
 use crate::client::{Changed, Client, Condition, Values};
+use crate::documents::Side;
 use crate::metadata::{Conflict, Kind};
 use crate::outcome::{Failure, FailureKind, Level};
 use crate::rpc::together;
@@ -68,11 +69,13 @@ pub(super) struct Loader<'a, C> {
     overwrites: bool,
     is_wide: bool,
     is_linearizable: bool,
+    reopens_migration: bool,
 }
 
 impl<'a, C: Clock> Loader<'a, C> {
     pub(super) fn new(plan: &Plan, retry: Retry<'a, C>) -> Self {
         Self {
+            reopens_migration: plan.reopens_migration(),
             retry,
             level: plan.level(),
             overwrites: plan.record.existing == Some(Existing::Overwrite),
@@ -125,6 +128,8 @@ impl<'a, C: Clock> Loader<'a, C> {
     async fn load_row<W: ClusterWorld>(&self, client: &mut Client<W>, row: &LiveRow) -> Result<Outcome, Failure> {
         let rejected = |reason: String| Ok(Outcome::Rejected(format!("key `{}`: {reason}", row.key.escape_ascii())));
         let (began, values) = (self.retry.clock.now(), writable(&row.values));
+        // The first migration of a keyspace leads from version 0 to version 1.
+        client.set_schema_version(row.side.filter(|_| self.reopens_migration).map(|side| u32::from(side == Side::New)));
         loop {
             match self.attempt(client, &row.key, values).await {
                 Ok(Outcome::Written | Outcome::Unchanged) if values.len() < row.values.len() => {

@@ -11,7 +11,9 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{Existing, Options, RestoreError, Source, describe_keyspace};
+use crate::data_model;
 use crate::documents::Reshape;
+use crate::kinds::documents::SchemaVersions;
 use crate::metadata::{Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep};
 use crate::outcome::Level;
 use crate::ring::DATA_KEYSPACE;
@@ -26,6 +28,8 @@ pub(super) struct Definition {
     pub(super) indexes: Vec<(String, Index)>,
     pub(super) schema: Option<KeyspaceSchema>,
     pub(super) migration: Option<Migration>,
+    /// Set while a migration is open.
+    pub(super) versions: Option<SchemaVersions>,
 }
 
 impl Definition {
@@ -43,6 +47,9 @@ impl Definition {
             indexes: keyspaces.indexes(name).to_vec(),
             schema: keyspaces.schema(name).cloned(),
             migration: keyspaces.migration(name).cloned(),
+            versions: keyspaces
+                .migration(name)
+                .map(|_| SchemaVersions::of(data_model::Definition { name, catalog: keyspaces })),
         })
     }
 
@@ -227,6 +234,12 @@ impl Plan {
             Some(_) => return None,
         };
         Some(Command::Migrate { keyspace, step })
+    }
+
+    /// Whether the keyspace gets the backup's open migration, as its first.
+    pub(super) fn reopens_migration(&self) -> bool {
+        self.record.creates
+            && self.source.migration.as_ref().is_some_and(|open| Reshape::check_new(&open.changes).is_ok())
     }
 
     /// A quorum, or the keyspace's write level if that is higher: its readers may rely on it.

@@ -15,8 +15,9 @@ use engine::{Db, ScanLimits};
 use super::RestoreError;
 use super::plan::Definition;
 use crate::cells::{Picked, Picker, Rows, Selection};
-use crate::documents::{Reshape, reshaped};
-use crate::metadata::{Kind, Migration};
+use crate::documents::Side;
+use crate::kinds::documents::SchemaVersions;
+use crate::metadata::Kind;
 use crate::replica::{Floors, PREFIX_BYTES, keys_of, readable_key};
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, merge};
@@ -44,6 +45,8 @@ pub(super) struct LiveRow {
     pub(super) key: Bytes,
     /// One value, or all siblings with the newest first.
     pub(super) values: Vec<Bytes>,
+    /// The schema version of a document, if its content does not tell.
+    pub(super) side: Option<Side>,
 }
 
 pub(super) fn all_cells() -> Selection {
@@ -73,7 +76,7 @@ pub(super) struct PartitionRows<'a, W: World> {
     range: (u32, PartitionId),
     cursors: Vec<Cursor<'a, W>>,
     picker: Option<Picker<'a>>,
-    changes: Vec<Reshape>,
+    versions: Option<&'a SchemaVersions>,
 }
 
 impl<'a, W: World> PartitionRows<'a, W> {
@@ -95,8 +98,7 @@ impl<'a, W: World> PartitionRows<'a, W> {
             Kind::Wide(layout) => Some(Picker::new(selection, layout, 0, false)),
             _ => None,
         };
-        let changes = keyspace.migration.as_ref().map(Migration::wanted).unwrap_or_default();
-        Self { range, cursors: replicas.iter().map(cursor).collect(), picker, changes }
+        Self { range, cursors: replicas.iter().map(cursor).collect(), picker, versions: keyspace.versions.as_ref() }
     }
 
     /// The next rows; `None` at the end.
@@ -125,17 +127,25 @@ impl<'a, W: World> PartitionRows<'a, W> {
         Ok((!batch.is_empty()).then_some(batch))
     }
 
-    fn live(&mut self, key: Bytes, ReadRow { row, siblings, .. }: ReadRow) -> Option<LiveRow> {
+    fn live(&mut self, key: Bytes, read: ReadRow) -> Option<LiveRow> {
+        let (stored, ReadRow { row, siblings, .. }) = (read.tagged(), read);
         if self.picker.as_mut().is_some_and(|picker| picker.pick(&key, row.stamp, row.value.is_none()) != Picked::Taken)
         {
             return None;
         }
-        let value = row.value?;
-        let values = match siblings {
-            Some(siblings) => siblings.values(),
-            None => vec![reshaped(&value, &self.changes).unwrap_or(value)],
+        let stored = stored?;
+        let (values, side) = match (siblings, self.versions) {
+            (Some(siblings), _) => (siblings.values(), None),
+            (None, None) => (vec![stored.value], None),
+            (None, Some(versions)) => match versions.migrate(&stored) {
+                Ok(converted) => (
+                    vec![converted.unwrap_or(stored).value],
+                    (!versions.is_self_describing()).then_some(versions.target),
+                ),
+                Err(_) => (vec![stored.value], Some(versions.target.other())),
+            },
         };
-        Some(LiveRow { key, values })
+        Some(LiveRow { key, values, side })
     }
 }
 

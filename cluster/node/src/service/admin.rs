@@ -24,7 +24,7 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
             let reason = "a cluster with static membership has no metadata group";
             return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
         };
-        kinds::documents::check_command(&request)?;
+        kinds::documents::check_command(&request, group.placement().handover().is_some())?;
         if let Request::Change(command) = &request
             && let Some(model) = command.registered_model()
             && !kinds::registered_models().any(|known| known == model)

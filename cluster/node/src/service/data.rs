@@ -11,26 +11,25 @@ use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
 use super::{Call, Handler};
-use crate::api::{ChangeReply, GetReply, ScanReply, WriteReply};
+use crate::api::{
+    ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, ScanReply, WriteReply,
+};
 use crate::context::{Access, NodeContext, Outcome, Route, Target};
 use crate::coordinator::{Listing, ScanOrder};
-use crate::data_model::{Definition, SchemaVersion};
+use crate::data_model::Definition;
 use crate::kinds::documents::IndexScan;
 use crate::kinds::wide::{CellsFound, read_cells};
+use crate::limits;
 use crate::metadata::Conflict;
 use crate::outcome::{ErrorCode, Failure, FailureKind};
-use crate::register::{Condition, Ended, Wanted};
-use crate::replication::{self, Read, Write, propose};
+use crate::register::Condition;
+use crate::replication::{self, Read, Write};
 use crate::rpc::MemoryBudget;
-use crate::versioning::{ReadRow, Stamp};
+use crate::versioning::Stamp;
 use crate::wire::{
-    CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, SiblingValues,
-    Version,
+    CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
-use crate::world::{ClusterWorld, NodeId};
-
-/// A version that no write gets.
-const NEVER: Stamp = Stamp { time: 0, node: NodeId(0) };
+use crate::world::ClusterWorld;
 
 pub(super) struct DataService<W: ClusterWorld> {
     context: Arc<NodeContext<W>>,
@@ -65,15 +64,36 @@ impl<W: ClusterWorld> DataService<W> {
         Ok(permit)
     }
 
-    async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
+    async fn write(&self, route: Route, write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
         let target = self.context.resolve(route).await?;
-        let schema = target.schema_version(&self.context);
-        write.value = write.value.map(|value| schema.apply(value));
-        let (warnings, key) = (target.validate(&self.context, write.value.as_ref())?, write.key.clone());
+        let key = write.key.clone();
         self.statistics.record_access(&target, &key, Access::Write);
         let outcome = replication::write(&self.context, &target, write).await;
         self.statistics.record_latency(&target, &key, Access::Write, &outcome.completed);
-        Ok(outcome.map(|version| WriteReply { version, warnings }))
+        Ok(outcome)
+    }
+
+    /// Executes a command on a linearizable key.
+    async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply, W>, Failure> {
+        let RegisterRequest { keyspace, level, command } = request;
+        limits::check_key(&command.key)?;
+        if let RegisterOperation::Modify(modification) = &command.operation
+            && let Err(error) = modification.check()
+        {
+            return Ok(Outcome::of(Ok(RegisterReply::Inapplicable(error))));
+        }
+        let access = if matches!(command.operation, RegisterOperation::Read) { Access::Read } else { Access::Write };
+        let target = self.context.resolve(route(call, keyspace, level, access)).await?;
+        if target.conflict != Conflict::Linearizable {
+            let reason = "conditional writes, patches, increments and schema versions need a keyspace created with \
+                          `--conflict linearizable`";
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+        }
+        if call.is_forwarded {
+            return Ok(replication::execute_here(&self.context, &target, command).await);
+        }
+        self.statistics.record_access(&target, &command.key, access);
+        Ok(replication::execute(&self.context, &target, command).await)
     }
 }
 
@@ -85,13 +105,12 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
         let replicas = target.coordinator.placement().replication();
         let _memory = self.reserve(&mut target, &self.rows, replicas).await?;
         self.statistics.record_access(&target, &key, Access::Read);
-        let schema = target.schema_version(&self.context);
         let outcome = replication::read(&self.context, &target, read).await;
         self.statistics.record_latency(&target, &key, Access::Read, &outcome.completed);
-        if let Ok(Some(row)) = &outcome.completed.result {
-            self.rows.note(row.stored.len());
+        if let Ok(found @ GetReply { version: Some(_), .. }) = &outcome.completed.result {
+            self.rows.note(found.bytes());
         }
-        Ok(outcome.map(|row| get_reply(row, &schema)))
+        Ok(outcome)
     }
 }
 
@@ -113,50 +132,18 @@ impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
 
 impl<W: ClusterWorld> Handler<Box<ClientChange>, W> for DataService<W> {
     async fn handle(&self, call: Call, change: Box<ClientChange>) -> Result<Outcome<ChangeReply, W>, Failure> {
-        self.change(call, *change).await
+        let ClientChange { key, value, level, keyspace, condition, shape: revision, .. } = *change;
+        let malformed = || Failure::bad_request("malformed condition");
+        let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;
+        let command =
+            RegisterCommand { condition, revision, ..RegisterCommand::new(key, RegisterOperation::Write(value)) };
+        Ok(self.register(call, RegisterRequest { keyspace, level, command }).await?.and_then(ChangeReply::of))
     }
 }
 
-impl<W: ClusterWorld> DataService<W> {
-    /// Executes a conditional write.
-    async fn change(&self, call: Call, change: ClientChange) -> Result<Outcome<ChangeReply, W>, Failure> {
-        let ClientChange { key, value, level, keyspace, condition, shape: served, .. } = change;
-        let malformed = || Failure::bad_request("malformed condition");
-        let condition = condition.map(|condition| Condition::from_wire(condition).ok_or_else(malformed)).transpose()?;
-        let (context, route) = (&*self.context, route(call, keyspace, level, Access::Write));
-        let target = context.resolve(route.clone()).await?;
-        if target.conflict != Conflict::Linearizable {
-            let reason = "conditional writes need a keyspace created with `--conflict linearizable`";
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
-        }
-        let schema = target.schema_version(context);
-        let value = value.map(|value| schema.apply(value));
-        let warnings = target.validate(context, value.as_ref())?;
-        self.statistics.record_access(&target, &key, Access::Write);
-        // If the schema version has changed, use a condition that always fails, so that the client gets the current value.
-        let is_outdated = served.is_some_and(|served| served != schema.number());
-        let condition = if is_outdated { Some(Condition::Version(NEVER)) } else { condition };
-        let compared = match &condition {
-            Some(Condition::Value(compared)) if schema.number() > 0 => Some(compared.clone()),
-            _ => None,
-        };
-        let mut outcome = propose(context, &target, key.clone(), Wanted::Change(value.clone(), condition)).await;
-        // The stored value may be the expected one in the other schema version, and the backfill may rewrite it at any time.
-        let mut tried = compared.clone();
-        while let (Some(compared), Ok(Ended::Differs(Some(row)))) = (&compared, &outcome.completed.result)
-            && let Some(stored) = &row.row.value
-            && Some(stored) != tried.as_ref()
-            && schema.apply(stored.clone()) == schema.apply(compared.clone())
-        {
-            tried = Some(stored.clone());
-            let wanted = Wanted::Change(value.clone(), Some(Condition::Value(stored.clone())));
-            let target = context.resolve(route.clone()).await?;
-            outcome = Box::pin(propose(context, &target, key.clone(), wanted)).await;
-        }
-        Ok(outcome.map(|ended| match ended {
-            Ended::Made(version) => ChangeReply::Applied(WriteReply { version, warnings }),
-            Ended::Holds(row) | Ended::Differs(row) => ChangeReply::Differs(get_reply(row, &schema)),
-        }))
+impl<W: ClusterWorld> Handler<Box<RegisterRequest>, W> for DataService<W> {
+    async fn handle(&self, call: Call, request: Box<RegisterRequest>) -> Result<Outcome<RegisterReply, W>, Failure> {
+        self.register(call, *request).await
     }
 }
 
@@ -172,10 +159,10 @@ impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
             Listing { from, until, limit: limit as usize, by, is_agreed: target.conflict == Conflict::Linearizable };
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
-        let schema = target.schema_version(&self.context);
         Ok(self.context.across_epochs(&target, &listing).await.map(|page| {
+            let rules = target.rules(&self.context);
             let cost = index.map(|index| index.cost(&page));
-            let rows: Vec<_> = page.rows.into_iter().map(|(key, value)| (key, schema.apply(value))).collect();
+            let rows: Vec<_> = page.rows.into_iter().map(|(key, value)| (key, rules.serve(value))).collect();
             self.pages.note(page_bytes(&rows));
             ScanReply { rows, next: page.next, cost }
         }))
@@ -206,15 +193,6 @@ fn route(call: Call, keyspace: String, level: u32, access: Access) -> Route {
 
 fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Failure> {
     token.map(Stamp::try_from).transpose().map_err(|_| Failure::bad_request("malformed session token"))
-}
-
-fn get_reply(row: Option<ReadRow>, schema: &SchemaVersion) -> GetReply {
-    let schema_version = schema.number();
-    let Some(row) = row else { return GetReply { schema_version, ..GetReply::default() } };
-    let version = Some(row.version());
-    let siblings = (row.siblings)
-        .map(|siblings| Box::new(SiblingValues { values: siblings.values(), context: siblings.seen().encode() }));
-    GetReply { value: row.row.value.map(|value| schema.apply(value)), version, siblings, schema_version }
 }
 
 fn page_bytes(rows: &[(Bytes, Bytes)]) -> usize {

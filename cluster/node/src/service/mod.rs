@@ -45,7 +45,7 @@ use crate::metrics::Metrics;
 use crate::outcome::Failure;
 use crate::wire::{self, Body, ClientReply};
 use crate::workers::WorkerStatus;
-use crate::world::{ClientId, ClusterWorld, Network, Peer};
+use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// Who is calling, and how long the call may take.
 #[derive(Debug, Clone, Copy)]
@@ -53,6 +53,8 @@ struct Call {
     client: ClientId,
     request: u64,
     timeout: Duration,
+    /// Whether another node received it first.
+    is_forwarded: bool,
 }
 
 /// Executes one type of request. `Err` means that the request was rejected before any replica was contacted.
@@ -69,6 +71,8 @@ struct Response<W: ClusterWorld> {
 /// Where a reply goes.
 pub(crate) enum ReplyTo {
     Network,
+    /// The node that forwarded the request.
+    Node(NodeId),
     InProcess(oneshot::Sender<ClientReply>),
 }
 
@@ -96,7 +100,8 @@ impl<W: ClusterWorld> Service<W> {
     pub(crate) fn submit(self: &Arc<Self>, (client, request): (ClientId, u64), body: Body, reply_to: ReplyTo) {
         let admitted = Request::decode(body).and_then(|(decoded, timeout_micros)| {
             let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
-            Ok((decoded, Call { client, request, timeout: self.context.timeout(timeout_micros) }, slot))
+            let (timeout, is_forwarded) = (self.context.timeout(timeout_micros), matches!(reply_to, ReplyTo::Node(_)));
+            Ok((decoded, Call { client, request, timeout, is_forwarded }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
@@ -119,6 +124,21 @@ impl<W: ClusterWorld> Service<W> {
     }
 
     fn reply(&self, (client, request): (ClientId, u64), reply: ClientReply, reply_to: ReplyTo) {
+        // The node that the client called counts a forwarded request.
+        if !matches!(reply_to, ReplyTo::Node(_)) {
+            self.count(&reply);
+        }
+        let peer = match reply_to {
+            // The receiver is gone if the caller timed out.
+            ReplyTo::InProcess(sender) => return drop(sender.send(reply)),
+            ReplyTo::Network => Peer::Client(client),
+            ReplyTo::Node(node) => Peer::Node(node),
+        };
+        let (cluster, epoch) = self.context.cluster_and_epoch();
+        self.context.world.network().send(peer, wire::encode_in(cluster, request, epoch, Body::ClientReply(reply)));
+    }
+
+    fn count(&self, reply: &ClientReply) {
         let context = &self.context;
         let counter = match &reply.failure {
             None => &context.metrics.operations_ok,
@@ -128,15 +148,6 @@ impl<W: ClusterWorld> Service<W> {
         Metrics::add(counter, 1);
         if let Some(failure) = &reply.failure {
             self.handlers.monitor.statistics.requests.note_failure(&failure.reason, context.world.clock().wall());
-        }
-        match reply_to {
-            // The receiver is gone if the caller timed out.
-            ReplyTo::InProcess(sender) => drop(sender.send(reply)),
-            ReplyTo::Network => {
-                let (cluster, epoch) = context.cluster_and_epoch();
-                let frame = wire::encode_in(cluster, request, epoch, Body::ClientReply(reply));
-                context.world.network().send(Peer::Client(client), frame);
-            }
         }
     }
 }

@@ -13,7 +13,7 @@ use engine::world::Disk;
 use super::backups::Backups;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler};
-use crate::api::{IndexStatus, NodeStatus, Rpc};
+use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, NodeStatus, Rpc};
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::{Migrations, index_status};
 use crate::limits::{MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
@@ -57,6 +57,12 @@ impl<W: ClusterWorld> Handler<IndexStatus, W> for Monitor<W> {
     ) -> Result<Outcome<<IndexStatus as Rpc>::Reply, W>, Failure> {
         let migration = self.migrations.status(&self.context.keyspaces(), &keyspace);
         Ok(Outcome::of(Ok((index_status(&self.context, &keyspace), migration))))
+    }
+}
+
+impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
+    async fn handle(&self, _: Call, request: MigrationReportRequest) -> Result<Outcome<MigrationReport, W>, Failure> {
+        Ok(Outcome::of(Ok(self.migrations.report(&self.context.keyspaces(), &request.migration_report))))
     }
 }
 

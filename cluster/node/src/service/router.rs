@@ -4,6 +4,8 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
+
 use super::admin::Admin;
 use super::admission::Class;
 use super::backups::Backups;
@@ -11,7 +13,7 @@ use super::data::DataService;
 use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler, Response, failed};
-use crate::api::{IndexStatus, NodeStatus, Rpc, SystemTable};
+use crate::api::{IndexStatus, MigrationReportRequest, NodeStatus, RegisterRequest, Rpc, SystemTable};
 use crate::backup::BackupRequest;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
@@ -31,11 +33,13 @@ pub(super) enum Request {
     Put(ClientPut),
     Delete(ClientDelete),
     Change(Box<ClientChange>),
+    Register(Box<RegisterRequest>),
     Scan(ClientScan),
     Cells(Box<ClientCells>),
     Metadata(Box<metadata::Request>),
     NodeStatus(NodeStatus),
     IndexStatus(IndexStatus),
+    MigrationReport(MigrationReportRequest),
     SystemTable(SystemTable),
     Hot(ClientHot),
     Repair(ClientRepair),
@@ -64,9 +68,13 @@ impl Request {
         Ok((request, timeout_micros))
     }
 
-    fn decode_json(json: &[u8]) -> Result<Self, Failure> {
+    fn decode_json(json: &Bytes) -> Result<Self, Failure> {
+        if let Some(request) = RegisterRequest::decode_request(json) {
+            return request.map(|request| Self::Register(Box::new(request)));
+        }
         (serde_json::from_slice(json).map(Self::ClusterBackup))
             .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
+            .or_else(|_| serde_json::from_slice(json).map(Self::MigrationReport))
             .or_else(|_| serde_json::from_slice(json).map(Self::Metadata))
             .map_err(|error| Failure::bad_request(format!("malformed request: {error}")))
     }
@@ -130,10 +138,12 @@ impl<W: ClusterWorld> Handlers<W> {
             Request::Put(request) => dispatch(&self.data, call, request).await,
             Request::Delete(request) => dispatch(&self.data, call, request).await,
             Request::Change(request) => Box::pin(dispatch(&self.data, call, request)).await,
+            Request::Register(request) => Box::pin(dispatch(&self.data, call, request)).await,
             Request::Scan(request) => Box::pin(dispatch(&self.data, call, request)).await,
             Request::Cells(request) => Box::pin(dispatch(&self.data, call, request)).await,
             Request::NodeStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::IndexStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
+            Request::MigrationReport(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::SystemTable(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::Hot(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::Metadata(request) => Box::pin(dispatch(&self.admin, call, *request)).await,

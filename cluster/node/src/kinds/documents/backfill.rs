@@ -3,7 +3,7 @@
 //! ```text
 //!   read    {"town": "Oslo"} ─▶ migration 3 is active ─▶ {"address": {"city": "Oslo"}}         whichever version is stored
 //!   write   either version ─▶ the new one is stored
-//!   pass    the metadata leader scans all documents and rewrites old ones with compare-and-set
+//!   pass    the metadata leader scans all documents and converts each old one in a proposal of its own
 //! ```
 //!
 //! Another proposer may complete a write that began before the migration, storing an old document where the scan has already passed.
@@ -16,12 +16,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
+use super::SchemaVersions;
+use crate::api::{MigrationReport, Unconverted};
 use crate::context::{Access, NodeContext, Route};
 use crate::coordinator::{Failure, Level, Listed, Listing};
-use crate::documents::reshaped;
+use crate::data_model::{Definition, Rules};
 use crate::limits::MAX_TIMEOUT_MICROS;
 use crate::metadata::{Group, Keyspaces};
-use crate::register::{Condition, Wanted};
+use crate::register::{Effect, Update, Wanted, Written};
 use crate::replication::propose;
 use crate::rpc::together;
 use crate::wire::MigrationState;
@@ -46,6 +48,9 @@ const PAUSE_MIN: Duration = Duration::from_millis(2);
 /// The polling interval, and the retry delay after a failure.
 const PAUSE: Duration = Duration::from_secs(1);
 
+/// Unconverted documents that are reported by key.
+const EXAMPLES_MAX: usize = 100;
+
 /// The progress of active migrations, by keyspace.
 #[derive(Debug, Default)]
 pub(crate) struct Migrations(Mutex<BTreeMap<String, Progress>>);
@@ -64,13 +69,43 @@ struct Progress {
     rewritten_before: u64,
     passes: u64,
     is_done: bool,
+    /// What this pass could not convert so far, and what the last complete one could not.
+    left: Left,
+    left_before: Left,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Left {
+    count: u64,
+    examples: Vec<Unconverted>,
+}
+
+impl Left {
+    fn note(&mut self, key: &[u8], reason: String) {
+        self.count += 1;
+        if self.examples.len() < EXAMPLES_MAX {
+            self.examples.push(Unconverted { key: key.to_vec(), reason });
+        }
+    }
 }
 
 impl Progress {
     fn new(id: u64, now: Instant) -> Self {
         let (seen, rewritten, rewritten_before, passes) = (0, 0, 0, 0);
-        let from = Bytes::new();
-        Self { id, known_since: now, pass_began: now, from, seen, rewritten, rewritten_before, passes, is_done: false }
+        let (from, left, left_before) = Default::default();
+        Self {
+            id,
+            known_since: now,
+            pass_began: now,
+            from,
+            seen,
+            rewritten,
+            rewritten_before,
+            passes,
+            is_done: false,
+            left,
+            left_before,
+        }
     }
 
     /// Advances past a page. The pass ends if there is no `next` page.
@@ -80,6 +115,7 @@ impl Progress {
             return;
         }
         self.passes += 1;
+        self.left_before = std::mem::take(&mut self.left);
         self.is_done = self.rewritten == self.rewritten_before && self.pass_began >= self.known_since + SETTLED;
         if !self.is_done {
             (self.from, self.seen, self.rewritten_before, self.pass_began) = (Bytes::new(), 0, self.rewritten, now);
@@ -103,6 +139,20 @@ impl Migrations {
             is_done: progress.is_some_and(|progress| progress.is_done),
             passes: progress.map_or(0, |progress| progress.passes),
         })
+    }
+
+    /// A keyspace's schema versions, and what this node's backfill has left unconverted.
+    pub(crate) fn report(&self, catalog: &Keyspaces, name: &str) -> MigrationReport {
+        let (versions, open) = (SchemaVersions::of(Definition { name, catalog }), catalog.migration(name));
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let progress = all.get(name).filter(|progress| open.is_some_and(|open| progress.id == open.id));
+        let Left { count, examples } = progress.map(|progress| progress.left_before.clone()).unwrap_or_default();
+        MigrationReport {
+            schema_version: versions.number(versions.target),
+            other_schema_version: open.map(|_| versions.number(versions.target.other())),
+            unconverted: count,
+            examples,
+        }
     }
 }
 
@@ -165,15 +215,18 @@ impl<W: ClusterWorld> Backfill<W> {
         let Listed { rows, next, .. } =
             self.context.across_epochs(&resolve().await?, &listing).await.completed.result?;
         progress.seen += rows.len() as u64;
-        let changes = migration.wanted();
-        let old = rows.into_iter().filter_map(|(key, document)| Some((key, reshaped(&document, &changes)?, document)));
-        let mut old = old.peekable();
-        while old.peek().is_some() {
-            let rewriting = old.by_ref().take(AT_ONCE).map(|(key, new, document)| {
+        let (versions, mut old) = (SchemaVersions::of(Definition { name, catalog: keyspaces }), Vec::new());
+        for (key, document) in rows {
+            match versions.migrate(&document) {
+                Ok(converted) => old.extend(converted.map(|_| key)),
+                Err(reason) => progress.left.note(&key, reason),
+            }
+        }
+        for keys in old.chunks(AT_ONCE) {
+            let rewriting = keys.iter().map(|key| {
                 Box::pin(async {
-                    // If the condition fails, a concurrent write has already stored the new version.
-                    let wanted = Wanted::Change(Some(new), Some(Condition::Value(document)));
-                    propose(&self.context, &resolve().await?, key, wanted).await.completed.result
+                    let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));
+                    propose(&self.context, &resolve().await?, key.clone(), wanted).await.completed.result
                 })
             });
             for written in together(rewriting.collect()).await {
@@ -186,4 +239,13 @@ impl<W: ClusterWorld> Backfill<W> {
         all.insert(name.to_string(), progress);
         Ok(true)
     }
+}
+
+/// Converts whatever is stored when the proposal is made: a client may have written since the scan.
+fn conversion(rules: &Rules) -> Update {
+    let versions = SchemaVersions::of(rules.definition().expect("a document keyspace has a name"));
+    Update::new(move |current| match current.value.as_ref().map(|stored| versions.migrate(stored)) {
+        Some(Ok(value @ Some(_))) => Effect::Write(Written { value, warnings: Vec::new() }),
+        _ => Effect::Differs,
+    })
 }

@@ -5,10 +5,11 @@
 //!                                                ╰─ warns: written, with the same message in the reply
 //! ```
 //!
-//! `indexes.rs` plans queries and builds indexes, and `backfill.rs` rewrites documents during a migration.
+//! `indexes.rs` plans queries and builds indexes. During a migration `versions.rs` converts documents, and `backfill.rs` rewrites them.
 
 mod backfill;
 mod indexes;
+mod versions;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -16,10 +17,13 @@ use bytes::Bytes;
 
 pub(crate) use self::backfill::{Backfill, Migrations};
 pub(crate) use self::indexes::{IndexBuilder, IndexScan, index_status};
-use crate::data_model::{DataModel, Definition, SchemaVersion};
-use crate::documents::{DocumentError, Reshape, Schema, check, reshaped};
+pub(crate) use self::versions::SchemaVersions;
+use crate::data_model::{DataModel, Definition, Stated};
+use crate::documents::{DocumentError, Modification, Reshape, Schema, check};
 use crate::metadata::{Command, KeyspaceSchema, MigrationStep, Request};
-use crate::outcome::{ErrorCode, Failure};
+use crate::outcome::{ErrorCode, Failure, FailureKind};
+use crate::register::{Rejection, Written};
+use crate::versioning::Tagged;
 
 /// The data model of one document keyspace.
 #[derive(Default)]
@@ -34,12 +38,30 @@ impl Documents {
         cached.take_if(|(id, _)| *id != schema.id);
         cached.get_or_insert_with(|| (schema.id, Schema::new(&schema.text).ok().map(Arc::new))).1.clone()
     }
-}
 
-impl DataModel for Documents {
-    fn validate(&self, Definition { name, catalog }: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Failure> {
-        let invalid = |error: DocumentError| Failure::bad_request(error).with_code(ErrorCode::InvalidDocument);
-        check(value).map_err(invalid)?;
+    /// During a migration the schema may describe either version, so a document passes if it matches in one of them.
+    fn check_either_version(
+        &self,
+        keyspace: Definition<'_>,
+        versions: &SchemaVersions,
+        mut written: Written,
+    ) -> Result<Written, Failure> {
+        let Some(stored) = &written.value else { return Ok(written) };
+        let faults = self.check_schema(keyspace, &stored.value);
+        let matches = |faults: &Result<Vec<String>, Failure>| faults.as_ref().is_ok_and(Vec::is_empty);
+        if !matches(&faults)
+            && !versions.other_form(stored).is_some_and(|other| matches(&self.check_schema(keyspace, &other)))
+        {
+            written.warnings.extend(faults?);
+        }
+        Ok(written)
+    }
+
+    fn check_schema(
+        &self,
+        Definition { name, catalog }: Definition<'_>,
+        value: &Bytes,
+    ) -> Result<Vec<String>, Failure> {
         let Some(wanted) = catalog.schema(name) else { return Ok(Vec::new()) };
         let Some(schema) = self.compiled(wanted) else {
             return Ok(vec![format!("this node cannot compile the schema of `{name}`; upgrade it")]);
@@ -52,15 +74,47 @@ impl DataModel for Documents {
             faults => Ok(faults),
         }
     }
+}
+
+fn invalid(error: DocumentError) -> Failure {
+    Failure::bad_request(error).with_code(ErrorCode::InvalidDocument)
+}
+
+impl DataModel for Documents {
+    fn validate(&self, keyspace: Definition<'_>, value: &Bytes) -> Result<Vec<String>, Failure> {
+        check(value).map_err(invalid)?;
+        self.check_schema(keyspace, value)
+    }
 
     fn has_schema_versions(&self) -> bool {
         true
     }
 
-    fn schema_version(&self, Definition { name, catalog }: Definition<'_>) -> SchemaVersion {
-        let Some(migration) = catalog.migration(name) else { return SchemaVersion::default() };
-        let changes = migration.wanted();
-        SchemaVersion::new(migration.id, move |document| reshaped(document, &changes))
+    fn revision(&self, Definition { name, catalog }: Definition<'_>) -> u64 {
+        catalog.migration(name).map_or(0, |migration| migration.id)
+    }
+
+    fn serve(&self, keyspace: Definition<'_>, stored: Tagged) -> Bytes {
+        SchemaVersions::of(keyspace).serve(stored)
+    }
+
+    fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Failure> {
+        check(&value).map_err(invalid)?;
+        let versions = SchemaVersions::of(keyspace);
+        self.check_either_version(keyspace, &versions, versions.write(value, stated)?)
+    }
+
+    fn modify(
+        &self,
+        keyspace: Definition<'_>,
+        current: Option<&Tagged>,
+        how: &Modification,
+        stated: Stated,
+    ) -> Result<Written, Rejection> {
+        let versions = SchemaVersions::of(keyspace);
+        let written = versions.modify(current, how, stated)?;
+        let checked = written.value.as_ref().map_or(Ok(()), |stored| check(&stored.value).map_err(invalid));
+        checked.and_then(|()| self.check_either_version(keyspace, &versions, written)).map_err(Rejection::Invalid)
     }
 
     fn has_indexes(&self) -> bool {
@@ -69,13 +123,18 @@ impl DataModel for Documents {
 }
 
 /// Rejects an invalid schema or migration step before it reaches the metadata log.
-pub(crate) fn check_command(request: &Request) -> Result<(), Failure> {
+pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<(), Failure> {
     match request {
         Request::Change(Command::SetSchema { schema: Some(schema), .. }) => {
             Schema::new(&schema.text).map(drop).map_err(Failure::bad_request)
         }
         Request::Change(Command::Migrate { step: MigrationStep::Begin { changes }, .. }) => {
-            Reshape::check_new(changes).map_err(Failure::bad_request)
+            Reshape::check_new(changes).map_err(Failure::bad_request)?;
+            Reshape::check_unversioned(changes).or_else(|error| {
+                let reason = format!("{error}, which needs cluster version 3; run `stormglass cluster upgrade`");
+                let failure = Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired);
+                if stores_versions { Ok(()) } else { Err(failure) }
+            })
         }
         _ => Ok(()),
     }
@@ -87,13 +146,14 @@ mod tests {
 
     #[test]
     fn a_node_validates_migration_steps_from_any_client() {
-        let begin = |paths: &[&str]| {
+        let begin = |paths: &[&str], stores_versions| {
             let changes = paths.iter().map(|at| Reshape::Wrap { at: at.to_string() }).collect();
             let step = MigrationStep::Begin { changes };
-            check_command(&Request::Change(Command::Migrate { keyspace: "users".to_string(), step }))
+            check_command(&Request::Change(Command::Migrate { keyspace: "users".to_string(), step }), stores_versions)
         };
-        assert_eq!(begin(&["a", "b"]), Ok(()));
-        assert!(begin(&["a", "a.b"]).unwrap_err().reason.contains("overlapping paths"));
-        assert!(begin(&[&"/a".repeat(30_000)]).unwrap_err().reason.contains("at most 127"));
+        assert_eq!(begin(&["a", "b"], false), Ok(()));
+        assert_eq!(begin(&["a", "a.b"], false).unwrap_err().code(), ErrorCode::UpgradeRequired);
+        assert_eq!(begin(&["a", "a.b"], true), Ok(()));
+        assert!(begin(&[&"/a".repeat(30_000)], true).unwrap_err().reason.contains("at most 127"));
     }
 }

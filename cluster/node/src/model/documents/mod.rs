@@ -3,17 +3,19 @@
 //! ```text
 //!   json     lazily parsed values                                             numbers  exact comparison in any notation
 //!   pointer  /address/city (RFC 6901)
-//!   schema   validation (JSON Schema)                                         shape    transformations for migrations
+//!   schema   validation (JSON Schema)                                         shape    transformations for migrations, applied by `conversion`
 //!   index    index entries and queries                                        ordered  order-preserving encoding of values
 //!   patch    [{"op": "add", "path": "/tags/-", "value": "new"}] (RFC 6902)    merge    {"address": {"city": null}} (RFC 7396)
 //! ```
 //!
 //! Parsing JSON into maps and floats loses member order, numeric precision and string escapes. Here, everything outside the path to a
-//! change keeps its original text. These are pure functions; `client/documents.rs` stores the results.
+//! change keeps its original text. These are pure functions; `replication/linearizable.rs` stores the results.
 
+mod conversion;
 mod index;
 mod json;
 mod merge;
+mod modification;
 mod numbers;
 mod ordered;
 mod patch;
@@ -31,7 +33,10 @@ pub use self::json::check;
 use self::json::{Json, Work};
 pub use self::schema::{MAX_SCHEMA_BYTES, Schema};
 pub use self::shape::Reshape;
-pub(crate) use self::shape::reshaped;
+pub use conversion::Conversion;
+pub(crate) use conversion::{Inferred, Side, are_same};
+pub(crate) use modification::Modification;
+pub(crate) use shape::{Syntax, outside_arrays};
 
 /// A partial update of a document.
 #[derive(Debug, Clone, PartialEq, Eq)]

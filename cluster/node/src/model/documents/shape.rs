@@ -4,23 +4,61 @@
 //!   {"move": {"from": "town", "to": "address.city"}}                          {"town": "Oslo"}      <─▶ {"address": {"city": "Oslo"}}
 //!   {"wrap": {"at": "phone"}}                                                 {"phone": "1"}        <─▶ {"phone": ["1"]}
 //!   {"split": {"at": "name", "by": " ", "into": ["first", "last"]}}           {"name": "Ada Byron"} <─▶ {"name": {"first": "Ada", "last": "Byron"}}
+//!   {"move": {"from": "items[].n", "to": "items[].count"}}                    {"items": [{"n": 2}]} <─▶ {"items": [{"count": 2}]}
 //! ```
 //!
-//! A document's shape can be recognized from its content, so a transformation can be applied to either shape. Old and new writers can
-//! coexist, and an interrupted migration can restart anywhere. A document that a transformation does not fit is left unchanged.
+//! A transformation leaves a document unchanged if the value is missing or of another type. `conversion.rs` checks that nothing is lost.
 
-use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::DocumentError;
 use super::json::{self, Json, Name, Work};
-use super::pointer::Pointer;
+use super::pointer::{self, Pointer};
 
 /// Maximum number of transformations in one migration step.
 const CHANGES_MAX: usize = 16;
 
 /// How many objects and arrays a document may nest: the limit of the JSON parser.
-const DEPTH_MAX: usize = 127;
+pub(super) const DEPTH_MAX: usize = 127;
+
+/// How a dotted path is read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Syntax {
+    /// Below cluster version 3: `[]` is part of a name.
+    Plain,
+    /// `[]` stands for every element of an array.
+    Arrays,
+}
+
+/// A path through any number of arrays.
+#[derive(Debug)]
+struct Path {
+    /// Each leads to an array, from an element of the previous one.
+    arrays: Vec<Pointer>,
+    /// From an element of the last array to the value.
+    rest: Pointer,
+}
+
+impl Path {
+    fn parse(text: &str, syntax: Syntax) -> Result<Self, DocumentError> {
+        if syntax == Syntax::Plain || text.starts_with('/') || !text.contains("[]") {
+            return Ok(Self { arrays: Vec::new(), rest: Pointer::of_path(text)? });
+        }
+        let part = |(place, part): (usize, &str)| match (place, part.strip_prefix('.')) {
+            _ if part.is_empty() => Pointer::parse(""),
+            (0, _) => Pointer::of_path(part),
+            (_, Some(part)) if !part.starts_with('/') => Pointer::of_path(part),
+            _ => Err(DocumentError::Malformed(format!("invalid path `{text}`: expected `.` and a name after `[]`"))),
+        };
+        let mut arrays = text.split("[]").enumerate().map(part).collect::<Result<Vec<_>, _>>()?;
+        let rest = arrays.pop().expect("a split has at least one part");
+        Ok(Self { arrays, rest })
+    }
+
+    fn depth(&self) -> usize {
+        self.arrays.iter().map(|array| array.steps().len() + 1).sum::<usize>() + self.rest.steps().len()
+    }
+}
 
 /// A reversible transformation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,7 +96,7 @@ pub enum Reshape {
         at: String,
         /// The separator.
         by: String,
-        /// The names of the parts. An object with other members is unchanged.
+        /// The names of the parts. A document with other members there is not converted.
         of: Vec<String>,
     },
 }
@@ -76,35 +114,54 @@ impl Reshape {
         Self::check_new(&changes).map(|()| changes)
     }
 
-    /// Validates a step before it is proposed. A step is reapplied on every read, so one change must not consume the result of another.
+    /// Validates a step before it is proposed.
     ///
     /// These rules are not part of [`Self::check`], which members run on committed entries and must decide alike in every version.
     pub(crate) fn check_new(changes: &[Self]) -> Result<(), DocumentError> {
         Self::check(changes)?;
+        for (number, change) in (1..).zip(changes) {
+            let refuse = |why: String| Err(DocumentError::Malformed(format!("change {number} {why}")));
+            let paths = change.parsed_paths(Syntax::Arrays)?;
+            // The other changes put a container at the path, or their inverse does.
+            let container = usize::from(!matches!(change, Self::Move { .. }));
+            if let Some(depth) = paths.iter().map(|path| path.depth() + container).find(|depth| *depth > DEPTH_MAX) {
+                return refuse(format!("needs {depth} levels of nesting; a document has at most {DEPTH_MAX}"));
+            }
+            if let [from, to] = &paths[..]
+                && (from.arrays != to.arrays || from.rest.overlaps(&to.rest))
+            {
+                return refuse("must move a member within the same array element, as in `a[].x` to `a[].y`".into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that no change touches the paths of another, so that a document's content tells its version.
+    pub(crate) fn check_disjoint(changes: &[Self]) -> Result<(), DocumentError> {
         let mut earlier: Vec<(usize, &str, Pointer)> = Vec::new();
         for (number, change) in (1..).zip(changes) {
             for path in change.paths() {
-                let pointer = Pointer::of_path(path)?;
-                // The other changes put a container at the path, or their inverse does.
-                let depth = pointer.steps().len() + usize::from(!matches!(change, Self::Move { .. }));
-                if depth > DEPTH_MAX {
-                    return Err(DocumentError::Malformed(format!(
-                        "change {number} needs {depth} levels of nesting; a document has at most {DEPTH_MAX}"
-                    )));
-                }
+                let pointer = Pointer::of_path(&path.replace("[]", ".[]"))?;
                 let conflict = earlier
                     .iter()
                     .find(|(first, _, other)| other.overlaps(&pointer) && !change.wraps_target_of(&changes[first - 1]));
                 if let Some((first, other, _)) = conflict {
                     return Err(DocumentError::Malformed(format!(
-                        "changes {first} and {number} have overlapping paths (`{other}` and `{path}`), which \
-                             can destroy values; run them as separate migrations, and close each before the next"
+                        "changes {first} and {number} have overlapping paths (`{other}` and `{path}`)"
                     )));
                 }
                 earlier.push((number, path, pointer));
             }
         }
         Ok(())
+    }
+
+    /// Checks that a step works without stored schema versions, and means the same to older builds.
+    pub(crate) fn check_unversioned(changes: &[Self]) -> Result<(), DocumentError> {
+        if let Some(path) = changes.iter().flat_map(Self::paths).find(|path| outside_arrays(path) != *path) {
+            return Err(DocumentError::Malformed(format!("the path `{path}` leads into an array")));
+        }
+        Self::check_disjoint(changes)
     }
 
     /// Whether this wraps the value that `earlier` moves. That pair is idempotent, and so is its inverse.
@@ -154,7 +211,7 @@ impl Reshape {
         }
     }
 
-    /// The transformed value; `None` if it already has the new shape, or has neither shape.
+    /// The transformed value; `None` if it is of another type.
     fn value(&self, value: &str) -> Option<String> {
         match self {
             Self::Move { .. } => Some(value.to_string()),
@@ -183,24 +240,83 @@ impl Reshape {
         }
     }
 
-    fn apply(&self, text: &str) -> Result<Option<String>, DocumentError> {
-        let (mut work, mut root) = (Work::default(), Json::of(text));
-        let paths = self.paths().into_iter().map(Pointer::of_path).collect::<Result<Vec<_>, _>>()?;
-        let Ok(there) = paths[0].find(&mut root, &mut work) else { return Ok(None) };
-        let Some(new) = self.value(&there.to_text(&mut work)?) else { return Ok(None) };
-        let mut root = Json::of(text);
-        match &paths[..] {
-            [from, to] => {
-                if !place(&mut root, to.steps(), Json::Text(&new), &mut work)? {
-                    return Ok(None);
-                }
-                take(&mut root, from.steps(), &mut work)?;
-            }
-            _ => *paths[0].find(&mut root, &mut work)? = Json::Text(&new),
+    fn parsed_paths(&self, syntax: Syntax) -> Result<Vec<Path>, DocumentError> {
+        self.paths().into_iter().map(|path| Path::parse(path, syntax)).collect()
+    }
+
+    /// Transforms a document; `None` if there is nothing to transform.
+    pub(super) fn apply(&self, text: &str, syntax: Syntax, work: &mut Work) -> Result<Option<String>, DocumentError> {
+        let too_deep = || DocumentError::TooLarge(format!("the document would nest more than {DEPTH_MAX} levels"));
+        let paths = self.parsed_paths(syntax)?;
+        if paths.iter().any(|path| path.depth() > DEPTH_MAX) {
+            return Err(too_deep());
         }
-        let changed = root.to_text(&mut work)?;
-        // A document that an earlier version made too deep can still be changed back.
-        Ok((!is_too_deep(&changed) || is_too_deep(text)).then_some(changed))
+        match self.apply_within(text, &paths[0].arrays, &paths, work)? {
+            // A document that an earlier version made too deep can still be changed back.
+            Some(changed) if is_too_deep(&changed) && !is_too_deep(text) => Err(too_deep()),
+            changed => Ok(changed),
+        }
+    }
+
+    /// Transforms every element of the first of `arrays`, or the value itself if there is none.
+    fn apply_within(
+        &self,
+        text: &str,
+        arrays: &[Pointer],
+        paths: &[Path],
+        work: &mut Work,
+    ) -> Result<Option<String>, DocumentError> {
+        let [array, inner @ ..] = arrays else { return self.apply_here(text, paths, work) };
+        let mut changed = Vec::new();
+        let mut root = Json::of(text);
+        let Some(there) = found(array.find(&mut root, work))? else { return Ok(None) };
+        let Json::Array(elements) = there.open(work)? else { return Ok(None) };
+        for element in elements.iter() {
+            changed.push(self.apply_within(&element.to_text(work)?, inner, paths, work)?);
+        }
+        if changed.iter().all(Option::is_none) {
+            return Ok(None);
+        }
+        for (element, changed) in elements.iter_mut().zip(&changed) {
+            changed.iter().for_each(|changed| *element = Json::Text(changed));
+        }
+        root.to_text(work).map(Some)
+    }
+
+    fn apply_here(&self, text: &str, paths: &[Path], work: &mut Work) -> Result<Option<String>, DocumentError> {
+        let new;
+        let mut root = Json::of(text);
+        let Some(there) = found(paths[0].rest.find(&mut root, work))? else { return Ok(None) };
+        let Some(value) = self.value(&there.to_text(work)?) else { return Ok(None) };
+        new = value;
+        let (Self::Move { to: name, .. }, [from, to]) = (self, paths) else {
+            *there = Json::Text(&new);
+            return root.to_text(work).map(Some);
+        };
+        let conflict = |why: String| Err(DocumentError::Conflict(why));
+        if found(to.rest.find(&mut root, work))?.is_some() {
+            return conflict(format!("`{name}` already exists"));
+        }
+        if !place(&mut root, to.rest.steps(), Json::Text(&new), work)? {
+            return conflict(format!("a value on the path `{name}` is not an object"));
+        }
+        if !take(&mut root, from.rest.steps(), work)? {
+            return conflict(format!("cannot move an element out of its array to `{name}`"));
+        }
+        root.to_text(work).map(Some)
+    }
+}
+
+/// The part of a path before its first `[]`.
+pub(crate) fn outside_arrays(path: &str) -> &str {
+    if path.starts_with('/') { path } else { path.split("[]").next().unwrap_or(path) }
+}
+
+/// Distinguishes a missing value from an exceeded limit.
+fn found<T>(result: Result<T, DocumentError>) -> Result<Option<T>, DocumentError> {
+    match result {
+        Err(DocumentError::Conflict(_)) => Ok(None),
+        result => result.map(Some),
     }
 }
 
@@ -209,112 +325,65 @@ fn is_too_deep(text: &str) -> bool {
     text.bytes().filter(|byte| matches!(byte, b'[' | b'{')).count() > DEPTH_MAX && json::check(text.as_bytes()).is_err()
 }
 
-/// Stores a value at a path, creating missing objects. Returns `false` if a non-object is in the way.
-fn place<'a>(there: &mut Json<'a>, steps: &[String], value: Json<'a>, work: &mut Work) -> Result<bool, DocumentError> {
+/// Stores a value at a path, creating missing objects. Returns `false` if a scalar is in the way, or an array lacks the element.
+pub(super) fn place<'a>(
+    there: &mut Json<'a>,
+    steps: &[String],
+    value: Json<'a>,
+    work: &mut Work,
+) -> Result<bool, DocumentError> {
     let [step, rest @ ..] = steps else {
         *there = value;
         return Ok(true);
     };
-    let Json::Object(members) = there.open(work)? else { return Ok(false) };
-    work.spend(members.len())?;
-    let found = members.iter().position(|(name, _)| name.read() == *step);
-    let found = found.unwrap_or_else(|| {
-        members.push((Name::new(step), Json::Object(Vec::new())));
-        members.len() - 1
-    });
-    place(&mut members[found].1, rest, value, work)
+    let next = match there.open(work)? {
+        Json::Object(members) => {
+            work.spend(members.len())?;
+            let found = members.iter().position(|(name, _)| name.read() == *step);
+            let found = found.unwrap_or_else(|| {
+                members.push((Name::new(step), Json::Object(Vec::new())));
+                members.len() - 1
+            });
+            Some(&mut members[found].1)
+        }
+        Json::Array(elements) => pointer::place(step).and_then(|place| elements.get_mut(place)),
+        Json::Text(_) => None,
+    };
+    next.map_or(Ok(false), |next| place(next, rest, value, work))
 }
 
-/// Removes the value at a path, and any objects left empty.
-fn take(there: &mut Json<'_>, steps: &[String], work: &mut Work) -> Result<(), DocumentError> {
-    let ([step, rest @ ..], Json::Object(members)) = (steps, there.open(work)?) else { return Ok(()) };
-    if let Some(found) = members.iter().position(|(name, _)| name.read() == *step) {
-        let is_gone = rest.is_empty() || {
+/// Removes the member at a path, and any members left empty. Returns `false` if the path names no member.
+fn take(there: &mut Json<'_>, steps: &[String], work: &mut Work) -> Result<bool, DocumentError> {
+    let [step, rest @ ..] = steps else { return Ok(false) };
+    match there.open(work)? {
+        Json::Object(members) => {
+            let Some(found) = members.iter().position(|(name, _)| name.read() == *step) else { return Ok(false) };
             let within = &mut members[found].1;
-            take(within, rest, work)?;
-            matches!(within, Json::Object(left) if left.is_empty())
-        };
-        if is_gone {
-            members.remove(found);
+            let is_taken = rest.is_empty() || take(within, rest, work)?;
+            if rest.is_empty() || matches!(within, Json::Object(left) if left.is_empty()) {
+                members.remove(found);
+            }
+            Ok(is_taken)
         }
-    }
-    Ok(())
-}
-
-/// Applies the transformations; `None` if the document is unchanged.
-pub(crate) fn reshaped(document: &Bytes, changes: &[Reshape]) -> Option<Bytes> {
-    let mut text = std::borrow::Cow::Borrowed(json::text(document).ok()?);
-    for change in changes {
-        if let Ok(Some(changed)) = change.apply(&text) {
-            text = changed.into();
+        Json::Array(elements) => {
+            let element = pointer::place(step).and_then(|place| elements.get_mut(place));
+            element.map_or(Ok(false), |element| take(element, rest, work))
         }
-    }
-    match text {
-        std::borrow::Cow::Owned(text) if text.as_bytes() != &document[..] => Some(text.into()),
-        _ => None,
+        Json::Text(_) => Ok(false),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn undone(changes: &[Reshape]) -> Vec<Reshape> {
-        changes.iter().rev().map(Reshape::inverse).collect()
-    }
-
-    fn shape(document: &str, changes: &[Reshape]) -> String {
-        let document = Bytes::from(document.to_string());
-        String::from_utf8(reshaped(&document, changes).unwrap_or(document).to_vec()).unwrap()
-    }
-
-    #[test]
-    fn a_step_changes_old_documents_leaves_new_ones_and_is_undone() {
-        for (step, old, new) in [
-            (
-                r#"[{"move": {"from": "town", "to": "address.city"}}]"#,
-                r#"{"n":1.0,"town":"Oslo"}"#,
-                r#"{"n":1.0,"address":{"city":"Oslo"}}"#,
-            ),
-            (
-                r#"[{"move": {"from": "phone", "to": "phones"}}, {"wrap": {"at": "phones"}}]"#,
-                r#"{"phone":"1"}"#,
-                r#"{"phones":["1"]}"#,
-            ),
-            (
-                r#"[{"split": {"at": "name", "by": " ", "into": ["first", "last"]}}]"#,
-                r#"{"name":"Ada King Byron"}"#,
-                r#"{"name":{"first":"Ada","last":"King Byron"}}"#,
-            ),
-        ] {
-            let step = Reshape::read(step).unwrap();
-            assert_eq!(shape(old, &step), new);
-            assert_eq!(reshaped(&Bytes::from(new), &step), None);
-            assert_eq!(shape(new, &undone(&step)), old);
-            assert_eq!(reshaped(&Bytes::from(old), &undone(&step)), None);
-        }
-    }
-
-    #[test]
-    fn an_old_writer_of_a_document_with_both_shapes_is_the_last_one() {
-        let step = Reshape::read(r#"[{"move": {"from": "town", "to": "address.city"}}]"#).unwrap();
-        assert_eq!(
-            shape(r#"{"address":{"city":"Oslo","zip":1},"town":"Rome"}"#, &step),
-            r#"{"address":{"city":"Rome","zip":1}}"#
-        );
-        assert_eq!(
-            shape(r#"{"address":"none","town":"Rome"}"#, &step),
-            r#"{"address":"none","town":"Rome"}"#,
-            "it does not fit"
-        );
-    }
+    use crate::documents::Conversion;
 
     fn moved(from: &str, to: &str) -> Reshape {
         Reshape::Move { from: from.to_string(), to: to.to_string() }
     }
 
     #[test]
-    fn overlapping_changes_cannot_be_proposed_but_committed_ones_still_apply() {
+    fn overlapping_changes_and_array_paths_need_stored_versions() {
         let wrap = |at: &str| Reshape::Wrap { at: at.to_string() };
         for step in [
             vec![moved("name", "login"), moved("full", "name")],
@@ -324,30 +393,24 @@ mod tests {
             vec![moved("a", "b.c"), wrap("b")],
             vec![wrap("b"), moved("a", "b")],
             vec![moved("a", "b"), wrap("b"), wrap("b")],
+            vec![moved("l[].a", "l[].b")],
         ] {
-            assert!(Reshape::check_new(&step).unwrap_err().to_string().contains("overlapping paths"), "{step:?}");
-            assert!(Reshape::check(&step).is_ok(), "{step:?}");
+            assert!(Reshape::check_unversioned(&step).is_err(), "{step:?}");
+            assert!(Reshape::check_new(&step).is_ok(), "{step:?}");
         }
-        assert!(Reshape::check_new(&[moved("a", "x.a"), moved("ab", "x.ab")]).is_ok());
+        assert!(Reshape::check_unversioned(&[moved("a", "x.a"), moved("ab", "x.ab")]).is_ok());
     }
 
     #[test]
     fn a_path_is_refused_exactly_when_its_result_is_too_deep_for_a_document() {
         for (depth, fits) in [(DEPTH_MAX, true), (DEPTH_MAX + 1, false)] {
             let step = [moved("a", &vec!["b"; depth].join("."))];
-            assert_eq!(reshaped(&Bytes::from(r#"{"a":1}"#), &step).is_some(), fits);
+            assert_eq!(Conversion::new(&step).apply(br#"{"a":1}"#).is_ok(), fits);
+            assert!(Conversion::new(&step).apply(br#"{"a":[1]}"#).is_err());
             assert_eq!(Reshape::check_new(&step).is_ok(), fits);
-            assert_eq!(Reshape::check_new(&undone(&step)).is_ok(), fits);
+            assert_eq!(Reshape::check_new(&[step[0].inverse()]).is_ok(), fits);
             assert_eq!(Reshape::check_new(&[Reshape::Wrap { at: "/b".repeat(depth - 1) }]).is_ok(), fits);
         }
-    }
-
-    #[test]
-    fn a_document_that_would_become_too_deep_stays_as_it_is() {
-        let step = [moved("a", &vec!["b"; DEPTH_MAX].join("."))];
-        assert_eq!(shape(r#"{"a":[1]}"#, &step), r#"{"a":[1]}"#);
-        let too_deep = shape(r#"{"a":1}"#, &step).replace('1', "[1]");
-        assert_eq!(shape(&too_deep, &undone(&step)), r#"{"a":[1]}"#);
     }
 
     #[test]
@@ -356,9 +419,12 @@ mod tests {
             "[]",
             r#"{"move": {}}"#,
             r#"[{"move": {"from": "a", "to": "a.b"}}]"#,
+            r#"[{"move": {"from": "a[].b", "to": "c"}}]"#,
+            r#"[{"move": {"from": "a[]", "to": "a[].b"}}]"#,
             r#"[{"split": {"at": "a", "by": "", "into": ["b", "c"]}}]"#,
             r#"[{"split": {"at": "a", "by": " ", "into": ["b", "b"]}}]"#,
             r#"[{"wrap": {"at": ""}}]"#,
+            r#"[{"wrap": {"at": "a[]b"}}]"#,
         ] {
             assert!(Reshape::read(wrong).is_err(), "{wrong}");
         }

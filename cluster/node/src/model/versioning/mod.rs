@@ -26,7 +26,7 @@ mod stamp;
 pub(crate) use clock_watch::{ClockWatch, Standing};
 pub use hybrid_clock::{HybridClock, TooFarAhead};
 pub(crate) use merge::{Merged, covers, merge, without_purged};
-pub(crate) use register::Agreed;
+pub(crate) use register::{Agreed, Tagged};
 pub(crate) use row::ReadRow;
 pub use row::{MalformedRow, Row};
 pub(crate) use siblings::{Actor, Seen, Siblings, VALUE_BYTES_MAX as SIBLING_BYTES_MAX};

@@ -10,6 +10,7 @@
 //! The row's stamp is that of its ballot. Ballots are ordered by epoch first, so a late proposal from an older epoch loses regardless of
 //! its stamp. An interrupted proposer checks `earlier` to learn whether later writes built on its own.
 
+use bytes::Bytes;
 use prost::Message;
 
 use super::{MalformedRow, ReadRow, Stamp};
@@ -29,6 +30,22 @@ pub(crate) struct Agreed {
     /// All preceding versions from the time `since` on, newest first.
     earlier: Vec<Stamp>,
     since: u64,
+    /// See [`Tagged::migration`].
+    pub(super) migration: u64,
+}
+
+/// A value with its schema version.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Tagged {
+    pub(crate) value: Bytes,
+    /// Identifies the migration whose new structure the value has; 0 for none. Written only from cluster version 3 on.
+    pub(crate) migration: u64,
+}
+
+impl Tagged {
+    pub(crate) fn plain(value: Bytes) -> Self {
+        Self { value, migration: 0 }
+    }
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -45,6 +62,8 @@ pub(super) struct StoredAgreed {
     earlier_nodes: Vec<u32>,
     #[prost(fixed64, tag = "6")]
     since: u64,
+    #[prost(uint64, tag = "7")]
+    migration: u64,
 }
 
 impl Agreed {
@@ -59,7 +78,11 @@ impl Agreed {
             earlier.truncate(EARLIER_MAX);
             since = earlier[EARLIER_MAX - 1].time;
         }
-        Self { epoch, version, earlier, since }
+        Self { epoch, version, earlier, since, migration: 0 }
+    }
+
+    pub(crate) fn with_migration(self, migration: u64) -> Self {
+        Self { migration, ..self }
     }
 
     /// The same write, re-proposed in `epoch`.
@@ -81,6 +104,7 @@ impl Agreed {
             earlier_times: self.earlier.iter().map(|stamp| stamp.time).collect(),
             earlier_nodes: self.earlier.iter().map(|stamp| u32::from(stamp.node.0)).collect(),
             since: self.since,
+            migration: self.migration,
         }
     }
 
@@ -92,7 +116,7 @@ impl Agreed {
         let earlier = stored.earlier_times.iter().zip(&stored.earlier_nodes);
         let earlier = earlier.map(|(time, node)| stamp(*time, *node)).collect::<Result<_, MalformedRow>>()?;
         let version = stamp(stored.time, stored.node)?;
-        Ok(Self { epoch: stored.epoch, version, earlier, since: stored.since })
+        Ok(Self { epoch: stored.epoch, version, earlier, since: stored.since, migration: stored.migration })
     }
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::Stamp;
-use super::register::{Agreed, StoredAgreed};
+use super::register::{Agreed, StoredAgreed, Tagged};
 use super::siblings::{Siblings, StoredSiblings};
 use crate::world::NodeId;
 
@@ -113,6 +113,12 @@ impl ReadRow {
     /// The epoch of the row's ballot; 0 outside linearizable keyspaces.
     pub(crate) fn epoch(&self) -> u64 {
         self.agreed.as_ref().map_or(0, |agreed| agreed.epoch)
+    }
+
+    /// The value and its schema version; `None` for a tombstone.
+    pub(crate) fn tagged(&self) -> Option<Tagged> {
+        let migration = self.agreed.as_ref().map_or(0, |agreed| agreed.migration);
+        self.row.value.clone().map(|value| Tagged { value, migration })
     }
 
     /// The version visible to clients.

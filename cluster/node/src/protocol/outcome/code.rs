@@ -21,6 +21,10 @@ pub enum ErrorCode {
     InvalidDocument,
     /// The document does not match the keyspace's schema.
     SchemaViolation,
+    /// The keyspace does not accept the stated schema version, or the document cannot be converted to it.
+    SchemaVersionMismatch,
+    /// During a migration, the write could be meant for either schema version.
+    AmbiguousSchemaVersion,
     /// The value exceeds the size limit.
     ValueTooLarge,
     /// A row has too many cells for one page of a reverse read.
@@ -66,6 +70,8 @@ impl ErrorCode {
         Self::InvalidConsistencyLevel,
         Self::InvalidDocument,
         Self::SchemaViolation,
+        Self::SchemaVersionMismatch,
+        Self::AmbiguousSchemaVersion,
         Self::ValueTooLarge,
         Self::RowTooLarge,
         Self::UnsupportedOperation,
@@ -93,6 +99,8 @@ impl ErrorCode {
             Self::InvalidConsistencyLevel => "invalid_consistency_level",
             Self::InvalidDocument => "invalid_document",
             Self::SchemaViolation => "schema_violation",
+            Self::SchemaVersionMismatch => "schema_version_mismatch",
+            Self::AmbiguousSchemaVersion => "ambiguous_schema_version",
             Self::ValueTooLarge => "value_too_large",
             Self::RowTooLarge => "row_too_large",
             Self::UnsupportedOperation => "unsupported_operation",

@@ -1,0 +1,105 @@
+//! A change that is computed from the current value: a patch, or an atomic increment.
+//!
+//! ```text
+//!   41 ── by 1 ──▶ 42          {"seen": {"times": 7}} ── seen.times by -2 ──▶ {"seen": {"times": 5}}          a missing value counts as 0
+//! ```
+
+use bytes::Bytes;
+
+use super::json::{self, Json, Work};
+use super::pointer::Pointer;
+use super::shape::{DEPTH_MAX, place};
+use super::{DocumentError, Patch};
+
+/// See the module.
+#[derive(Debug, Clone)]
+pub(crate) enum Modification {
+    Patch(Patch),
+    /// Adds to the integer at a path; the empty path is the whole value.
+    Increment {
+        path: String,
+        by: i64,
+    },
+}
+
+impl Modification {
+    /// Rejects what is malformed regardless of the current value.
+    pub(crate) fn check(&self) -> Result<(), DocumentError> {
+        match self {
+            Self::Patch(patch) => patch.check(),
+            Self::Increment { path, .. } => pointer(path).map(drop),
+        }
+    }
+
+    pub(crate) fn apply(&self, current: Option<&[u8]>) -> Result<Bytes, DocumentError> {
+        match self {
+            Self::Patch(patch) => patch.apply(current),
+            Self::Increment { path, by } => increment(current, path, *by),
+        }
+    }
+}
+
+fn pointer(path: &str) -> Result<Pointer, DocumentError> {
+    let pointer = if path.is_empty() { Pointer::parse(path) } else { Pointer::of_path(path) }?;
+    if pointer.steps().len() > DEPTH_MAX {
+        return Err(DocumentError::Malformed(format!("invalid path: a document nests at most {DEPTH_MAX} levels")));
+    }
+    Ok(pointer)
+}
+
+fn increment(current: Option<&[u8]>, path: &str, by: i64) -> Result<Bytes, DocumentError> {
+    let (pointer, mut work) = (pointer(path)?, Work::default());
+    let conflict = |problem: &str| {
+        let value = if path.is_empty() { "the value".to_string() } else { format!("`{path}`") };
+        DocumentError::Conflict(format!("cannot increment {value}: {problem}"))
+    };
+    let current = current.unwrap_or(if path.is_empty() { b"0" } else { b"{}" });
+    json::check(current).map_err(|_| conflict("it is not a 64-bit integer"))?;
+    let sum;
+    let mut root = Json::of(json::text(current)?);
+    match pointer.find(&mut root, &mut work) {
+        Ok(there) => {
+            let number: i64 = there.to_text(&mut work)?.parse().map_err(|_| conflict("it is not a 64-bit integer"))?;
+            sum = number.checked_add(by).ok_or_else(|| conflict("the result exceeds 64 bits"))?.to_string();
+            *there = Json::Text(&sum);
+        }
+        Err(DocumentError::Conflict(_)) => {
+            sum = by.to_string();
+            if !place(&mut root, pointer.steps(), Json::Text(&sum), &mut work)? {
+                return Err(conflict("a value on its path is not an object"));
+            }
+        }
+        Err(error) => return Err(error),
+    }
+    Ok(root.to_text(&mut work)?.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_increment_adds_to_an_integer_and_creates_a_missing_one() {
+        for (current, path, by, expected) in [
+            (None, "", 5, "5"),
+            (Some(" 41\n"), "", 1, "42"),
+            (None, "a.b", -2, r#"{"a":{"b":-2}}"#),
+            (Some(r#"{"x":1.0,"a":{"b":7}}"#), "a.b", -9, r#"{"x":1.0,"a":{"b":-2}}"#),
+            (Some(r#"{"l":[1,2]}"#), "l.1", 1, r#"{"l":[1,3]}"#),
+        ] {
+            assert_eq!(increment(current.map(str::as_bytes), path, by), Ok(Bytes::from(expected)));
+        }
+    }
+
+    #[test]
+    fn anything_else_is_refused() {
+        for (current, path) in
+            [("text", ""), ("1.5", ""), ("\"1\"", ""), ("9223372036854775807", ""), (r#"{"a":1}"#, "a.b"), ("[1]", "1")]
+        {
+            assert!(
+                matches!(increment(Some(current.as_bytes()), path, 1), Err(DocumentError::Conflict(_))),
+                "{current}"
+            );
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! Folds the waiting requests for one key into one ballot.
+//!
+//! ```text
+//!   newest row: 5      add 1      read      put 9 if it is 5      add 1          proposed row: 7, at ballot 900@n1
+//!                      899@n1     6         differs: 6            900@n1
+//! ```
+//!
+//! Each write gets its own version, counting down from the ballot. Only the last one enters the row's history, so a request that may have
+//! been accepted remembers the ballot of its batch, together with its own result.
+
+use super::{Ballot, Current, Effect, Ended, Proposer, Wanted, Written};
+use crate::versioning::{Agreed, ReadRow, Row, Stamp};
+
+/// The most requests in one ballot.
+pub(crate) const BATCH_MAX: usize = 256;
+
+/// No further request joins a batch that has computed this many bytes.
+const BATCH_BYTES: usize = 8 << 20;
+
+/// The next action after a majority has promised.
+#[derive(Debug)]
+pub(crate) struct Decision {
+    /// The row to propose. The results hold only once it is accepted.
+    pub(crate) row: Option<ReadRow>,
+    /// For the first requests, at least one; the rest wait for another ballot. `None` if it is unknown whether an earlier ballot applied
+    /// the request.
+    pub(crate) results: Vec<Option<Ended>>,
+}
+
+/// A result whose version is not known yet.
+enum Step {
+    Settled(Option<Ended>),
+    Write(Written),
+    Read,
+    Differs,
+}
+
+/// Decides what to propose under `ballot`, given the `newest` row of the majority that promised it.
+pub(crate) fn decide(
+    proposers: &mut [&mut Proposer],
+    ballot: Ballot,
+    newest: Option<&ReadRow>,
+    is_chosen: bool,
+) -> Decision {
+    let steps = evaluate(proposers, ballot, newest);
+    let mut writes_left = steps.iter().filter(|step| matches!(step, Step::Write(_))).count() as u64;
+    let (mut state, mut last, mut results) = (Current::of(newest), None, Vec::with_capacity(steps.len()));
+    for (step, proposer) in steps.into_iter().zip(proposers.iter_mut()) {
+        results.push(match step {
+            Step::Settled(ended) => ended,
+            Step::Read => Some(Ended::Holds(state.clone())),
+            Step::Differs => Some(Ended::Differs(state.clone())),
+            Step::Write(written) => {
+                writes_left -= 1;
+                let version = Stamp { time: ballot.stamp.time - writes_left, ..ballot.stamp };
+                state = Current { value: written.value.clone(), version: Some(version) };
+                last = Some(written.value.clone());
+                Some(proposer.send(ballot.stamp, Ended::Made(version, written)))
+            }
+        });
+    }
+    // Only a chosen row may be returned, or later reads might miss it. A request that reports no write must also supersede its earlier
+    // proposals, which other requests in their batches may have made succeed.
+    let is_final = is_chosen && proposers.iter().zip(&results).all(|(it, ended)| it.is_settled_by(ended.as_ref()));
+    let row = match (last, newest) {
+        (Some(value), _) => {
+            let agreed = Agreed::after(newest, ballot.epoch, ballot.stamp);
+            let agreed = agreed.with_migration(value.as_ref().map_or(0, |value| value.migration));
+            Some(ReadRow::of_agreed(Row { stamp: ballot.stamp, value: value.map(|value| value.value) }, agreed))
+        }
+        (None, Some(row)) if !is_final && results.iter().any(Option::is_some) => Some(carry(row, ballot)),
+        (None, Some(_)) => None,
+        (None, None) => {
+            // There is no row with which to supersede them.
+            let unsettled = proposers.iter().zip(&mut results).filter(|(it, _)| it.may_have_applied());
+            unsettled.for_each(|(_, ended)| *ended = None);
+            None
+        }
+    };
+    Decision { row, results }
+}
+
+/// Runs the requests in order, as many as fit.
+fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Option<&ReadRow>) -> Vec<Step> {
+    // The versions must exceed that of the newest row.
+    let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
+    let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX);
+    let (mut state, mut bytes, mut steps) = (Current::of(newest), 0, Vec::new());
+    for proposer in proposers.iter().take(count) {
+        let step = match (proposer.earlier_result(newest), &proposer.wanted) {
+            (Some(ended), _) => Step::Settled(ended),
+            (None, Wanted::Read) => Step::Read,
+            (None, Wanted::Change(update)) => match update.effect(&state) {
+                Effect::Write(written) => Step::Write(written),
+                Effect::Differs => Step::Differs,
+                Effect::Reject(rejection) => Step::Settled(Some(Ended::Rejected(rejection))),
+            },
+        };
+        if let Step::Write(written) = &step {
+            // No client can know a version from this batch yet, so any of them fails a condition.
+            state = Current { value: written.value.clone(), version: Some(ballot.stamp) };
+        }
+        steps.push(step);
+        bytes += state.value.as_ref().map_or(0, |value| value.value.len());
+        if bytes >= BATCH_BYTES {
+            break;
+        }
+    }
+    steps
+}
+
+/// Re-proposes the same write under `ballot`.
+fn carry(row: &ReadRow, ballot: Ballot) -> ReadRow {
+    let agreed = match &row.agreed {
+        Some(agreed) => agreed.carried_into(ballot.epoch),
+        None => Agreed::after(None, ballot.epoch, row.row.stamp),
+    };
+    ReadRow::of_agreed(Row { stamp: ballot.stamp, value: row.row.value.clone() }, agreed)
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::register::Update;
+    use crate::versioning::Tagged;
+    use crate::world::NodeId;
+
+    fn ballot(time: u64) -> Ballot {
+        Ballot { epoch: 1, stamp: Stamp { time, node: NodeId(1) } }
+    }
+
+    fn number(current: &Current) -> u8 {
+        current.value.as_ref().map_or(0, |value| value.value[0])
+    }
+
+    /// Adds one, if the value is `expected`.
+    fn add(expected: Option<u8>) -> Proposer {
+        Proposer::new(Wanted::Change(Update::new(move |current| match number(current) {
+            number if expected.is_some_and(|expected| expected != number) => Effect::Differs,
+            number => {
+                let value = Some(Tagged::plain(Bytes::from(vec![number + 1])));
+                Effect::Write(Written { value, ..Written::default() })
+            }
+        })))
+    }
+
+    fn describe(decision: &Decision) -> Vec<String> {
+        let describe = |ended: &Option<Ended>| match ended {
+            Some(Ended::Made(version, _)) => format!("made {}", version.time),
+            Some(Ended::Holds(current)) => format!("holds {} at {}", number(current), current.version.unwrap().time),
+            Some(Ended::Differs(current)) => format!("differs {}", number(current)),
+            other => format!("{other:?}"),
+        };
+        decision.results.iter().map(describe).collect()
+    }
+
+    fn first_row() -> ReadRow {
+        decide(&mut [&mut add(None)], ballot(100), None, true).row.unwrap()
+    }
+
+    #[test]
+    fn each_request_sees_the_earlier_ones_and_each_write_has_its_own_version() {
+        let mut proposers = [add(None), Proposer::new(Wanted::Read), add(Some(1)), add(Some(2))];
+        let decision = decide(&mut proposers.each_mut(), ballot(900), Some(&first_row()), true);
+        assert_eq!(describe(&decision), ["made 899", "holds 2 at 899", "differs 2", "made 900"]);
+        let row = Current::of(decision.row.as_ref());
+        assert_eq!((number(&row), row.version), (3, Some(ballot(900).stamp)));
+    }
+
+    #[test]
+    fn a_batch_ends_before_its_versions_reach_the_previous_row() {
+        let mut proposers = [add(None), add(None), add(None)];
+        let decision = decide(&mut proposers.each_mut(), ballot(102), Some(&first_row()), true);
+        assert_eq!(describe(&decision), ["made 101", "made 102"]);
+    }
+
+    #[test]
+    fn a_batch_that_another_proposer_completed_is_not_applied_again() {
+        let [mut first, mut second] = [add(None), add(None)];
+        let sent = decide(&mut [&mut first, &mut second], ballot(900), Some(&first_row()), true).row.unwrap();
+        let later = decide(&mut [&mut add(None)], ballot(950), Some(&sent), false).row.unwrap();
+        let decision = decide(&mut [&mut second, &mut first], ballot(990), Some(&later), true);
+        assert_eq!((describe(&decision), decision.row), (vec!["made 900".into(), "made 899".into()], None));
+    }
+
+    #[test]
+    fn a_condition_that_held_only_in_an_earlier_batch_supersedes_it_before_failing() {
+        let (row, mut second) = (first_row(), add(Some(2)));
+        let earlier = decide(&mut [&mut add(None), &mut second], ballot(900), Some(&row), true);
+        assert_eq!(describe(&earlier), ["made 899", "made 900"]);
+        let decision = decide(&mut [&mut second], ballot(990), Some(&row), true);
+        assert_eq!(describe(&decision), ["differs 1"]);
+        assert_eq!(decision.row.map(|row| row.row.stamp), Some(ballot(990).stamp));
+    }
+}

@@ -1,0 +1,72 @@
+//! The change that a request makes to a register, as a function of its current state.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::documents::DocumentError;
+use crate::outcome::Failure;
+use crate::versioning::{ReadRow, Stamp, Tagged};
+
+/// The state of a register.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Current {
+    pub(crate) value: Option<Tagged>,
+    /// A tombstone has a version; a key that was never written has none.
+    pub(crate) version: Option<Stamp>,
+}
+
+impl Current {
+    pub(crate) fn of(row: Option<&ReadRow>) -> Self {
+        Self { value: row.and_then(ReadRow::tagged), version: row.map(ReadRow::version) }
+    }
+}
+
+/// A value to write, or a tombstone.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Written {
+    pub(crate) value: Option<Tagged>,
+    /// For the client.
+    pub(crate) warnings: Vec<String>,
+}
+
+/// Why a change cannot be made to the current value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Rejection {
+    /// A patch or an increment does not apply to it.
+    Inapplicable(DocumentError),
+    /// The result is not allowed in the keyspace.
+    Invalid(Failure),
+}
+
+/// What an update does to one state.
+#[derive(Debug, Clone)]
+pub(crate) enum Effect {
+    Write(Written),
+    /// Its condition does not hold.
+    Differs,
+    Reject(Rejection),
+}
+
+/// A pure function that may be evaluated once for each ballot.
+#[derive(Clone)]
+pub(crate) struct Update {
+    effect: Arc<dyn Fn(&Current) -> Effect + Send + Sync>,
+    /// Whether clients repeat it while it fails, as they do to acquire a lock.
+    pub(crate) is_poll: bool,
+}
+
+impl Update {
+    pub(crate) fn new(effect: impl Fn(&Current) -> Effect + Send + Sync + 'static) -> Self {
+        Self { effect: Arc::new(effect), is_poll: false }
+    }
+
+    pub(crate) fn effect(&self, current: &Current) -> Effect {
+        (self.effect)(current)
+    }
+}
+
+impl fmt::Debug for Update {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Update")
+    }
+}

@@ -1,0 +1,62 @@
+//! Forwards the requests for a contended linearizable key to its first live replica, which batches them.
+//!
+//! ```text
+//!   n2 is preempted on a key ─▶ its next requests go to n1 ─▶ each reply prolongs that ─▶ no reply for 500 ms: n2 proposes again
+//! ```
+//!
+//! A key without contention is never forwarded, so it costs no extra hop and does not depend on one replica. A forwarded request is not
+//! forwarded again. A write that gets no reply has an unknown outcome and is not retried here.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::Clock;
+
+use crate::api::{RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, Rpc, completed};
+use crate::context::{NodeContext, Target};
+use crate::outcome::{Completed, Failure, FailureKind};
+use crate::wire;
+use crate::world::{ClusterWorld, Network, NodeId, Peer};
+
+/// How long a read waits for the proposer before this node runs it.
+const READ_TIMEOUT: Duration = Duration::from_millis(200);
+
+/// The node to forward to, if any. Older builds do not take forwarded requests.
+pub(super) fn proposer<W: ClusterWorld>(target: &Target<W>, key: &Bytes) -> Option<NodeId> {
+    target.coordinator.placement().handover()?;
+    target.coordinator.preferred_proposer(key)
+}
+
+/// Runs a command on `proposer`. `None` if it was certainly not applied there, and this node should run it.
+pub(super) async fn forward<W: ClusterWorld>(
+    context: &NodeContext<W>,
+    target: &Target<W>,
+    proposer: NodeId,
+    command: &RegisterCommand,
+) -> Option<Completed<RegisterReply>> {
+    let (clock, is_read) = (context.world.clock(), matches!(command.operation, RegisterOperation::Read));
+    let timeout = if is_read { READ_TIMEOUT.min(target.timeout / 2) } else { target.timeout };
+    let request =
+        RegisterRequest { keyspace: target.keyspace.clone(), level: target.level.to_wire(), command: command.clone() };
+    let (mut exchange, (cluster, epoch), started) =
+        (context.forwarded.open(), context.cluster_and_epoch(), clock.now());
+    let body = Box::new(request).into_body((timeout.as_micros() as u64).max(1));
+    context.world.network().send(Peer::Node(proposer), wire::encode_in(cluster, exchange.number(), epoch, body));
+    let mut completed = tokio::select! {
+        biased;
+        (_, reply) = exchange.reply() => completed::<Box<RegisterRequest>>(reply),
+        () = clock.sleep_until(started + timeout) => {
+            let reason = format!("timed out waiting for {proposer}, which proposes for this contended key");
+            Completed { result: Err(Failure::unknown(FailureKind::Timeout, reason)), report: None }
+        }
+    };
+    let failure = completed.result.as_ref().err().filter(|failure| !failure.code().is_caller_error());
+    target.coordinator.set_contended(&command.key, failure.is_none_or(|it| it.kind == FailureKind::Overloaded));
+    if failure.is_some_and(|it| is_read || (!it.unknown && it.kind != FailureKind::Timeout)) {
+        return None;
+    }
+    if let Some(report) = &mut completed.report {
+        report.took_micros = (target.waited + clock.now().saturating_since(started)).as_micros() as u64;
+    }
+    Some(completed)
+}
