@@ -8,6 +8,7 @@
 //! safe. Late replies to timed-out requests are dropped. A request without a consistency level uses the keyspace's default.
 
 mod backups;
+mod batch;
 mod cells;
 mod changes;
 mod documents;
@@ -33,6 +34,7 @@ use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
 pub use backups::{ClusterBackup, back_up_cluster};
+pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
 pub use changes::{Changed, Condition};
 pub use documents::Patched;

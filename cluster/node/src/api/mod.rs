@@ -8,12 +8,14 @@
 //! a [`JsonRpc`].
 
 mod admin;
+mod batch;
 mod data;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::admin::*;
+pub(crate) use self::batch::*;
 pub(crate) use self::data::*;
 use crate::outcome::{Failure, FailureKind};
 use crate::wire::{Body, ClientMetadata, ClientReply};

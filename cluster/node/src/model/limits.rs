@@ -12,6 +12,12 @@ pub const MAX_VALUE_BYTES: usize = 4 * 1024 * 1024;
 /// Maximum number of rows in one scan page.
 pub const MAX_SCAN_ROWS: usize = 1_000;
 
+/// Maximum number of items in a batch.
+pub const MAX_BATCH_ITEMS: usize = 1_000;
+
+/// Maximum total size of a batch's keys, values and causal contexts, in bytes. Also limits the values in one reply.
+pub const MAX_BATCH_BYTES: usize = 8 * 1024 * 1024;
+
 /// Maximum request timeout, in microseconds.
 pub const MAX_TIMEOUT_MICROS: u64 = 60_000_000;
 

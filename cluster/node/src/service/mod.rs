@@ -10,6 +10,7 @@
 //! | handler | requests |
 //! |---|---|
 //! | `data.rs` | get, put, delete, conditional writes, scans, cells |
+//! | `batch.rs` | many gets or puts in one request |
 //! | `monitor.rs`, `system_tables.rs` | status, health, hot keys, system tables |
 //! | `admin.rs` | metadata commands, repair, compaction, scrubbing |
 //! | `backups.rs` | online backups |
@@ -19,6 +20,7 @@
 mod admin;
 mod admission;
 mod backups;
+mod batch;
 mod data;
 mod follow_up;
 mod monitor;
@@ -77,7 +79,7 @@ pub(crate) struct Service<W: ClusterWorld> {
     context: Arc<NodeContext<W>>,
     admission: Arc<Admission>,
     pub(crate) handlers: Handlers<W>,
-    follow_ups: FollowUps<W>,
+    follow_ups: Arc<FollowUps<W>>,
 }
 
 impl<W: ClusterWorld> Service<W> {
@@ -87,8 +89,8 @@ impl<W: ClusterWorld> Service<W> {
         workers: &WorkerStatus<W>,
         migrations: Arc<Migrations>,
     ) -> Self {
-        let handlers = Handlers::new(&context, &admission, workers, migrations);
-        let follow_ups = FollowUps::new(context.clone(), workers.hints.clone());
+        let follow_ups = Arc::new(FollowUps::new(context.clone(), workers.hints.clone()));
+        let handlers = Handlers::new(&context, &admission, workers, migrations, follow_ups.clone());
         Self { context, admission, handlers, follow_ups }
     }
 

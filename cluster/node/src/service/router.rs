@@ -7,11 +7,13 @@ use std::sync::Arc;
 use super::admin::Admin;
 use super::admission::Class;
 use super::backups::Backups;
+use super::batch::Batches;
 use super::data::DataService;
+use super::follow_up::FollowUps;
 use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler, Response, failed};
-use crate::api::{IndexStatus, NodeStatus, Rpc, SystemTable};
+use crate::api::{GetBatch, IndexStatus, NodeStatus, PutBatch, Rpc, SystemTable};
 use crate::backup::BackupRequest;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
@@ -33,6 +35,8 @@ pub(super) enum Request {
     Change(Box<ClientChange>),
     Scan(ClientScan),
     Cells(Box<ClientCells>),
+    GetBatch(GetBatch),
+    PutBatch(PutBatch),
     Metadata(Box<metadata::Request>),
     NodeStatus(NodeStatus),
     IndexStatus(IndexStatus),
@@ -65,7 +69,9 @@ impl Request {
     }
 
     fn decode_json(json: &[u8]) -> Result<Self, Failure> {
-        (serde_json::from_slice(json).map(Self::ClusterBackup))
+        (serde_json::from_slice(json).map(Self::PutBatch))
+            .or_else(|_| serde_json::from_slice(json).map(Self::GetBatch))
+            .or_else(|_| serde_json::from_slice(json).map(Self::ClusterBackup))
             .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
             .or_else(|_| serde_json::from_slice(json).map(Self::Metadata))
             .map_err(|error| Failure::bad_request(format!("malformed request: {error}")))
@@ -94,7 +100,8 @@ impl Request {
 
 /// One handler for each group of requests.
 pub(crate) struct Handlers<W: ClusterWorld> {
-    pub(super) data: DataService<W>,
+    pub(super) data: Arc<DataService<W>>,
+    batches: Batches<W>,
     pub(crate) monitor: Monitor<W>,
     pub(crate) backups: Arc<Backups<W>>,
     admin: Admin<W>,
@@ -106,10 +113,13 @@ impl<W: ClusterWorld> Handlers<W> {
         admission: &Arc<Admission>,
         workers: &WorkerStatus<W>,
         migrations: Arc<Migrations>,
+        follow_ups: Arc<FollowUps<W>>,
     ) -> Self {
         let (statistics, backups) = (Arc::new(RequestStatistics::default()), Arc::new(Backups::new(context.clone())));
+        let data = Arc::new(DataService::new(context.clone(), statistics.clone()));
         Self {
-            data: DataService::new(context.clone(), statistics.clone()),
+            batches: Batches::new(context.clone(), admission.clone(), data.clone(), follow_ups),
+            data,
             monitor: Monitor {
                 context: context.clone(),
                 admission: admission.clone(),
@@ -126,12 +136,14 @@ impl<W: ClusterWorld> Handlers<W> {
     /// Executes a request. All but the most frequent are boxed, to keep their future small.
     pub(super) async fn call(&self, call: Call, request: Request) -> Response<W> {
         match request {
-            Request::Get(request) => dispatch(&self.data, call, request).await,
-            Request::Put(request) => dispatch(&self.data, call, request).await,
-            Request::Delete(request) => dispatch(&self.data, call, request).await,
-            Request::Change(request) => Box::pin(dispatch(&self.data, call, request)).await,
-            Request::Scan(request) => Box::pin(dispatch(&self.data, call, request)).await,
-            Request::Cells(request) => Box::pin(dispatch(&self.data, call, request)).await,
+            Request::Get(request) => dispatch(&*self.data, call, request).await,
+            Request::Put(request) => dispatch(&*self.data, call, request).await,
+            Request::Delete(request) => dispatch(&*self.data, call, request).await,
+            Request::Change(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::Scan(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::Cells(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::GetBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
+            Request::PutBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
             Request::NodeStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::IndexStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::SystemTable(request) => Box::pin(dispatch(&self.monitor, call, request)).await,

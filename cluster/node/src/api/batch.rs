@@ -1,0 +1,179 @@
+//! Batches: many gets or puts of one keyspace in one request, with an outcome for each item.
+//!
+//! ```text
+//!   {"batch_put": [{"key": "YQ==", "value": "MQ==", ...}, ...], "keyspace": "users", "level": 0}
+//!   [{"Ok": {"version": [7, 1], "warnings": []}}, {"Err": {"unknown": true, "kind": 2, "reason": "timed out"}}]
+//! ```
+//!
+//! Only the client and the coordinator know of a batch. Replicas see single requests, so it needs no cluster version.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use serde::de::{Error as _, IgnoredAny, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::JsonRpc;
+use crate::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
+use crate::outcome::{ErrorCode, Failure};
+use crate::versioning::Stamp;
+use crate::wire;
+use crate::world::NodeId;
+
+/// Writes several keys.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PutBatch {
+    #[serde(rename = "batch_put", deserialize_with = "bounded")]
+    pub(crate) items: Vec<PutItem>,
+    pub(crate) keyspace: String,
+    pub(crate) level: u32,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PutItem {
+    pub(crate) key: Base64,
+    pub(crate) value: Base64,
+    pub(crate) context: Base64,
+    pub(crate) token: Option<ItemVersion>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct PutItemReply {
+    pub(crate) version: ItemVersion,
+    pub(crate) warnings: Vec<String>,
+}
+
+impl JsonRpc for PutBatch {
+    type Reply = Vec<Result<PutItemReply, ItemFailure>>;
+}
+
+/// Reads several keys.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GetBatch {
+    #[serde(rename = "batch_get", deserialize_with = "bounded")]
+    pub(crate) items: Vec<GetItem>,
+    pub(crate) keyspace: String,
+    pub(crate) level: u32,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GetItem {
+    pub(crate) key: Base64,
+    pub(crate) token: Option<ItemVersion>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct GetItemReply {
+    pub(crate) values: Vec<Base64>,
+    pub(crate) version: Option<ItemVersion>,
+    pub(crate) context: Base64,
+}
+
+impl JsonRpc for GetBatch {
+    /// `None` for an item that did not fit in the reply. The client asks for it again.
+    type Reply = Vec<Option<Result<GetItemReply, ItemFailure>>>;
+}
+
+/// Rejects a batch that exceeds a limit.
+pub(crate) fn check_batch(items: usize, bytes: usize) -> Result<(), Failure> {
+    if items > MAX_BATCH_ITEMS {
+        return Err(Failure::bad_request(format!("the batch has more than {MAX_BATCH_ITEMS} items; split it")));
+    }
+    if bytes > MAX_BATCH_BYTES {
+        let reason = format!("the batch is {bytes} bytes, above the limit of {MAX_BATCH_BYTES}; split it");
+        return Err(Failure::bad_request(reason).with_code(ErrorCode::ValueTooLarge));
+    }
+    Ok(())
+}
+
+/// Keeps one item more than the limit, which is enough for [`check_batch`] to reject the batch.
+fn bounded<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Vec<T>, D::Error> {
+    struct Items<T>(Vec<T>);
+    impl<'de, T: Deserialize<'de>> Visitor<'de> for Items<T> {
+        type Value = Vec<T>;
+
+        fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            formatter.write_str("a list of items")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<Vec<T>, A::Error> {
+            while self.0.len() <= MAX_BATCH_ITEMS {
+                let Some(item) = items.next_element()? else { return Ok(self.0) };
+                self.0.push(item);
+            }
+            while items.next_element::<IgnoredAny>()?.is_some() {}
+            Ok(self.0)
+        }
+    }
+    deserializer.deserialize_seq(Items(Vec::new()))
+}
+
+/// Bytes as a JSON string.
+pub(crate) struct Base64(pub(crate) Bytes);
+
+impl Serialize for Base64 {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&STANDARD.encode(&self.0))
+    }
+}
+
+impl<'de> Deserialize<'de> for Base64 {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        STANDARD.decode(<&str>::deserialize(deserializer)?).map(|bytes| Self(bytes.into())).map_err(D::Error::custom)
+    }
+}
+
+/// A [`Stamp`] in JSON.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct ItemVersion(u64, u16);
+
+impl From<Stamp> for ItemVersion {
+    fn from(Stamp { time, node }: Stamp) -> Self {
+        Self(time, node.0)
+    }
+}
+
+impl From<ItemVersion> for Stamp {
+    fn from(ItemVersion(time, node): ItemVersion) -> Self {
+        Self { time, node: NodeId(node) }
+    }
+}
+
+/// A [`Failure`] in JSON.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ItemFailure {
+    unknown: bool,
+    kind: u32,
+    reason: String,
+}
+
+impl From<Failure> for ItemFailure {
+    fn from(failure: Failure) -> Self {
+        let wire::Failure { certainly_not_applied, kind, reason } = failure.to_wire();
+        Self { unknown: !certainly_not_applied, kind, reason }
+    }
+}
+
+impl From<ItemFailure> for Failure {
+    fn from(ItemFailure { unknown, kind, reason }: ItemFailure) -> Self {
+        Self::from_wire(wire::Failure { certainly_not_applied: !unknown, kind, reason })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn decoding_stops_keeping_items_just_above_the_limit() {
+        let items = vec![r#"{"key":"YQ=="}"#; 5 * MAX_BATCH_ITEMS].join(",");
+        let request = format!(r#"{{"batch_get":[{items}],"keyspace":"","level":0}}"#);
+        let batch: GetBatch = serde_json::from_str(&request).unwrap();
+        assert_eq!(batch.items.len(), MAX_BATCH_ITEMS + 1);
+        assert_eq!(check_batch(batch.items.len(), 0).unwrap_err().code(), ErrorCode::InvalidRequest);
+    }
+}

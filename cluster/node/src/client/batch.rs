@@ -1,0 +1,223 @@
+//! Batches: many gets or puts in one request, each with its own outcome. A batch is not atomic.
+//!
+//! ```text
+//!   put_batch [a=1, b=2, a=3] ─▶ [Ok, Err(not applied), Ok]        different keys run concurrently, those of one key in order
+//! ```
+//!
+//! A node that predates batches rejects the request as malformed. The client then sends the items one by one, within the same timeout.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant};
+
+use super::{Client, Values, malformed};
+use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, check_batch};
+use crate::cells::Address;
+use crate::limits::{check_key, check_value};
+use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
+use crate::versioning::Stamp;
+use crate::world::ClusterWorld;
+
+/// One write of a batch.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BatchPut {
+    /// The key.
+    pub key: Bytes,
+    /// The value.
+    pub value: Bytes,
+    /// The causal context, as in [`Client::put_knowing`]; empty for none.
+    pub context: Bytes,
+}
+
+impl BatchPut {
+    /// Writes a value or a document.
+    pub fn new(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
+        Self { key: key.into(), value: value.into(), context: Bytes::new() }
+    }
+
+    /// Writes a cell of a wide keyspace.
+    pub fn cell(address: &Address, value: impl Into<Bytes>) -> Self {
+        Self::new(address.key(), value)
+    }
+
+    /// Replaces the siblings covered by `context`.
+    #[must_use]
+    pub fn with_context(self, context: Bytes) -> Self {
+        Self { context, ..self }
+    }
+
+    /// The bytes that count towards [`MAX_BATCH_BYTES`](crate::limits::MAX_BATCH_BYTES).
+    pub fn bytes(&self) -> usize {
+        self.key.len() + self.value.len() + self.context.len()
+    }
+
+    fn check(&self) -> Result<(), Failure> {
+        Ok(check_key(&self.key).and_then(|()| check_value(&self.value))?)
+    }
+}
+
+/// An applied write of a batch.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Written {
+    /// The version written.
+    pub version: Stamp,
+    /// Schema violations in a document that was written anyway.
+    pub warnings: Vec<String>,
+}
+
+impl<W: ClusterWorld> Client<W> {
+    /// Writes several keys, and returns an outcome for each item, in order. `timeout` covers the whole batch.
+    ///
+    /// Items with the same key run one after the other, in order, whatever the outcome of the earlier ones.
+    ///
+    /// # Errors
+    ///
+    /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
+    pub async fn put_batch(
+        &mut self,
+        items: &[BatchPut],
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Result<Vec<Result<Written, Failure>>, Failure> {
+        let valid: Vec<&BatchPut> = items.iter().filter(|item| item.check().is_ok()).collect();
+        check_batch(items.len(), valid.iter().map(|item| item.bytes()).sum())?;
+        let mut sent = self.put_valid(&valid, level.into(), timeout).await.into_iter();
+        Ok(items.iter().map(|item| item.check().and_then(|()| sent.next().ok_or_else(malformed)?)).collect())
+    }
+
+    async fn put_valid(
+        &mut self,
+        items: &[&BatchPut],
+        level: Option<Level>,
+        timeout: Duration,
+    ) -> Vec<Result<Written, Failure>> {
+        let deadline = self.deadline(timeout);
+        let mut batch = PutBatch { items: Vec::new(), keyspace: self.keyspace.clone(), level: wire_level(level) };
+        for item in items {
+            let (key, value, context) = (item.key.clone(), item.value.clone(), item.context.clone());
+            let token = self.session.as_ref().and_then(|session| session.token(&key)).map(Into::into);
+            batch.items.push(PutItem { key: Base64(key), value: Base64(value), context: Base64(context), token });
+        }
+        let mut results = Vec::new();
+        match self.call(batch, timeout).await.result {
+            Ok(replies) => {
+                for (item, reply) in items.iter().zip(replies) {
+                    results.push(reply.map_err(Failure::from).map(|PutItemReply { version, warnings }| {
+                        self.note(&item.key, Some(version.into()));
+                        Written { version: version.into(), warnings }
+                    }));
+                }
+            }
+            Err(failure) if lacks_batches(&failure) => {
+                for item in items {
+                    results.push(self.put_alone(item, level, (deadline, timeout)).await);
+                }
+            }
+            Err(failure) => results.resize(items.len(), Err(failure)),
+        }
+        results
+    }
+
+    async fn put_alone(
+        &mut self,
+        item: &BatchPut,
+        level: Option<Level>,
+        time: (Instant, Duration),
+    ) -> Result<Written, Failure> {
+        let (BatchPut { key, value, context }, left) = (item.clone(), self.time_left(time)?);
+        let version = self.put_knowing(key, value, context, level, left).await.result?;
+        Ok(Written { version, warnings: self.take_warnings() })
+    }
+
+    /// Reads several keys as [`Client::get_all`] does, and returns an outcome for each, in order. The reads are not a snapshot.
+    ///
+    /// Values that do not fit in one reply are fetched with further requests. `timeout` covers them all.
+    ///
+    /// # Errors
+    ///
+    /// The batch exceeds a [limit](crate::limits::MAX_BATCH_ITEMS), and nothing was sent.
+    pub async fn get_batch(
+        &mut self,
+        keys: &[Bytes],
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Result<Vec<Result<Values, Failure>>, Failure> {
+        check_batch(keys.len(), keys.iter().filter(|key| check_key(key).is_ok()).map(Bytes::len).sum())?;
+        let (level, time) = (level.into(), (self.deadline(timeout), timeout));
+        let mut results: Vec<_> = keys.iter().map(|key| check_key(key).err().map(|error| Err(error.into()))).collect();
+        loop {
+            let open: Vec<usize> = (0..keys.len()).filter(|position| results[*position].is_none()).collect();
+            if open.is_empty() {
+                return Ok(results.into_iter().flatten().collect());
+            }
+            let wanted: Vec<Bytes> = open.iter().map(|position| keys[*position].clone()).collect();
+            match self.get_some(wanted, level, time).await {
+                Ok(read) => open.into_iter().zip(read).for_each(|(position, read)| results[position] = read),
+                Err(failure) => open.into_iter().for_each(|position| results[position] = Some(Err(failure.clone()))),
+            }
+        }
+    }
+
+    /// One request. The result for a key is `None` if it did not fit in the reply.
+    async fn get_some(
+        &mut self,
+        keys: Vec<Bytes>,
+        level: Option<Level>,
+        time: (Instant, Duration),
+    ) -> Result<Vec<Option<Result<Values, Failure>>>, Failure> {
+        let mut batch = GetBatch { items: Vec::new(), keyspace: self.keyspace.clone(), level: wire_level(level) };
+        for key in &keys {
+            let token = self.session.as_ref().and_then(|session| session.token(key)).map(Into::into);
+            batch.items.push(GetItem { key: Base64(key.clone()), token });
+        }
+        let (left, mut results) = (self.time_left(time)?, Vec::new());
+        match self.call(batch, left).await.result {
+            Ok(replies) if replies.len() != keys.len() || replies.iter().all(Option::is_none) => {
+                return Err(malformed());
+            }
+            Ok(replies) => {
+                for (key, reply) in keys.iter().zip(replies) {
+                    results.push(reply.map(|reply| {
+                        let GetItemReply { values, version, context } = reply?;
+                        let (values, version) = (values.into_iter().map(|value| value.0), version.map(Stamp::from));
+                        self.note(key, version);
+                        Ok(Values { values: values.collect(), version, context: context.0 })
+                    }));
+                }
+            }
+            Err(failure) if lacks_batches(&failure) => {
+                for key in keys {
+                    results.push(Some(match self.time_left(time) {
+                        Ok(left) => self.get_all(key, level, left).await.result,
+                        Err(failure) => Err(failure),
+                    }));
+                }
+            }
+            Err(failure) => return Err(failure),
+        }
+        Ok(results)
+    }
+
+    fn deadline(&self, timeout: Duration) -> Instant {
+        self.world.clock().now() + timeout
+    }
+
+    /// As on the node, no item starts in the last tenth of the timeout.
+    fn time_left(&self, (deadline, timeout): (Instant, Duration)) -> Result<Duration, Failure> {
+        Some(deadline.saturating_since(self.world.clock().now()))
+            .filter(|left| *left > timeout / 10)
+            .ok_or_else(|| Failure::not_applied(FailureKind::Timeout, "the batch timed out before this item started"))
+    }
+}
+
+fn wire_level(level: Option<Level>) -> u32 {
+    level.map_or(Level::OF_KEYSPACE, Level::to_wire)
+}
+
+/// A node that knows batches gives this code only to a batch that fails `check_batch`, which the client never sends.
+fn lacks_batches(failure: &Failure) -> bool {
+    !failure.unknown && failure.code() == ErrorCode::InvalidRequest
+}

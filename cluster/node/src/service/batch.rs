@@ -1,0 +1,310 @@
+//! Handles batches. Each item is a single request to the data service, with its own validation, quorum, read repair and hints.
+//!
+//! ```text
+//!   a=1 b=2 a=3 c=4 ─▶ one chain per key: [a=1 a=3] [b=2] [c=4] ─▶ up to 64 tasks, each running one chain at a time
+//! ```
+//!
+//! Each task holds an admission slot, so a batch weighs as much as the single requests that it has in flight. A batch is not atomic.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use bytes::Bytes;
+use engine::world::{Clock, Instant, TaskHandle, Tasks};
+
+use super::data::DataService;
+use super::follow_up::FollowUps;
+use super::{Admission, Call, Handler};
+use crate::api::{
+    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemFailure, ItemVersion, PutBatch, PutItem, PutItemReply, Rpc,
+    WriteReply, check_batch,
+};
+use crate::context::{Access, NodeContext, Outcome, Route};
+use crate::limits::MAX_BATCH_BYTES;
+use crate::metrics::Metrics;
+use crate::outcome::{Failure, FailureKind};
+use crate::rpc::{Slot, Slots};
+use crate::versioning::Stamp;
+use crate::wire::{ClientGet, ClientPut, SiblingValues, Version};
+use crate::world::ClusterWorld;
+
+/// The items of one batch that run at the same time.
+const TASKS_MAX: usize = 64;
+
+/// Limits on the batches in progress. A batch of gets counts as a full reply.
+const BATCHES_MAX: usize = 256;
+const BATCHES_BYTES_MAX: usize = 128 << 20;
+
+/// Limits on the messages of one item, so that the reply always fits in a frame.
+const MESSAGE_BYTES_MAX: usize = 400;
+const WARNINGS_MAX: usize = 5;
+
+/// What each value adds to a reply besides its own bytes.
+const VALUE_OVERHEAD_BYTES: usize = 8;
+
+pub(super) struct Batches<W: ClusterWorld> {
+    shared: Arc<Shared<W>>,
+    slots: Slots,
+}
+
+struct Shared<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    admission: Arc<Admission>,
+    data: Arc<DataService<W>>,
+    follow_ups: Arc<FollowUps<W>>,
+}
+
+/// The items with one key, in their order, each with its position in the batch.
+type Chain<R> = Vec<(usize, R)>;
+
+/// One batch in progress.
+struct Run<R> {
+    call: Call,
+    deadline: Instant,
+    chains: Mutex<VecDeque<Chain<R>>>,
+    reply_bytes: AtomicUsize,
+}
+
+/// A request that can be part of a batch.
+trait Item: Rpc + 'static {
+    fn key(&self) -> &Bytes;
+
+    /// The bytes that count towards the size limit of the batch's reply.
+    fn reply_bytes(reply: &Self::Reply) -> usize;
+}
+
+impl Item for ClientPut {
+    fn key(&self) -> &Bytes {
+        &self.key
+    }
+
+    fn reply_bytes(_: &WriteReply) -> usize {
+        0
+    }
+}
+
+impl Item for ClientGet {
+    fn key(&self) -> &Bytes {
+        &self.key
+    }
+
+    fn reply_bytes(reply: &GetReply) -> usize {
+        let Some(siblings) = &reply.siblings else { return reply.value.as_ref().map_or(0, Bytes::len) };
+        siblings.context.len() + siblings.values.iter().map(|value| value.len() + VALUE_OVERHEAD_BYTES).sum::<usize>()
+    }
+}
+
+impl<W: ClusterWorld> Batches<W> {
+    pub(super) fn new(
+        context: Arc<NodeContext<W>>,
+        admission: Arc<Admission>,
+        data: Arc<DataService<W>>,
+        follow_ups: Arc<FollowUps<W>>,
+    ) -> Self {
+        let shared = Arc::new(Shared { context, admission, data, follow_ups });
+        Self { shared, slots: Slots::within(BATCHES_MAX, BATCHES_BYTES_MAX) }
+    }
+
+    /// Reserves memory, and looks the keyspace up once for all items. Returns the reservation and the deadline.
+    async fn admit(
+        &self,
+        call: Call,
+        (keyspace, level, access): (String, u32, Access),
+        bytes: usize,
+    ) -> Result<(Slot, Instant), Failure> {
+        let context = &self.shared.context;
+        let deadline = context.world.clock().now() + call.timeout;
+        let slot = self.slots.take_with(bytes).ok_or_else(|| {
+            Metrics::add(&context.metrics.client_overloaded, 1);
+            Failure::not_applied(FailureKind::Overloaded, "too many batches are in progress; try again later")
+        })?;
+        let caller = (call.client.0, call.request);
+        context.resolve(Route { caller, keyspace, level, timeout: call.timeout, access }).await?;
+        Ok((slot, deadline))
+    }
+
+    /// Returns the results in the order of the items; `None` for those that do not fit in the reply.
+    async fn run<R: Item>(
+        &self,
+        call: Call,
+        deadline: Instant,
+        items: Vec<R>,
+    ) -> Result<Vec<Option<Result<R::Reply, Failure>>>, Failure>
+    where
+        DataService<W>: Handler<R, W>,
+    {
+        let mut results: Vec<_> = items.iter().map(|_| None).collect();
+        let chains = chains(items);
+        // The first task uses the slot of the batch itself. A busy node grants fewer of the others.
+        let more_slots = std::iter::repeat_with(|| self.shared.admission.client_slot().ok()).map_while(|slot| slot);
+        let slots: Vec<_> = [None].into_iter().chain(more_slots.map(Some)).take(chains.len().min(TASKS_MAX)).collect();
+        let run = Arc::new(Run { call, deadline, chains: Mutex::new(chains), reply_bytes: AtomicUsize::new(0) });
+        let mut tasks = Vec::new();
+        for slot in slots {
+            let work = self.shared.clone().work(run.clone(), slot);
+            tasks.push(self.shared.context.world.tasks().spawn("batch", work));
+        }
+        for task in tasks {
+            let ended = |end| Failure::unknown(FailureKind::Other, format!("the batch was aborted: {end}"));
+            for (position, result) in task.join().await.map_err(ended)? {
+                results[position] = Some(result);
+            }
+        }
+        Ok(results)
+    }
+}
+
+impl<W: ClusterWorld> Shared<W> {
+    /// Runs chains until none is left or the reply is full.
+    async fn work<R: Item>(
+        self: Arc<Self>,
+        run: Arc<Run<R>>,
+        _slot: Option<Slot>,
+    ) -> Vec<(usize, Result<R::Reply, Failure>)>
+    where
+        DataService<W>: Handler<R, W>,
+    {
+        let mut results = Vec::new();
+        while let Some(chain) = run.next_chain() {
+            for (position, item) in chain {
+                let result = self.execute(run.call, run.deadline, item).await;
+                let bytes = result.as_ref().map_or(0, R::reply_bytes);
+                let before = run.reply_bytes.fetch_add(bytes, Ordering::Relaxed);
+                if before > 0 && before + bytes > MAX_BATCH_BYTES {
+                    return results;
+                }
+                self.count(result.as_ref().err());
+                results.push((position, result));
+            }
+        }
+        results
+    }
+
+    async fn execute<R: Item>(&self, call: Call, deadline: Instant, item: R) -> Result<R::Reply, Failure>
+    where
+        DataService<W>: Handler<R, W>,
+    {
+        self.admission.check_running()?;
+        let timeout = deadline.saturating_since(self.context.world.clock().now());
+        // An item that starts just before the deadline would only end with an unknown outcome.
+        if timeout <= call.timeout / 10 {
+            return Err(Failure::not_applied(FailureKind::Timeout, "the batch timed out before this item started"));
+        }
+        let Outcome { completed, follow_up } = self.data.handle(Call { timeout, ..call }, item).await?;
+        if let Some(follow_up) = follow_up {
+            let follow_ups = self.follow_ups.clone();
+            drop(self.context.world.tasks().spawn("batch follow-up", async move { follow_ups.run(follow_up).await }));
+        }
+        completed.result
+    }
+
+    /// Counts an item as an operation, because the batch itself succeeds even if all its items fail.
+    fn count(&self, failure: Option<&Failure>) {
+        let metrics = &self.context.metrics;
+        let counter = match failure {
+            None => &metrics.operations_ok,
+            Some(failure) if failure.unknown => &metrics.operations_unknown,
+            Some(_) => &metrics.operations_not_applied,
+        };
+        Metrics::add(counter, 1);
+    }
+}
+
+impl<R> Run<R> {
+    fn next_chain(&self) -> Option<Chain<R>> {
+        self.chains.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+    }
+}
+
+impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
+    async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply, W>, Failure> {
+        let PutBatch { items, keyspace, level } = batch;
+        let bytes = items.iter().map(|item| item.key.0.len() + item.value.0.len() + item.context.0.len()).sum();
+        check_batch(items.len(), bytes)?;
+        let (_memory, deadline) = self.admit(call, (keyspace.clone(), level, Access::Write), bytes).await?;
+        let put = |PutItem { key, value, context, token }| ClientPut {
+            key: key.0,
+            value: value.0,
+            context: context.0,
+            token: token.map(wire_version),
+            keyspace: keyspace.clone(),
+            level,
+            timeout_micros: 0,
+        };
+        let puts: Vec<ClientPut> = items.into_iter().map(put).collect();
+        let results = self.run(call, deadline, puts).await?.into_iter().flatten();
+        Ok(Outcome::of(Ok(results.map(|result| result.map(put_reply).map_err(item_failure)).collect())))
+    }
+}
+
+impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
+    async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply, W>, Failure> {
+        let GetBatch { items, keyspace, level } = batch;
+        check_batch(items.len(), items.iter().map(|item| item.key.0.len()).sum())?;
+        let (_memory, deadline) = self.admit(call, (keyspace.clone(), level, Access::Read), MAX_BATCH_BYTES).await?;
+        let get = |GetItem { key, token }| ClientGet {
+            key: key.0,
+            token: token.map(wire_version),
+            keyspace: keyspace.clone(),
+            level,
+            timeout_micros: 0,
+        };
+        let gets: Vec<ClientGet> = items.into_iter().map(get).collect();
+        let results = self.run(call, deadline, gets).await?.into_iter();
+        Ok(Outcome::of(Ok(results.map(|result| Some(result?.map(get_reply).map_err(item_failure))).collect())))
+    }
+}
+
+/// Groups the items by key, in the order in which the keys first appear.
+fn chains<R: Item>(items: Vec<R>) -> VecDeque<Chain<R>> {
+    let (mut chains, mut chain_of_key) = (VecDeque::new(), BTreeMap::new());
+    for (position, item) in items.into_iter().enumerate() {
+        let chain = *chain_of_key.entry(item.key().clone()).or_insert(chains.len());
+        if chain == chains.len() {
+            chains.push_back(Vec::new());
+        }
+        chains[chain].push((position, item));
+    }
+    chains
+}
+
+fn wire_version(version: ItemVersion) -> Version {
+    Stamp::from(version).into()
+}
+
+fn put_reply(WriteReply { version, warnings }: WriteReply) -> PutItemReply {
+    let warnings = warnings.iter().take(WARNINGS_MAX).map(|warning| shortened(warning)).collect();
+    PutItemReply { version: version.into(), warnings }
+}
+
+fn get_reply(GetReply { value, version, siblings, .. }: GetReply) -> GetItemReply {
+    let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
+    let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
+    let values = values.into_iter().map(Base64).collect();
+    GetItemReply { values, version: version.map(Into::into), context: Base64(context) }
+}
+
+fn item_failure(failure: Failure) -> ItemFailure {
+    Failure { reason: failure.code().attach(&shortened(failure.message())), ..failure }.into()
+}
+
+fn shortened(message: &str) -> String {
+    match (0..=MESSAGE_BYTES_MAX).rfind(|end| message.is_char_boundary(*end)) {
+        Some(end) if end < message.len() => format!("{}...", &message[..end]),
+        _ => message.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::outcome::ErrorCode;
+
+    #[test]
+    fn a_long_message_is_shortened_and_keeps_its_code() {
+        let failure = Failure::bad_request("€".repeat(1_000)).with_code(ErrorCode::SchemaViolation);
+        let received = Failure::from(item_failure(failure));
+        assert_eq!((received.code(), received.message().len()), (ErrorCode::SchemaViolation, 402));
+    }
+}
