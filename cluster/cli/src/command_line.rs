@@ -20,7 +20,7 @@ use crate::storage::arguments::{
 /// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
 const GROUPS: [(&str, &[&str]); 7] = [
     ("Run a node", &["serve", "demo"]),
-    ("Read and write data", &["get", "put", "delete", "scan", "document", "cell"]),
+    ("Read and write data", &["get", "put", "delete", "scan", "document", "cell", "batch", "import", "export"]),
     ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
     ("Monitor and diagnose", &["status", "health", "top", "hot", "why", "system", "ring"]),
     ("Inspect and maintain storage", &["inspect", "verify", "explain", "statistics", "flush", "compact", "scrub"]),
@@ -106,6 +106,16 @@ pub(crate) enum Command {
         stormglass keyspace create metrics --kind wide --family readings\n  \
         stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics")]
     Cell(crate::data::cells::CellCommand),
+    /// Read or write many keys in one request.
+    #[command(subcommand)]
+    #[command(
+        after_help = "Examples:\n  stormglass batch put user1 Ada user2 Grace\n  stormglass batch get user1 user2"
+    )]
+    Batch(crate::bulk::batch::Batch),
+    /// Load JSON Lines, a JSON array or CSV into a keyspace.
+    Import(crate::bulk::import::Import),
+    /// Save a keyspace as JSON Lines, a JSON array or CSV.
+    Export(crate::bulk::export::Export),
     /// Show a node's state and counters; the exit code says whether it can write.
     #[command(
         after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot; 3 it does not respond.\n\n\

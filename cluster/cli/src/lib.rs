@@ -7,6 +7,7 @@
 //!   command_line                                           the top-level commands and their help
 //!   bench, demo, experiment                                load generation, the local demo, measurements
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
+//!   bulk                                                   batches, import and export
 //!   connection, arguments, values, processes, error, output      shared by the groups
 //! ```
 //!
@@ -20,6 +21,7 @@
 
 mod arguments;
 mod bench;
+mod bulk;
 mod cluster;
 mod command_line;
 mod connection;
@@ -105,6 +107,9 @@ async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
             Some(data) => scan::on_directory(&data, &scan, json).await,
             None => scan::on_node(&scan, json).await,
         },
+        Command::Batch(command) => bulk::batch::batch(&command, json).await,
+        Command::Import(import) => bulk::import::import(&import, json).await,
+        Command::Export(export) => bulk::export::export(&export, json).await,
         Command::Status(status) => health::status(&status, json).await,
         Command::Health(health) => health::health(&health, json).await,
         Command::Cluster(command) => cluster::cluster(&command, json).await,

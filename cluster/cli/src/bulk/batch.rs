@@ -1,0 +1,200 @@
+//! `stormglass batch`: reads or writes many keys in one request, and prints an outcome for each. Nothing is retried.
+//!
+//! ```text
+//!   ada     ok            1790000000.000007+0@n1
+//!   grace   not applied   invalid JSON document: ... [invalid_document]
+//! ```
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use bytes::Bytes;
+use clap::{Args, Subcommand};
+use serde_json::{Map, Value};
+use stormglass_node::cells::Address;
+use stormglass_node::client::BatchPut;
+use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
+use stormglass_node::outcome::Failure;
+use stormglass_server::render::{add_bytes, object_of_key, read_fields};
+
+use super::format::{InputArguments, Model, Reader, open_input};
+use super::keyspace::KeyspaceArguments;
+use crate::connection::connect;
+use crate::error::Failed;
+use crate::output::{print, say};
+use crate::values::{row_text, typed_key};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Batch {
+    /// Read up to 1,000 keys or documents.
+    Get(GetBatch),
+    /// Write up to 1,000 keys, documents or cells.
+    Put(Box<PutBatch>),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  stormglass batch get ada grace --keyspace users --json\n\n\
+    Each line has a key, its outcome, and its value or error, separated by tabs.\n\
+    The exit code is the highest of the keys: 1 if one has no value.")]
+pub(crate) struct GetBatch {
+    /// The keys.
+    #[arg(value_name = "KEY", required = true, allow_negative_numbers = true)]
+    keys: Vec<String>,
+    /// Each KEY is base64.
+    #[arg(long)]
+    key_base64: bool,
+    #[command(flatten)]
+    target: KeyspaceArguments,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    stormglass batch put user1 Ada user2 Grace\n  \
+    stormglass batch put --file users.jsonl --keyspace users --json\n\n\
+    A batch is not atomic. Each line has a key, its outcome (ok, not applied or\n\
+    unknown), and its version or error. Writes of one key keep their order.\n\
+    The exit code is the highest of the items. For larger files, use `import`.")]
+pub(crate) struct PutBatch {
+    /// Keys, each followed by its value.
+    #[arg(value_name = "KEY VALUE", required_unless_present = "file", allow_negative_numbers = true)]
+    #[arg(conflicts_with = "InputArguments")]
+    pairs: Vec<String>,
+    /// Read the items from a file, as `import` does; `-` is standard input.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["pairs", "key_base64"])]
+    file: Option<PathBuf>,
+    /// Each KEY is base64.
+    #[arg(long)]
+    key_base64: bool,
+    #[command(flatten)]
+    target: KeyspaceArguments,
+    #[command(flatten)]
+    input: InputArguments,
+}
+
+pub(crate) async fn batch(command: &Batch, json: bool) -> Result<ExitCode, Failed> {
+    match command {
+        Batch::Get(get) => get_keys(get, json).await,
+        Batch::Put(put) => put_items(put, json).await,
+    }
+}
+
+async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
+    let KeyspaceArguments { keyspace, consistency, asked } = &get.target;
+    let keys = get.keys.iter().map(|key| typed_key(key, get.key_base64)).collect::<Result<Vec<Bytes>, _>>()?;
+    let mut client = connect(&asked.address).await?.in_keyspace(keyspace);
+    let reads = client.get_batch(&keys, *consistency, asked.timeout).await?;
+    for (key, read) in keys.iter().zip(&reads) {
+        match read {
+            Ok(read) if json => {
+                let mut fields = read_fields(key, read, None);
+                fields.remove("report");
+                print_json(fields, "ok");
+            }
+            Ok(read) if read.values.is_empty() => print_text(key, "no value", b""),
+            Ok(read) => read.values.iter().for_each(|value| print_text(key, "ok", value)),
+            Err(failure) if json => print_json(with_failure(object_of_key(key), failure), "not_read"),
+            Err(failure) => print_text(key, "not read", failure_text(failure).as_bytes()),
+        }
+    }
+    let has_all = reads.iter().flatten().all(|read| !read.values.is_empty());
+    Ok(exit_code(&reads).unwrap_or(if has_all { ExitCode::SUCCESS } else { ExitCode::from(1) }))
+}
+
+async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
+    let KeyspaceArguments { keyspace, consistency, asked } = &put.target;
+    let mut items = pairs(&put.pairs, put.key_base64)?;
+    let (mut client, mut model) = (connect(&asked.address).await?.in_keyspace(keyspace), Model::Values);
+    if let Some(file) = &put.file {
+        model = put.target.look_up().await?.model;
+        items = read_items(file, &put.input, model, client.timestamp())?;
+    }
+    let results = client.put_batch(&items, *consistency, asked.timeout).await?;
+    for (item, result) in items.iter().zip(&results) {
+        let (name, mut fields) = describe(&item.key, model);
+        match result {
+            Ok(written) if json => {
+                fields.insert("version".to_string(), written.version.to_string().into());
+                fields.insert("warnings".to_string(), written.warnings.clone().into());
+                print_json(fields, "ok");
+            }
+            Ok(written) => {
+                print_text(&name, "ok", written.version.to_string().as_bytes());
+                written.warnings.iter().for_each(|warning| say(&format!("stormglass: warning: {warning}")));
+            }
+            Err(failure) if json => {
+                print_json(with_failure(fields, failure), if failure.unknown { "unknown" } else { "not_applied" });
+            }
+            Err(failure) => {
+                let outcome = if failure.unknown { "unknown" } else { "not applied" };
+                print_text(&name, outcome, failure_text(failure).as_bytes());
+            }
+        }
+    }
+    Ok(exit_code(&results).unwrap_or(ExitCode::SUCCESS))
+}
+
+fn pairs(words: &[String], is_key_base64: bool) -> Result<Vec<BatchPut>, Failed> {
+    let item = |pair: &[String]| match pair {
+        [key, value] => Ok(BatchPut::new(typed_key(key, is_key_base64)?, value.clone())),
+        _ => Err(Failed::usage(format!("the key `{}` has no value: expected KEY VALUE pairs", pair[0]))),
+    };
+    words.chunks(2).map(item).collect()
+}
+
+/// Nothing is sent if a row cannot be read.
+fn read_items(file: &Path, input: &InputArguments, model: Model, now_micros: u64) -> Result<Vec<BatchPut>, Failed> {
+    let mut reader = Reader::new((open_input(file)?.0, file), input, model, now_micros)?;
+    let (mut items, mut bytes) = (Vec::new(), 0);
+    while let Some(row) = reader.next_row()? {
+        let puts = row.puts.map_err(|bad| Failed::new(bad.code, format!("line {}: {}", row.line, bad.message)))?;
+        bytes += puts.iter().map(BatchPut::bytes).sum::<usize>();
+        items.extend(puts);
+        if items.len() > MAX_BATCH_ITEMS || bytes > MAX_BATCH_BYTES {
+            let limit = format!("{MAX_BATCH_ITEMS} items and {} MiB", MAX_BATCH_BYTES >> 20);
+            return Err(Failed::usage(format!(
+                "line {}: a batch has at most {limit}; use `stormglass import`",
+                row.line
+            )));
+        }
+    }
+    Ok(items)
+}
+
+/// An item's name in text output, and the JSON fields that identify it.
+fn describe(key: &Bytes, model: Model) -> (Bytes, Map<String, Value>) {
+    let Some(address) = Address::of_key(key).ok().filter(|_| model == Model::Cells) else {
+        return (key.clone(), object_of_key(key));
+    };
+    let mut fields = Map::new();
+    add_bytes(&mut fields, "row", &address.row);
+    add_bytes(&mut fields, "family", address.family.as_bytes());
+    add_bytes(&mut fields, "qualifier", &address.qualifier);
+    fields.insert("timestamp".to_string(), address.timestamp.into());
+    (address.to_string().into(), fields)
+}
+
+fn with_failure(mut fields: Map<String, Value>, failure: &Failure) -> Map<String, Value> {
+    fields.insert("code".to_string(), failure.code().as_str().into());
+    fields.insert("error".to_string(), failure.message().into());
+    fields
+}
+
+fn failure_text(failure: &Failure) -> String {
+    format!("{} [{}]", failure.message(), failure.code())
+}
+
+fn print_json(mut fields: Map<String, Value>, outcome: &str) {
+    fields.insert("outcome".to_string(), outcome.into());
+    print(&Value::Object(fields).to_string());
+}
+
+fn print_text(key: &[u8], outcome: &str, detail: &[u8]) {
+    print(&row_text(key, &[outcome.as_bytes(), b"\t", detail].concat()));
+}
+
+/// The highest exit code of the items that failed.
+fn exit_code<T>(results: &[Result<T, Failure>]) -> Option<ExitCode> {
+    let failures = results.iter().filter_map(|result| result.as_ref().err());
+    let worst = failures.max_by_key(|failure| (failure.unknown, !failure.code().is_caller_error()))?;
+    Some(Failed::from(worst.clone()).exit_code())
+}

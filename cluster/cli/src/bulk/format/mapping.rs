@@ -1,0 +1,248 @@
+//! Turns a record into the keys and values to write.
+//!
+//! ```text
+//!   as exported        {"key": "ada", "document": {...}}      the fields of the keyspace's model; any other field is an error
+//!   --key id           {"id": "ada", "city": "London"}        the whole record is the value
+//!   --key --family     {"id": "ada", "city": "London"}        each other field is a cell
+//! ```
+
+use bytes::Bytes;
+use serde_json::Value;
+use stormglass_node::cells::{Address, check_family_name};
+use stormglass_node::client::BatchPut;
+use stormglass_node::limits::{check_key, check_value};
+use stormglass_node::text::without_mark;
+use stormglass_server::parse::{base64, moment};
+
+use super::arguments::InputArguments;
+use super::escape::ESCAPED;
+use super::record::{Field, Record, compact, on_one_line};
+use super::text::utf8;
+use super::{BadRow, Model, ROW_BYTES_MAX, quoted};
+use crate::error::Failed;
+
+pub(super) enum Mapping {
+    Exported { model: Model, now_micros: u64 },
+    Whole { key: String },
+    Cells { key: String, family: String, time: Option<String>, now_micros: u64 },
+}
+
+/// The fields that an export writes.
+pub(super) fn exported_fields(model: Model) -> &'static [&'static str] {
+    match model {
+        Model::Values | Model::Siblings => &["key", "value"],
+        Model::Documents => &["key", "document"],
+        Model::Cells => &["row", "family", "qualifier", "timestamp_micros", "value"],
+    }
+}
+
+/// The fields that an import reads. They include those of `scan --json` and `cell scan --json`.
+fn accepted_fields(model: Model) -> &'static [&'static str] {
+    match model {
+        Model::Values | Model::Siblings => &["key", "value"],
+        Model::Documents => &["key", "document", "original", "value"],
+        Model::Cells => &["row", "family", "qualifier", "timestamp_micros", "timestamp", "time", "value"],
+    }
+}
+
+impl Mapping {
+    pub(super) fn new(arguments: &InputArguments, model: Model, now_micros: u64) -> Result<Self, Failed> {
+        match (arguments.key.clone(), arguments.family.clone(), model) {
+            (None, ..) => Ok(Self::Exported { model, now_micros }),
+            (Some(key), Some(family), Model::Cells) => {
+                check_family_name(&family).map_err(|error| Failed::usage(error.to_string()))?;
+                Ok(Self::Cells { key, family, time: arguments.time.clone(), now_micros })
+            }
+            (Some(_), None, Model::Cells) => Err(Failed::usage("in a wide keyspace, --key needs --family")),
+            (Some(_), Some(_), _) => Err(Failed::usage("--family applies only to a wide keyspace")),
+            (Some(key), None, _) => Ok(Self::Whole { key }),
+        }
+    }
+
+    /// The field name of a CSV column. Case matters only where the name is stored.
+    pub(super) fn column_name(&self, title: &str) -> String {
+        match self {
+            Self::Exported { .. } => title.trim().to_ascii_lowercase(),
+            Self::Whole { .. } | Self::Cells { .. } => title.trim().to_string(),
+        }
+    }
+
+    pub(super) fn is_key_column(&self, name: &str) -> bool {
+        match self {
+            Self::Exported { model, .. } => without_base64(name) == exported_fields(*model)[0],
+            Self::Whole { key } | Self::Cells { key, .. } => name == key,
+        }
+    }
+
+    /// Rejects a CSV header with which every row would fail.
+    pub(super) fn check_header(&self, names: &[&str]) -> Result<(), String> {
+        let wanted = match self {
+            Self::Exported { model, .. } => {
+                let is_unknown =
+                    |name: &&&str| **name != ESCAPED && !accepted_fields(*model).contains(&without_base64(name));
+                return names.iter().find(is_unknown).map_or(Ok(()), |name| Err(unknown_field(name, *model)));
+            }
+            Self::Whole { key } => [Some(key), None],
+            Self::Cells { key, time, .. } => [Some(key), time.as_ref()],
+        };
+        wanted.into_iter().flatten().find(|name| !names.contains(&name.as_str())).map_or(Ok(()), |missing| {
+            let found: Vec<String> = names.iter().take(10).map(|name| quoted(name)).collect();
+            Err(format!(
+                "the header has no column {}, only {}; see --key, --delimiter and --skip-lines",
+                quoted(missing),
+                found.join(", ")
+            ))
+        })
+    }
+
+    pub(super) fn puts(&self, mut record: Record) -> Result<Vec<BatchPut>, BadRow> {
+        let puts = match self {
+            Self::Exported { model, now_micros } => vec![exported(record, *model, *now_micros)?],
+            Self::Whole { key } => {
+                let document = whole(&record)?;
+                vec![BatchPut::new(key_of(&mut record, key)?, document)]
+            }
+            Self::Cells { key, family, time, now_micros } => {
+                let row = key_of(&mut record, key)?;
+                let timestamp = match time {
+                    Some(name) => timestamp(&required(&mut record, name)?)?,
+                    None => *now_micros,
+                };
+                cells(record, &Address { row, family: family.clone(), qualifier: Bytes::new(), timestamp })?
+            }
+        };
+        puts.iter().try_for_each(|put| check_key(&put.key).and_then(|()| check_value(&put.value)))?;
+        Ok(puts)
+    }
+}
+
+fn exported(mut record: Record, model: Model, now_micros: u64) -> Result<BatchPut, BadRow> {
+    let is_unknown = |name: &&String| !accepted_fields(model).contains(&without_base64(name));
+    if let Some(name) = record.fields.iter().map(|(name, _)| name).find(is_unknown) {
+        return Err(unknown_field(name, model).into());
+    }
+    decode_base64(&mut record)?;
+    let put = match model {
+        Model::Values | Model::Siblings => BatchPut::new(key_of(&mut record, "key")?, required(&mut record, "value")?),
+        Model::Documents => BatchPut::new(key_of(&mut record, "key")?, document(&mut record)?),
+        Model::Cells => BatchPut::cell(&address(&mut record, now_micros)?, required(&mut record, "value")?),
+    };
+    match record.fields.first() {
+        Some((name, _)) => Err(format!("the field {} conflicts with another field of the row", quoted(name)).into()),
+        None => Ok(put),
+    }
+}
+
+fn without_base64(name: &str) -> &str {
+    name.strip_suffix("_base64").unwrap_or(name)
+}
+
+fn unknown_field(name: &str, model: Model) -> String {
+    let (name, expected) = (quoted(name), exported_fields(model).join(", "));
+    format!("unknown field {name}: expected {expected}; to store whole rows, name their key with --key FIELD")
+}
+
+/// Replaces `NAME` with the content of `NAME_base64`. Where both exist, the former is only for display.
+fn decode_base64(record: &mut Record) -> Result<(), BadRow> {
+    while let Some(position) = record.fields.iter().position(|(name, _)| name.ends_with("_base64")) {
+        let (encoded_name, field) = record.fields.remove(position);
+        let (name, is_null) = (without_base64(&encoded_name), field.is_null());
+        let text = field.into_bytes()?;
+        if is_null || (text.is_empty() && record.fields.iter().any(|(found, _)| found == name)) {
+            continue;
+        }
+        let bytes = base64(utf8(&text)?).map_err(|error| format!("`{encoded_name}` is not base64: {error}"))?;
+        record.take(name);
+        record.fields.push((name.to_string(), Field::Plain(bytes)));
+    }
+    Ok(())
+}
+
+fn optional(record: &mut Record, name: &str) -> Result<Option<Bytes>, String> {
+    record.take(name).filter(|field| !field.is_null()).map(Field::into_bytes).transpose()
+}
+
+fn required(record: &mut Record, name: &str) -> Result<Bytes, String> {
+    optional(record, name)?.ok_or_else(|| format!("the field {} is missing or null", quoted(name)))
+}
+
+fn key_of(record: &mut Record, name: &str) -> Result<Bytes, BadRow> {
+    if let Some((_, Field::Json(json))) = record.fields.iter().find(|(found, _)| found == name)
+        && json.starts_with(['{', '[', 't', 'f'])
+    {
+        return Err(format!("the key {} must be a string or a number, found {}", quoted(name), quoted(json)).into());
+    }
+    let key = required(record, name)?;
+    check_key(&key)?;
+    Ok(key)
+}
+
+/// `original` restores the white space of `document`, unless the document was edited after the export.
+fn document(record: &mut Record) -> Result<Bytes, BadRow> {
+    match record.take("document") {
+        Some(Field::Plain(text)) => Ok(text),
+        Some(Field::Json(json)) => match optional(record, "original")? {
+            Some(original) if compact(without_mark(utf8(&original)?)) == compact(&json) => Ok(original),
+            _ => Ok(on_one_line(json).into()),
+        },
+        None => Ok(optional(record, "value")?.ok_or("the field `document` is missing".to_string())?),
+    }
+}
+
+fn whole(record: &Record) -> Result<String, BadRow> {
+    if let Some(json) = &record.json {
+        return Ok(compact(json));
+    }
+    let mut members = Vec::new();
+    for (name, field) in &record.fields {
+        let name = Value::from(name.as_str());
+        members.push(match field {
+            Field::Plain(text) => format!("{name}:{}", Value::from(utf8(text)?)),
+            Field::Json(json) => format!("{name}:{json}"),
+        });
+    }
+    Ok(format!("{{{}}}", members.join(",")))
+}
+
+fn address(record: &mut Record, now_micros: u64) -> Result<Address, BadRow> {
+    let (row, family) = (key_of(record, "row")?, utf8(&required(record, "family")?)?.to_string());
+    check_family_name(&family).map_err(|error| error.to_string())?;
+    let qualifier = required(record, "qualifier")?;
+    let timestamp = if let Some(micros) = optional(record, "timestamp_micros")? {
+        let text = utf8(&micros)?;
+        text.parse().map_err(|_| format!("`timestamp_micros` must be a whole number, found {}", quoted(text)))?
+    } else {
+        // `cell scan --json` prints both, for the same instant.
+        let mut times = Vec::new();
+        for name in ["timestamp", "time"] {
+            times.extend(optional(record, name)?.map(|time| timestamp(&time)).transpose()?);
+        }
+        if times.first() != times.last() {
+            return Err("`timestamp` and `time` differ; remove one of them".to_string().into());
+        }
+        times.pop().unwrap_or(now_micros)
+    };
+    Ok(Address { row, family, qualifier, timestamp })
+}
+
+/// A time as on the command line, but not an age: that would change when the import resumes.
+fn timestamp(field: &[u8]) -> Result<u64, BadRow> {
+    let text = utf8(field)?.trim();
+    if !(text.bytes().all(|byte| byte.is_ascii_digit()) || text.as_bytes().get(4) == Some(&b'-')) || text.len() > 64 {
+        let expected = "expected 2026-12-22T12:00:00Z, or microseconds since 1970";
+        return Err(format!("invalid time {}: {expected}", quoted(text)).into());
+    }
+    Ok(moment(text)?)
+}
+
+/// One cell for each field that is not null.
+fn cells(record: Record, row: &Address) -> Result<Vec<BatchPut>, BadRow> {
+    if record.fields.len().saturating_mul(row.row.len()) > ROW_BYTES_MAX {
+        return Err("the row has too many cells for so long a key; split it".to_string().into());
+    }
+    let mut puts = Vec::new();
+    for (name, field) in record.fields.into_iter().filter(|(_, field)| !field.is_null()) {
+        puts.push(BatchPut::cell(&Address { qualifier: name.into(), ..row.clone() }, field.into_bytes()?));
+    }
+    if puts.is_empty() { Err("the row has no field to store as a cell".to_string().into()) } else { Ok(puts) }
+}

@@ -1,0 +1,132 @@
+//! A row of a file as named fields, whatever the format.
+//! JSON values keep their text, so that numbers and the order of members survive.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::quoted;
+
+/// The most fields of one row, not counting nested ones.
+pub(super) const FIELDS_MAX: usize = 100_000;
+
+#[derive(Debug)]
+pub(super) enum Field {
+    /// A field of a CSV file. It is binary only if it was encoded in base64.
+    Plain(Bytes),
+    /// A valid JSON value.
+    Json(String),
+}
+
+impl Field {
+    pub(super) fn is_null(&self) -> bool {
+        matches!(self, Self::Json(text) if text == "null")
+    }
+
+    /// The content of a string, or the text of any other value.
+    pub(super) fn into_bytes(self) -> Result<Bytes, String> {
+        match self {
+            Self::Plain(bytes) => Ok(bytes),
+            Self::Json(text) if text.starts_with('"') => serde_json::from_str::<String>(&text)
+                .map(Bytes::from)
+                .map_err(|_| format!("the string {} has an unpaired surrogate", quoted(&text))),
+            Self::Json(text) => Ok(on_one_line(text).into()),
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    pub(super) fields: Vec<(String, Field)>,
+    /// The whole row, if it is JSON.
+    pub(super) json: Option<String>,
+}
+
+impl Record {
+    pub(super) fn of_json(text: &str) -> Result<Self, String> {
+        let Members(fields) = serde_json::from_str(text).map_err(|error| match error.is_data() {
+            true => format!("expected a JSON object, found {}", quoted(text)),
+            false => json_fault(&error),
+        })?;
+        if fields.len() > FIELDS_MAX {
+            return Err(format!("the row has more than {FIELDS_MAX} fields"));
+        }
+        let mut names = BTreeSet::new();
+        if let Some((name, _)) = fields.iter().find(|(name, _)| !names.insert(name)) {
+            return Err(format!("the field {} appears twice", quoted(name)));
+        }
+        Ok(Self { fields, json: Some(text.to_string()) })
+    }
+
+    pub(super) fn take(&mut self, name: &str) -> Option<Field> {
+        let position = self.fields.iter().position(|(found, _)| found == name)?;
+        Some(self.fields.remove(position).1)
+    }
+}
+
+/// serde_json counts lines from the start of the row, which would contradict the line of the file.
+fn json_fault(error: &serde_json::Error) -> String {
+    let (message, column) = (error.to_string(), error.column());
+    let message = message.split(" at line ").next().unwrap_or_default();
+    match error.line() {
+        0 | 1 => format!("invalid JSON: {message} at byte {column} of the row"),
+        line => format!("invalid JSON: {message} in line {line} of the row"),
+    }
+}
+
+/// The members of an object, in their order.
+struct Members(Vec<(String, Field)>);
+
+impl<'de> Deserialize<'de> for Members {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Self(Vec::new()))
+    }
+}
+
+impl<'de> Visitor<'de> for Members {
+    type Value = Self;
+
+    fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut members: A) -> Result<Self, A::Error> {
+        while let Some((name, value)) = members.next_entry::<String, &RawValue>()? {
+            if self.0.len() <= FIELDS_MAX {
+                self.0.push((name, Field::Json(value.get().to_string())));
+            }
+        }
+        Ok(self)
+    }
+}
+
+/// Tracks whether a position in JSON text is within a string.
+#[derive(Default)]
+pub(super) struct Strings {
+    pub(super) is_inside: bool,
+    is_escaped: bool,
+}
+
+impl Strings {
+    /// Returns whether the byte is part of a string, including its quotes.
+    pub(super) fn pass(&mut self, byte: u8) -> bool {
+        let was_inside = self.is_inside;
+        self.is_inside ^= byte == b'"' && !self.is_escaped;
+        self.is_escaped = was_inside && byte == b'\\' && !self.is_escaped;
+        was_inside || self.is_inside
+    }
+}
+
+/// Valid JSON without the white space between its tokens.
+pub(super) fn compact(json: &str) -> String {
+    let mut strings = Strings::default();
+    let kept = json.bytes().filter(|byte| strings.pass(*byte) || !byte.is_ascii_whitespace()).collect();
+    String::from_utf8(kept).expect("only ASCII bytes were removed")
+}
+
+/// Valid JSON as it is, unless it spans lines.
+pub(super) fn on_one_line(json: String) -> String {
+    if json.contains(['\n', '\r']) { compact(&json) } else { json }
+}

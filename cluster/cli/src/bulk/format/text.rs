@@ -1,0 +1,164 @@
+//! Turns a file in any encoding into a stream of UTF-8 without a byte order mark, and counts its lines.
+//!
+//! Nothing is replaced with U+FFFD. A malformed sequence comes out as invalid UTF-8, so that its row is rejected by line.
+
+use std::io::{self, BufRead, BufReader, Cursor, Read};
+
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
+
+use super::{BadRow, unreadable};
+use crate::error::Failed;
+
+/// The size of the buffers, and of the text from which the format and the delimiter are detected.
+const BUFFER_BYTES: usize = 64 << 10;
+
+/// Never occurs in UTF-8.
+const MALFORMED: u8 = 0xff;
+
+/// The first bytes of files that are not text, and the remedy.
+const OTHER_FILES: [(&[u8], &str); 7] = [
+    (b"\xff\xfe\0\0", "is encoded in UTF-32; save it as UTF-8"),
+    (b"\0\0\xfe\xff", "is encoded in UTF-32; save it as UTF-8"),
+    (b"\x1f\x8b", "is compressed with gzip; use `gzip -dc FILE | stormglass import -`"),
+    (b"\x28\xb5\x2f\xfd", "is compressed with zstd; use `zstd -dc FILE | stormglass import -`"),
+    (b"PK\x03\x04", "is a zip archive or a workbook; unpack it, or save it as CSV"),
+    (b"\xd0\xcf\x11\xe0", "is an Excel workbook; save it as CSV"),
+    (b"PAR1\x15", "is a Parquet file; convert it to JSON Lines or CSV"),
+];
+
+pub(super) struct Text {
+    input: Box<dyn Read + Send>,
+    buffer: Vec<u8>,
+    consumed: usize,
+    lines: LineCounter,
+}
+
+impl Text {
+    /// A byte order mark takes precedence over `encoding`.
+    pub(super) fn open(mut input: Box<dyn Read + Send>, encoding: Option<&'static Encoding>) -> Result<Self, Failed> {
+        let mut start = Vec::new();
+        input.by_ref().take(8).read_to_end(&mut start).map_err(unreadable)?;
+        if let Some((_, remedy)) = OTHER_FILES.iter().find(|(magic, _)| start.starts_with(magic)) {
+            return Err(Failed::usage(format!("the input {remedy}")));
+        }
+        let unmarked = encoding.unwrap_or(match start[..] {
+            [1..=255, 0, ..] => UTF_16LE,
+            [0, 1..=255, ..] => UTF_16BE,
+            _ => UTF_8,
+        });
+        let (found, mark_bytes) = Encoding::for_bom(&start).unwrap_or((unmarked, 0));
+        if let Some(given) = encoding.filter(|given| *given != found && ![UTF_16LE, UTF_16BE].contains(given)) {
+            let (found, given) = (found.name(), given.name());
+            return Err(Failed::usage(format!("the input is marked as {found}, not {given}; leave out --encoding")));
+        }
+        let input = Cursor::new(start.split_off(mark_bytes)).chain(input);
+        let input: Box<dyn Read + Send> = match found == UTF_8 {
+            true => Box::new(input),
+            false => Box::new(Transcoder {
+                input: BufReader::with_capacity(BUFFER_BYTES, input),
+                decoder: Some(found.new_decoder_without_bom_handling()),
+                output: Cursor::default(),
+            }),
+        };
+        Ok(Self { input, buffer: Vec::new(), consumed: 0, lines: LineCounter::at(1) })
+    }
+
+    /// The line of the next byte.
+    pub(super) fn line(&self) -> u64 {
+        self.lines.line
+    }
+
+    /// The next 64 KiB, or all that is left, without consuming them.
+    pub(super) fn peek(&mut self) -> io::Result<&[u8]> {
+        self.buffer.drain(..std::mem::take(&mut self.consumed));
+        let missing = BUFFER_BYTES.saturating_sub(self.buffer.len());
+        self.input.by_ref().take(missing as u64).read_to_end(&mut self.buffer)?;
+        Ok(&self.buffer)
+    }
+
+    pub(super) fn skip_lines(&mut self, count: u64) -> Result<(), Failed> {
+        let wanted = self.line().saturating_add(count);
+        while let Some(&byte) = self.fill_buf().map_err(unreadable)?.first() {
+            if self.line() >= wanted && !(self.lines.is_after_return && byte == b'\n') {
+                break;
+            }
+            self.consume(1);
+        }
+        Ok(())
+    }
+}
+
+impl BufRead for Text {
+    fn fill_buf(&mut self) -> io::Result<&[u8]> {
+        if self.consumed == self.buffer.len() {
+            self.peek()?;
+        }
+        Ok(&self.buffer[self.consumed..])
+    }
+
+    fn consume(&mut self, bytes: usize) {
+        self.lines.pass(&self.buffer[self.consumed..self.consumed + bytes]);
+        self.consumed += bytes;
+    }
+}
+
+impl Read for Text {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        let bytes = self.fill_buf()?.read(into)?;
+        self.consume(bytes);
+        Ok(bytes)
+    }
+}
+
+/// Counts lines as an editor does: each ends with LF, CRLF or CR.
+pub(super) struct LineCounter {
+    pub(super) line: u64,
+    is_after_return: bool,
+}
+
+impl LineCounter {
+    pub(super) fn at(line: u64) -> Self {
+        Self { line, is_after_return: false }
+    }
+
+    pub(super) fn pass(&mut self, text: &[u8]) {
+        for byte in text {
+            self.line += u64::from(*byte == b'\r' || (*byte == b'\n' && !self.is_after_return));
+            self.is_after_return = *byte == b'\r';
+        }
+    }
+}
+
+struct Transcoder<R> {
+    input: BufReader<R>,
+    /// `None` after the end of the input.
+    decoder: Option<Decoder>,
+    output: Cursor<Vec<u8>>,
+}
+
+impl<R: Read> Read for Transcoder<R> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        loop {
+            let bytes = self.output.read(into)?;
+            let Some(decoder) = self.decoder.as_mut().filter(|_| bytes == 0 && !into.is_empty()) else {
+                return Ok(bytes);
+            };
+            let (input, mut output) = (self.input.fill_buf()?, vec![0; 4_096]);
+            let is_last = input.is_empty();
+            let (result, read, written) = decoder.decode_to_utf8_without_replacement(input, &mut output, is_last);
+            output.truncate(written);
+            match result {
+                DecoderResult::Malformed(..) => output.push(MALFORMED),
+                DecoderResult::InputEmpty if is_last => self.decoder = None,
+                DecoderResult::InputEmpty | DecoderResult::OutputFull => {}
+            }
+            self.input.consume(read);
+            self.output = Cursor::new(output);
+        }
+    }
+}
+
+pub(super) fn utf8(bytes: &[u8]) -> Result<&str, BadRow> {
+    let remedy = "the text is not valid UTF-8 or UTF-16; name its encoding, such as --encoding windows-1252";
+    std::str::from_utf8(bytes).map_err(|_| remedy.to_string().into())
+}

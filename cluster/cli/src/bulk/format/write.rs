@@ -1,0 +1,107 @@
+//! Encodes rows for an export. Importing the result restores every byte.
+//!
+//! ```text
+//!   {"key":"a","value":"1"}      {"key_base64":"/w==","value":"1"}                binary fields are base64
+//!   {"key":"ada","document":{"n":1.0},"original":"{\n  \"n\": 1.0\n}"}            only if the document is not on one line
+//! ```
+
+use bytes::Bytes;
+use serde_json::Value;
+use stormglass_node::cells::Address;
+use stormglass_node::documents::check;
+use stormglass_node::outcome::ErrorCode;
+use stormglass_node::text::without_mark;
+use stormglass_server::render::context_text;
+
+use super::escape::{ESCAPED, escape};
+use super::mapping::exported_fields;
+use super::record::on_one_line;
+use super::{Format, Model};
+use crate::error::Failed;
+
+/// Keeps no state, so that an export can resume at any row.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Encoder {
+    format: Format,
+    model: Model,
+}
+
+impl Encoder {
+    pub(in crate::bulk) fn new(format: Format, model: Model) -> Self {
+        Self { format, model }
+    }
+
+    pub(crate) fn start(self) -> String {
+        match self.format {
+            Format::Jsonl => String::new(),
+            Format::Json => "[".to_string(),
+            Format::Csv => format!("{},{ESCAPED}\r\n", exported_fields(self.model).join(",")),
+        }
+    }
+
+    pub(crate) fn end(self) -> &'static str {
+        if self.format == Format::Json { "\n]\n" } else { "" }
+    }
+
+    /// Encodes keys and values. `is_first` says that no row precedes them.
+    pub(crate) fn rows(self, rows: &[(Bytes, Bytes)], is_first: bool) -> Result<Vec<u8>, Failed> {
+        let names = exported_fields(self.model);
+        let mut table = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
+        let mut json = String::new();
+        for (key, value) in rows {
+            let fields = names.iter().copied().zip(self.fields(key, value)?);
+            match self.format {
+                Format::Csv => table.write_record(csv_record(fields)).expect("every record has the same fields"),
+                Format::Jsonl => json += &format!("{}\n", json_object(fields)),
+                Format::Json if is_first && json.is_empty() => json += &format!("\n{}", json_object(fields)),
+                Format::Json => json += &format!(",\n{}", json_object(fields)),
+            }
+        }
+        Ok(if self.format == Format::Csv {
+            table.into_inner().expect("writing to memory succeeds")
+        } else {
+            json.into()
+        })
+    }
+
+    /// In the order of [`exported_fields`].
+    fn fields(self, key: &Bytes, value: &Bytes) -> Result<Vec<Bytes>, Failed> {
+        if self.model != Model::Cells {
+            return Ok(vec![key.clone(), value.clone()]);
+        }
+        let Address { row, family, qualifier, timestamp } =
+            Address::of_key(key).map_err(|error| Failed::new(ErrorCode::Internal, error.to_string()))?;
+        Ok(vec![row, family.into(), qualifier, timestamp.to_string().into(), value.clone()])
+    }
+}
+
+fn csv_record(fields: impl Iterator<Item = (&'static str, Bytes)>) -> Vec<String> {
+    let (mut record, mut escapes) = (Vec::new(), Vec::new());
+    for (name, field) in fields {
+        let (text, escape) = escape(&field);
+        record.push(text);
+        escapes.extend(escape.map(|escape| format!("{name}:{escape}")));
+    }
+    record.push(escapes.join(" "));
+    record
+}
+
+fn json_object(fields: impl Iterator<Item = (&'static str, Bytes)>) -> String {
+    let members: Vec<String> = fields.map(|(name, field)| json_member(name, &field)).collect();
+    format!("{{{}}}", members.join(","))
+}
+
+fn json_member(name: &str, field: &[u8]) -> String {
+    match (name, std::str::from_utf8(field)) {
+        (_, Err(_)) => format!("\"{name}_base64\":\"{}\"", context_text(field)),
+        ("timestamp_micros", Ok(number)) => format!("\"{name}\":{number}"),
+        ("document", Ok(text)) if check(field).is_ok() => {
+            match on_one_line(without_mark(text).trim_ascii().to_string()) {
+                document if document == text => format!("\"document\":{document}"),
+                document => format!("\"document\":{document},\"original\":{}", Value::from(text)),
+            }
+        }
+        ("document", Ok(text)) => format!("\"value\":{}", Value::from(text)),
+        (_, Ok(text)) => format!("\"{name}\":{}", Value::from(text)),
+    }
+}

@@ -1,0 +1,69 @@
+//! The keyspace that a bulk command works on: its arguments, and what the cluster says about it.
+//! The kind and the conflict mode decide which fields a row has.
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+use stormglass_node::metadata::{self, Conflict, Kind};
+use stormglass_node::outcome::{ErrorCode, Level};
+use stormglass_server::members::status_of;
+
+use super::format::Model;
+use crate::arguments::Asked;
+use crate::connection::{connect, document};
+use crate::error::{Failed, query_failed};
+
+#[derive(Debug, Clone, Args)]
+pub(super) struct KeyspaceArguments {
+    /// The keyspace [default: the default keyspace].
+    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    pub(super) keyspace: String,
+    /// Consistency level: one, quorum, local_quorum, all, or a number [default: the keyspace's level, or quorum].
+    #[arg(long, value_name = "LEVEL")]
+    pub(super) consistency: Option<Level>,
+    #[command(flatten)]
+    pub(super) asked: Asked,
+}
+
+/// Distinguishes a keyspace from one of the same name in another cluster, and from itself before a truncation.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct KeyspaceIdentity {
+    cluster: u64,
+    id: u32,
+}
+
+pub(super) struct Keyspace {
+    pub(super) model: Model,
+    pub(super) identity: KeyspaceIdentity,
+    /// Whether a level depends on the coordinator's data centre.
+    pub(super) is_local: bool,
+}
+
+impl KeyspaceArguments {
+    pub(super) async fn look_up(&self) -> Result<Keyspace, Failed> {
+        let Self { keyspace: name, consistency, asked } = self;
+        let cluster = match status_of(&mut connect(&asked.address).await?, asked.timeout).await.map_err(query_failed) {
+            Ok(status) => status.cluster,
+            // A cluster with static membership has no metadata group.
+            Err(failed) if failed.code().is_caller_error() => 0,
+            Err(failed) => return Err(failed),
+        };
+        let is_local = *consistency == Some(Level::LocalQuorum);
+        if name.is_empty() {
+            return Ok(Keyspace { model: Model::Values, identity: KeyspaceIdentity { cluster, id: 0 }, is_local });
+        }
+        let settings: metadata::Keyspace = document(&format!("keyspace/{name}"), asked).await?.ok_or_else(|| {
+            let reason = format!("keyspace `{name}` does not exist; create it with `stormglass keyspace create`");
+            Failed::new(ErrorCode::KeyspaceNotFound, reason)
+        })?;
+        let model = match document(&format!("kind/{name}"), asked).await?.unwrap_or_default() {
+            Kind::Kv if settings.conflict == Conflict::Siblings => Model::Siblings,
+            Kind::Kv => Model::Values,
+            Kind::Document => Model::Documents,
+            Kind::Wide(_) => Model::Cells,
+        };
+        let has_local_default =
+            [settings.read, settings.write].iter().any(|level| level.parse() == Ok(Level::LocalQuorum));
+        let is_local = is_local || (consistency.is_none() && has_local_default);
+        Ok(Keyspace { model, identity: KeyspaceIdentity { cluster, id: settings.id }, is_local })
+    }
+}

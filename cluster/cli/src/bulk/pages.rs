@@ -1,0 +1,64 @@
+//! Reads a whole keyspace page by page, as keys and values, and retries a page that fails.
+//! A cell comes with its encoded key. A key with siblings comes once for each, the oldest first, so that an import restores their order.
+
+use bytes::Bytes;
+use stormglass_node::cells::{Resume, Rows, Selection};
+use stormglass_node::coordinator::Page;
+use stormglass_node::limits::MAX_SCAN_ROWS;
+use stormglass_node::outcome::Failure;
+
+use super::format::Model;
+use super::nodes::{Backoff, Connection};
+use crate::error::{Failed, not_read};
+
+/// A scan limits the size of a page, but counts only the newest sibling of each key. The others may add a MiB.
+const SIBLING_KEYS_PER_PAGE: usize = 128;
+
+pub(super) struct Pages {
+    connection: Connection,
+    model: Model,
+}
+
+impl Pages {
+    pub(super) fn new(connection: Connection, model: Model) -> Self {
+        Self { connection, model }
+    }
+
+    /// `from` is empty, or the `next` of the previous page.
+    pub(super) async fn read(&mut self, from: &[u8]) -> Result<Page, Failed> {
+        let mut backoff = Backoff::new();
+        loop {
+            match self.attempt(Bytes::copy_from_slice(from)).await {
+                Ok(page) => return Ok(page),
+                Err(failure) => self.connection.recover(&mut backoff, failure, false).await.map_err(not_read)?,
+            }
+        }
+    }
+
+    async fn attempt(&mut self, from: Bytes) -> Result<Page, Failure> {
+        let Connection { client, nodes, .. } = &mut self.connection;
+        let (level, timeout) = (nodes.target.consistency, nodes.target.asked.timeout);
+        match self.model {
+            Model::Values | Model::Documents => {
+                client.scan(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result
+            }
+            Model::Siblings => {
+                let page = client.scan(from, Bytes::new(), SIBLING_KEYS_PER_PAGE, level, timeout).await.result?;
+                let (keys, mut rows): (Vec<Bytes>, _) =
+                    (page.rows.into_iter().map(|(key, _)| key).collect(), Vec::new());
+                for (key, read) in keys.iter().zip(client.get_batch(&keys, level, timeout).await?) {
+                    rows.extend(read?.values.into_iter().rev().map(|value| (key.clone(), value)));
+                }
+                Ok(Page { rows, next: page.next })
+            }
+            Model::Cells => {
+                let resume =
+                    Resume::of_bytes(&from).ok_or_else(|| Failure::bad_request("the checkpoint is malformed"))?;
+                let selection = Selection::of(&Rows::Between(Bytes::new(), Bytes::new()), &[]).after(resume);
+                let page = client.cells(&selection, level, timeout).await.result?;
+                let rows = page.cells.into_iter().map(|cell| (cell.address.key(), cell.value)).collect();
+                Ok(Page { rows, next: page.next.map(|resume| resume.to_bytes()) })
+            }
+        }
+    }
+}
