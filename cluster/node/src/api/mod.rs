@@ -8,6 +8,7 @@
 //! a [`JsonRpc`].
 
 mod admin;
+mod batch;
 mod data;
 mod migrations;
 mod register;
@@ -16,6 +17,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::admin::*;
+pub(crate) use self::batch::*;
 pub(crate) use self::data::*;
 pub(crate) use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};

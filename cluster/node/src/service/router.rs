@@ -9,11 +9,15 @@ use bytes::Bytes;
 use super::admin::Admin;
 use super::admission::Class;
 use super::backups::Backups;
+use super::batch::Batches;
 use super::data::DataService;
+use super::follow_up::FollowUps;
 use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler, Response, failed};
-use crate::api::{IndexStatus, MigrationReportRequest, NodeStatus, RegisterRequest, Rpc, SystemTable};
+use crate::api::{
+    GetBatch, IndexStatus, MigrationReportRequest, NodeStatus, PutBatch, RegisterRequest, Rpc, SystemTable,
+};
 use crate::backup::BackupRequest;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
@@ -36,6 +40,8 @@ pub(super) enum Request {
     Register(Box<RegisterRequest>),
     Scan(ClientScan),
     Cells(Box<ClientCells>),
+    GetBatch(GetBatch),
+    PutBatch(PutBatch),
     Metadata(Box<metadata::Request>),
     NodeStatus(NodeStatus),
     IndexStatus(IndexStatus),
@@ -72,7 +78,9 @@ impl Request {
         if let Some(request) = RegisterRequest::decode_request(json) {
             return request.map(|request| Self::Register(Box::new(request)));
         }
-        (serde_json::from_slice(json).map(Self::ClusterBackup))
+        (serde_json::from_slice(json).map(Self::PutBatch))
+            .or_else(|_| serde_json::from_slice(json).map(Self::GetBatch))
+            .or_else(|_| serde_json::from_slice(json).map(Self::ClusterBackup))
             .or_else(|_| serde_json::from_slice(json).map(Self::Maintenance))
             .or_else(|_| serde_json::from_slice(json).map(Self::MigrationReport))
             .or_else(|_| serde_json::from_slice(json).map(Self::Metadata))
@@ -102,7 +110,8 @@ impl Request {
 
 /// One handler for each group of requests.
 pub(crate) struct Handlers<W: ClusterWorld> {
-    pub(super) data: DataService<W>,
+    pub(super) data: Arc<DataService<W>>,
+    batches: Batches<W>,
     pub(crate) monitor: Monitor<W>,
     pub(crate) backups: Arc<Backups<W>>,
     admin: Admin<W>,
@@ -114,10 +123,13 @@ impl<W: ClusterWorld> Handlers<W> {
         admission: &Arc<Admission>,
         workers: &WorkerStatus<W>,
         migrations: Arc<Migrations>,
+        follow_ups: Arc<FollowUps<W>>,
     ) -> Self {
         let (statistics, backups) = (Arc::new(RequestStatistics::default()), Arc::new(Backups::new(context.clone())));
+        let data = Arc::new(DataService::new(context.clone(), statistics.clone()));
         Self {
-            data: DataService::new(context.clone(), statistics.clone()),
+            batches: Batches::new(context.clone(), admission.clone(), data.clone(), follow_ups),
+            data,
             monitor: Monitor {
                 context: context.clone(),
                 admission: admission.clone(),
@@ -134,13 +146,15 @@ impl<W: ClusterWorld> Handlers<W> {
     /// Executes a request. All but the most frequent are boxed, to keep their future small.
     pub(super) async fn call(&self, call: Call, request: Request) -> Response<W> {
         match request {
-            Request::Get(request) => dispatch(&self.data, call, request).await,
-            Request::Put(request) => dispatch(&self.data, call, request).await,
-            Request::Delete(request) => dispatch(&self.data, call, request).await,
-            Request::Change(request) => Box::pin(dispatch(&self.data, call, request)).await,
-            Request::Register(request) => Box::pin(dispatch(&self.data, call, request)).await,
-            Request::Scan(request) => Box::pin(dispatch(&self.data, call, request)).await,
-            Request::Cells(request) => Box::pin(dispatch(&self.data, call, request)).await,
+            Request::Get(request) => dispatch(&*self.data, call, request).await,
+            Request::Put(request) => dispatch(&*self.data, call, request).await,
+            Request::Delete(request) => dispatch(&*self.data, call, request).await,
+            Request::Change(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::Scan(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::Cells(request) => Box::pin(dispatch(&*self.data, call, request)).await,
+            Request::GetBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
+            Request::PutBatch(request) => Box::pin(dispatch(&self.batches, call, request)).await,
+            Request::Register(request) => Box::pin(dispatch(&*self.data, call, request)).await,
             Request::NodeStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::IndexStatus(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
             Request::MigrationReport(request) => Box::pin(dispatch(&self.monitor, call, request)).await,
