@@ -11,21 +11,45 @@ use std::fmt::{Formatter, Result as FmtResult};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::DocumentError;
 use super::numbers::is_same_number;
+use super::{DocumentError, excerpt};
 use crate::limits::MAX_VALUE_BYTES;
 
 /// Work limit of a patch, in members and elements visited or moved: about a second. Beyond it, write the whole document.
 const STEPS_MAX: u64 = 100_000_000;
 
-/// The work that a patch has done so far.
+/// Memory limit of a patch, for the values that it expands or copies.
+const PATCH_BYTES_MAX: usize = 128 << 20;
+
+/// The maximum nesting of arrays and objects, which is that of `serde_json`. It bounds every recursion over a document.
+pub(super) const DEPTH_MAX: usize = 127;
+
+/// The work done on a document so far. The default has no memory limit: without copies, memory is proportional to the document.
 #[derive(Debug, Default)]
-pub(super) struct Work(u64);
+pub(super) struct Work {
+    steps: u64,
+    bytes_left: Option<usize>,
+}
 
 impl Work {
+    pub(super) fn of_patch() -> Self {
+        Self { steps: 0, bytes_left: Some(PATCH_BYTES_MAX) }
+    }
+
+    /// Accounts for a list of values. Memory that is freed again is not credited.
+    fn allocate<T>(&mut self, count: usize) -> Result<(), DocumentError> {
+        let Some(left) = &mut self.bytes_left else { return Ok(()) };
+        *left = left.checked_sub(count * size_of::<T>()).ok_or_else(|| {
+            let most = PATCH_BYTES_MAX >> 20;
+            let why = format!("the patch needs more than {most} MiB of memory; write the whole document instead");
+            DocumentError::TooLarge(why)
+        })?;
+        Ok(())
+    }
+
     pub(super) fn spend(&mut self, steps: usize) -> Result<(), DocumentError> {
-        self.0 += steps as u64;
-        if self.0 <= STEPS_MAX {
+        self.steps += steps as u64;
+        if self.steps <= STEPS_MAX {
             return Ok(());
         }
         let why = "the patch visits too many members and elements of this document; write the whole document instead";
@@ -42,11 +66,57 @@ impl<'a> Name<'a> {
         Self(Cow::Owned(serde_json::to_string(name).expect("a string serializes to JSON")))
     }
 
+    /// The cost of reading it.
+    fn steps(&self) -> usize {
+        if self.0.contains('\\') { 8 + self.0.len() } else { 1 + self.0.len() / 16 }
+    }
+
     pub(super) fn read(&self) -> Cow<'_, str> {
         match self.0.contains('\\') {
             false => Cow::Borrowed(&self.0[1..self.0.len() - 1]),
             true => Cow::Owned(serde_json::from_str(&self.0).expect("already parsed as a string")),
         }
+    }
+}
+
+/// The position of the member with this name.
+pub(super) fn position(
+    members: &[(Name<'_>, Json<'_>)],
+    wanted: &str,
+    work: &mut Work,
+) -> Result<Option<usize>, DocumentError> {
+    for (place, (name, _)) in members.iter().enumerate() {
+        work.spend(name.steps())?;
+        if name.read() == wanted {
+            return Ok(Some(place));
+        }
+    }
+    Ok(None)
+}
+
+/// How the arrays and objects of a JSON text nest.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Nesting {
+    pub(super) depth: usize,
+    pub(super) containers: usize,
+}
+
+impl Nesting {
+    pub(super) fn of(text: &str) -> Self {
+        let (mut found, mut depth, mut is_string, mut bytes) = (Self::default(), 0usize, false, text.bytes());
+        while let Some(byte) = bytes.next() {
+            match byte {
+                b'\\' => _ = bytes.next(),
+                b'"' => is_string = !is_string,
+                b'[' | b'{' if !is_string => {
+                    depth += 1;
+                    found = Self { depth: found.depth.max(depth), containers: found.containers + 1 };
+                }
+                b']' | b'}' if !is_string => depth = depth.saturating_sub(1),
+                _ => {}
+            }
+        }
+        found
     }
 }
 
@@ -73,9 +143,11 @@ impl<'a> Json<'a> {
             work.spend(if is_open { text.len() } else { 0 })?;
             if text.starts_with('{') {
                 let members = Members.deserialize(&mut serde_json::Deserializer::from_str(text)).map_err(malformed)?;
+                work.allocate::<(Name<'_>, Self)>(members.capacity())?;
                 *self = Self::Object(members);
             } else if text.starts_with('[') {
                 let elements: Vec<&RawValue> = serde_json::from_str(text).map_err(malformed)?;
+                work.allocate::<Self>(elements.len())?;
                 *self = Self::Array(elements.into_iter().map(|element| Self::Text(element.get())).collect());
             }
         }
@@ -133,15 +205,26 @@ impl<'a> Json<'a> {
         work.spend(1)?;
         match self {
             Self::Text(_) => Ok(()),
-            Self::Array(elements) => elements.iter().try_for_each(|element| element.pay(work)),
-            Self::Object(members) => members.iter().try_for_each(|(_, value)| value.pay(work)),
+            Self::Array(elements) => {
+                work.allocate::<Self>(elements.len())?;
+                elements.iter().try_for_each(|element| element.pay(work))
+            }
+            Self::Object(members) => {
+                work.allocate::<(Name<'_>, Self)>(members.len())?;
+                members.iter().try_for_each(|(name, value)| {
+                    work.allocate::<u8>(if let Cow::Owned(name) = &name.0 { name.len() } else { 0 })?;
+                    value.pay(work)
+                })
+            }
         }
     }
 
     /// JSON equality (RFC 6902, section 4.6), ignoring member order and notation.
     pub(super) fn is_same(&mut self, other: &mut Json<'_>, work: &mut Work) -> Result<bool, DocumentError> {
-        work.spend(1)?;
-        match (self.open(work)?, other.open(work)?) {
+        let scalar_bytes = |value: &Json<'_>| if let Json::Text(text) = value { text.len() } else { 0 };
+        let (one, other) = (self.open(work)?, other.open(work)?);
+        work.spend(1 + scalar_bytes(one) + scalar_bytes(other))?;
+        match (one, other) {
             (Self::Text(one), Json::Text(other)) => Ok(match (one.as_bytes().first(), other.as_bytes().first()) {
                 (Some(b'"'), Some(b'"')) => {
                     let read = |text: &str| serde_json::from_str::<String>(text).ok();
@@ -166,8 +249,10 @@ impl<'a> Json<'a> {
                     return Ok(false);
                 }
                 // Names are unique, so sorting aligns equal ones.
-                one.sort_by(|(one, _), (other, _)| one.read().cmp(&other.read()));
-                other.sort_by(|(one, _), (other, _)| one.read().cmp(&other.read()));
+                let names: usize = one.iter().chain(&*other).map(|(name, _)| name.0.len()).sum();
+                work.spend(names + 16 * one.len())?;
+                one.sort_by_cached_key(|(name, _)| name.read().into_owned());
+                other.sort_by_cached_key(|(name, _)| name.read().into_owned());
                 for ((name, one), (other_name, other)) in one.iter_mut().zip(other) {
                     if name.read() != other_name.read() || !one.is_same(other, work)? {
                         return Ok(false);
@@ -275,7 +360,7 @@ impl<'de> Visitor<'de> for Whole {
         let mut names = BTreeSet::new();
         while let Some(name) = map.next_key::<Cow<'de, str>>()? {
             if !names.insert(name.clone()) {
-                return Err(A::Error::custom(format!("duplicate member name \"{name}\" in an object")));
+                return Err(A::Error::custom(format!("duplicate member name \"{}\" in an object", excerpt(&name))));
             }
             map.next_value_seed(self)?;
         }

@@ -56,11 +56,16 @@ pub enum DocumentError {
     TooLarge(String),
 }
 
+/// The start of a user's text, short enough for an error message.
+fn excerpt(text: &str) -> String {
+    text.char_indices().nth(80).map_or_else(|| text.to_string(), |(end, _)| format!("{}...", &text[..end]))
+}
+
 impl Patch {
     /// Validates the patch alone, so that a malformed one is rejected before any read.
     pub fn check(&self) -> Result<(), DocumentError> {
         match self {
-            Self::Operations(text) => patch::operations(json::text(text)?).map(drop),
+            Self::Operations(text) => patch::check_operations(json::text(text)?),
             Self::Merge(text) => check(text),
         }
     }
@@ -72,9 +77,12 @@ impl Patch {
         }
     }
 
-    /// Applies the patch. A merge patch creates the document if it does not exist.
+    /// Applies the patch. A merge patch creates the document if it does not exist. Any input is safe: both are validated first, and
+    /// depth, size, memory and work are bounded during the evaluation.
     pub fn apply(&self, document: Option<&[u8]>) -> Result<Bytes, DocumentError> {
-        let mut work = Work::default();
+        self.check()?;
+        document.map_or(Ok(()), check)?;
+        let mut work = Work::of_patch();
         let changed = match (self, document) {
             (Self::Operations(operations), Some(document)) => {
                 let mut root = Json::of(json::text(document)?);

@@ -9,9 +9,9 @@ use std::borrow::Cow;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::DocumentError;
-use super::json::{Json, Name, Work, check};
+use super::json::{DEPTH_MAX, Json, Name, Nesting, Work, check, position};
 use super::pointer::{Pointer, missing, place};
+use super::{DocumentError, excerpt};
 
 /// An operation in its JSON form.
 #[derive(Deserialize)]
@@ -32,7 +32,7 @@ fn present<'de: 'a, 'a, D: serde::Deserializer<'de>>(deserializer: D) -> Result<
 }
 
 #[derive(Debug)]
-pub(super) enum Operation<'a> {
+enum Operation<'a> {
     Test(Pointer, Json<'a>),
     Add(Pointer, Json<'a>),
     Replace(Pointer, Json<'a>),
@@ -41,22 +41,34 @@ pub(super) enum Operation<'a> {
     Copy { from: Pointer, to: Pointer },
 }
 
-/// Parses a patch.
-pub(super) fn operations(text: &str) -> Result<Vec<Operation<'_>>, DocumentError> {
+/// Parses a patch. Paths are parsed one operation at a time, because they take many times the memory of their text.
+fn operations(text: &str) -> Result<impl Iterator<Item = Result<Operation<'_>, DocumentError>>, DocumentError> {
     check(text.as_bytes())?;
     let written: Vec<Written<'_>> = serde_json::from_str(text).map_err(|error| {
         let why = format!("invalid JSON Patch: expected a list of operations with `op` and `path`: {error}");
         DocumentError::Malformed(why)
     })?;
-    written.into_iter().map(operation).collect()
+    Ok(written.into_iter().map(operation))
+}
+
+/// Validates a patch without a document.
+pub(super) fn check_operations(text: &str) -> Result<(), DocumentError> {
+    operations(text)?.try_for_each(|operation| operation.map(drop))
+}
+
+fn pointer(text: &str) -> Result<Pointer, DocumentError> {
+    if text.matches('/').count() > DEPTH_MAX {
+        return Err(DocumentError::TooLarge(format!("the path `{}` has more than {DEPTH_MAX} levels", excerpt(text))));
+    }
+    Pointer::parse(text)
 }
 
 fn operation(written: Written<'_>) -> Result<Operation<'_>, DocumentError> {
     let Written { op, path, from, value } = written;
-    let lacks = |what: &str| DocumentError::Malformed(format!("`{op}` at `{path}` is missing `{what}`"));
+    let lacks = |what: &str| DocumentError::Malformed(format!("`{op}` at `{}` is missing `{what}`", excerpt(&path)));
     let value = || value.map(|value| Json::of(value.get())).ok_or_else(|| lacks("value"));
-    let from = || Pointer::parse(from.as_deref().ok_or_else(|| lacks("from"))?);
-    let path_read = Pointer::parse(&path)?;
+    let from = || pointer(from.as_deref().ok_or_else(|| lacks("from"))?);
+    let path_read = pointer(&path)?;
     match &op[..] {
         "test" => Ok(Operation::Test(path_read, value()?)),
         "add" => Ok(Operation::Add(path_read, value()?)),
@@ -65,6 +77,7 @@ fn operation(written: Written<'_>) -> Result<Operation<'_>, DocumentError> {
         "move" => Ok(Operation::Move { from: from()?, to: path_read }),
         "copy" => Ok(Operation::Copy { from: from()?, to: path_read }),
         other => {
+            let other = excerpt(other);
             let why = format!("unknown patch operation `{other}`: expected add, remove, replace, move, copy or test");
             Err(DocumentError::Malformed(why))
         }
@@ -73,7 +86,7 @@ fn operation(written: Written<'_>) -> Result<Operation<'_>, DocumentError> {
 
 /// Applies a patch to a document.
 pub(super) fn apply<'a>(root: &mut Json<'a>, text: &'a str, work: &mut Work) -> Result<(), DocumentError> {
-    operations(text)?.into_iter().try_for_each(|operation| make(root, operation, work))
+    operations(text)?.try_for_each(|operation| make(root, operation?, work))
 }
 
 fn make<'a>(root: &mut Json<'a>, operation: Operation<'a>, work: &mut Work) -> Result<(), DocumentError> {
@@ -82,8 +95,12 @@ fn make<'a>(root: &mut Json<'a>, operation: Operation<'a>, work: &mut Work) -> R
             true => Ok(()),
             false => Err(DocumentError::Conflict("a `test` operation of the patch failed".to_string())),
         },
-        Operation::Add(path, value) => add(root, &path, value, work),
+        Operation::Add(path, value) => {
+            check_fit(&value, &path, work)?;
+            add(root, &path, value, work)
+        }
         Operation::Replace(path, value) => {
+            check_fit(&value, &path, work)?;
             *path.find(root, work)? = value;
             Ok(())
         }
@@ -93,16 +110,28 @@ fn make<'a>(root: &mut Json<'a>, operation: Operation<'a>, work: &mut Work) -> R
                 return Err(DocumentError::Conflict("cannot move a value into itself".to_string()));
             }
             let moved = remove(root, &from, work)?;
+            if to.steps().len() > from.steps().len() {
+                check_fit(&moved, &to, work)?;
+            }
             add(root, &to, moved, work)
         }
         Operation::Copy { from, to } => {
-            // Repeated copies grow exponentially, so check each against the document size limit.
             let copied = from.find(root, work)?;
-            copied.to_text(work)?;
+            check_fit(copied, &to, work)?;
             let copied = copied.copied(work)?;
             add(root, &to, copied, work)
         }
     }
+}
+
+/// Checks a value against the size and depth limits before it is placed. Each copy can double both.
+fn check_fit(value: &Json<'_>, at: &Pointer, work: &mut Work) -> Result<(), DocumentError> {
+    let text = value.to_text(work)?;
+    work.spend(text.len() / 4)?;
+    if at.steps().len() + Nesting::of(&text).depth > DEPTH_MAX {
+        return Err(DocumentError::TooLarge(format!("the document would be nested more than {DEPTH_MAX} levels deep")));
+    }
+    Ok(())
 }
 
 fn add<'a>(root: &mut Json<'a>, path: &Pointer, value: Json<'a>, work: &mut Work) -> Result<(), DocumentError> {
@@ -111,13 +140,10 @@ fn add<'a>(root: &mut Json<'a>, path: &Pointer, value: Json<'a>, work: &mut Work
         return Ok(());
     };
     match holder.find(root, work)?.open(work)? {
-        Json::Object(members) => {
-            work.spend(members.len())?;
-            match members.iter_mut().find(|(name, _)| name.read() == last) {
-                Some((_, there)) => *there = value,
-                None => members.push((Name::new(last), value)),
-            }
-        }
+        Json::Object(members) => match position(members, last, work)? {
+            Some(place) => members[place].1 = value,
+            None => members.push((Name::new(last), value)),
+        },
         Json::Array(elements) => {
             let place = if last == "-" { Some(elements.len()) } else { place(last) };
             let place = place.filter(|place| *place <= elements.len()).ok_or_else(|| missing(last))?;
@@ -135,8 +161,8 @@ fn remove<'a>(root: &mut Json<'a>, path: &Pointer, work: &mut Work) -> Result<Js
     };
     match holder.find(root, work)?.open(work)? {
         Json::Object(members) => {
-            work.spend(members.len())?;
-            let place = members.iter().position(|(name, _)| name.read() == last).ok_or_else(|| missing(last))?;
+            let place = position(members, last, work)?.ok_or_else(|| missing(last))?;
+            work.spend(members.len() - place)?;
             Ok(members.remove(place).1)
         }
         Json::Array(elements) => {

@@ -4,8 +4,8 @@
 //!   /tags/0   the first of tags      /a~1b   the name a/b      /m~0n   the name m~n      empty: the whole document
 //! ```
 
-use super::DocumentError;
-use super::json::{Json, Work};
+use super::json::{Json, Work, position};
+use super::{DocumentError, excerpt};
 
 /// Member names and array indexes, outermost first.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -16,7 +16,7 @@ impl Pointer {
         if text.is_empty() {
             return Ok(Self(Vec::new()));
         }
-        let wrong = |why: &str| DocumentError::Malformed(format!("invalid JSON pointer `{text}`: {why}"));
+        let wrong = |why: &str| DocumentError::Malformed(format!("invalid JSON pointer `{}`: {why}", excerpt(text)));
         let rest = text
             .strip_prefix('/')
             .ok_or_else(|| wrong("it must start with `/`, or be empty for the whole document"))?;
@@ -70,8 +70,8 @@ impl Pointer {
             let missing = || missing(step);
             there = match there.open(work)? {
                 Json::Object(members) => {
-                    work.spend(members.len())?;
-                    &mut members.iter_mut().find(|(name, _)| name.read() == *step).ok_or_else(missing)?.1
+                    let place = position(members, step, work)?.ok_or_else(missing)?;
+                    &mut members[place].1
                 }
                 Json::Array(elements) => {
                     let place = place(step).ok_or_else(missing)?;
@@ -91,5 +91,5 @@ pub(super) fn place(step: &str) -> Option<usize> {
 }
 
 pub(super) fn missing(step: &str) -> DocumentError {
-    DocumentError::Conflict(format!("`{step}` in the patch path does not exist"))
+    DocumentError::Conflict(format!("`{}` in the patch path does not exist", excerpt(step)))
 }

@@ -95,6 +95,44 @@ fn a_small_patch_makes_no_endless_document_and_no_endless_work() {
     assert!(matches!(slow, Err(DocumentError::TooLarge(_))));
 }
 
+fn too_large(document: &str, operations: impl Iterator<Item = Value>) -> String {
+    match patched(document, &operations.collect::<Value>().to_string()) {
+        Err(DocumentError::TooLarge(why)) => why,
+        other => panic!("{:?}", other.map(|document| document.len())),
+    }
+}
+
+#[test]
+fn no_operation_nests_a_document_beyond_the_limit() {
+    let doubling = (0..7).map(|power| json!({ "op": "copy", "from": "", "path": "/a".repeat(1 << power) }));
+    assert!(too_large(r#"{"a":1}"#, doubling).contains("127 levels deep"));
+    let nested = |depth| (0..depth).fold(json!(1), |inner, _| json!({ "a": inner }));
+    let document = json!({ "a": nested(100), "b": nested(27) }).to_string();
+    for op in ["add", "replace", "move", "copy"] {
+        let at = |depth| json!({ "op": op, "from": "/b", "value": nested(27), "path": "/a".repeat(depth) });
+        assert_eq!(check(patched(&document, &json!([at(100)]).to_string()).unwrap().as_bytes()), Ok(()));
+        assert!(too_large(&document, [at(101)].into_iter()).contains("127 levels deep"), "{op}");
+    }
+    let long = json!({ "op": "remove", "path": "/".repeat(100_000) });
+    assert!(too_large("{}", [long].into_iter()).len() < 200);
+    let deep = Bytes::from(r#"{"a":"#.repeat(50_000) + "1" + &"}".repeat(50_000));
+    assert!(matches!(Patch::Merge(deep).apply(None), Err(DocumentError::Malformed(_))));
+}
+
+#[test]
+fn copies_stop_at_the_memory_limit() {
+    let copy = |path: String| json!({ "op": "copy", "from": "/a", "path": path });
+    let copies = (0..12).map(|_| copy("/a/-".to_string())).chain((0..2_000).map(|name| copy(format!("/b{name}"))));
+    assert!(too_large(r#"{"a":[1]}"#, copies).contains("128 MiB of memory"));
+}
+
+#[test]
+fn long_names_count_as_work() {
+    let document = json!({ "\n".repeat(500_000): 1, "z": 1 }).to_string();
+    let tests = (0..10_000).map(|_| json!({ "op": "test", "path": "/z", "value": 1 }));
+    assert!(too_large(&document, tests).contains("visits too many"));
+}
+
 #[test]
 fn documents_are_json_without_a_name_twice() {
     for good in ["null", "1", " {\"a\": [1e99, {}]} \r\n", "\u{feff}{}", "\"\\ud83d\\ude00\""] {
