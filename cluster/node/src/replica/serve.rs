@@ -85,7 +85,7 @@ async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<Re
         Body::ReplicaScan(scan) => {
             let ReplicaScan { from, until, limit, is_agreed, found_by, .. } = scan;
             let page = match found_by {
-                Some(by) => Box::pin(replica.scan_index(by.index, (by.first, by.behind), &from, limit as usize)).await,
+                Some(by) => Box::pin(replica.scan_index(*by, &from, limit as usize)).await,
                 None => Box::pin(replica.scan(&from, &until, limit as usize, is_agreed)).await,
             };
             page.map(page_reply)

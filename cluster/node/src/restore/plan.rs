@@ -216,7 +216,9 @@ impl Plan {
         };
         let keyspace = self.name.clone();
         let exists = |name: &String| current.indexes.iter().any(|(other, _)| other == name);
-        if let Some((name, index)) = self.source.indexes.iter().find(|(name, _)| !exists(name)) {
+        // Oldest first, because a query by path uses the oldest index.
+        let missing = self.source.indexes.iter().filter(|(name, _)| !exists(name));
+        if let Some((name, index)) = missing.min_by_key(|(_, index)| index.id) {
             return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.clone() });
         }
         let wanted = self.source.migration.as_ref().filter(|open| Reshape::check_new(&open.changes).is_ok())?;

@@ -164,8 +164,10 @@ impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
     async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply, W>, Failure> {
         let ClientScan { from, until, limit, level, keyspace, query, .. } = scan;
         let mut target = self.context.resolve(route(call, keyspace, level, Access::Read)).await?;
-        let plan =
-            |query| IndexScan::plan(Definition { name: &target.keyspace, catalog: &self.context.keyspaces() }, query);
+        let plan = |query| {
+            let definition = Definition { name: &target.keyspace, catalog: &self.context.keyspaces() };
+            IndexScan::plan(definition, query, target.coordinator.placement())
+        };
         let index = query.as_deref().map(plan).transpose()?.map(Arc::new);
         let by = index.clone().map(|index| index as Arc<dyn ScanOrder>);
         let listing =

@@ -18,6 +18,7 @@ use crate::documents::{Query, key_of};
 use crate::metadata::{Group, Index, Kind};
 use crate::outcome::{ErrorCode, Failure};
 use crate::replica::IndexWork;
+use crate::ring::Placement;
 use crate::wire::{FoundBy, IndexQuery, IndexState, QueryCost};
 use crate::workers::{Next, Worker};
 use crate::world::ClusterWorld;
@@ -34,21 +35,24 @@ pub(crate) struct IndexScan {
     name: String,
     index: Index,
     query: Query,
+    /// Whether all nodes can order a range by whole values.
+    in_value_order: bool,
 }
 
 impl IndexScan {
-    /// Chooses the index by name, or else by path.
+    /// Chooses the index by name, or else the oldest one on the path that can serve the query. Indexes on one path may differ in what
+    /// they find and in its order, so a new one must not take over.
     pub(crate) fn plan(
         Definition { name: keyspace, catalog }: Definition<'_>,
         query: &IndexQuery,
+        placement: &Placement,
     ) -> Result<Self, Failure> {
         let known = catalog.indexes(keyspace);
         let by_name = known.iter().find(|(name, _)| *name == query.on);
         let needs_range = query.equals.is_none();
         let by_path = || {
-            let mut on_path = known.iter().filter(|(_, index)| index.on.is_on(&query.on));
-            let first = on_path.clone().next();
-            on_path.find(|(_, index)| index.on.range == needs_range).or(first)
+            let on_path = known.iter().filter(|(_, index)| index.on.is_on(&query.on));
+            on_path.min_by_key(|(_, index)| (needs_range && !index.on.range, index.id))
         };
         let Some((name, index)) = by_name.or_else(by_path).cloned() else {
             let on = &query.on;
@@ -59,7 +63,8 @@ impl IndexScan {
         };
         let [equals, from, until] = [&query.equals, &query.from, &query.until].map(Option::as_deref);
         let query = Query::new(index.on.clone(), equals, from, until).map_err(Failure::bad_request)?;
-        Ok(Self { name, index, query })
+        let in_value_order = placement.handover().is_some();
+        Ok(Self { name, index, query: query.in_value_order(in_value_order), in_value_order })
     }
 
     /// The cost of a page.
@@ -87,7 +92,8 @@ impl ScanOrder for IndexScan {
 
     fn to_wire(&self) -> FoundBy {
         let (first, behind) = self.query.bounds();
-        FoundBy { index: self.index.id, first, behind }
+        let order = if self.in_value_order { FoundBy::IN_VALUE_ORDER } else { 0 };
+        FoundBy { index: self.index.id | order, first, behind }
     }
 }
 

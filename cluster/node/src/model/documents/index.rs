@@ -5,13 +5,16 @@
 //!   on tags, of each     {"tags":["a","b","a"]}         ─▶ a, b
 //!
 //!   entry    place (00 escaped as 00 ff) │ 00 00 │ key        place: the truncated value (`ordered`); its hash in a non-range index
-//!   place 01 sorts first: the overflow entry of a document with too many values, which every query scans
+//!   place 01 sorts first: the overflow entry of a document with too many values, which every query scans (`summary`)
 //! ```
 //!
 //! A query returns a document once, at its first matching value. A row's entries can be recomputed from the row, so differing
 //! replicas are merged as in any other scan, and the merged result has no false matches.
+//!
+//! A document's position in a result is its entry, except in a range query from cluster version 3 on. There it has the form of an
+//! entry with the untruncated value, so that long values and overflowing documents sort correctly.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -20,6 +23,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::json::{self, Json, Work};
 use super::ordered::{kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
+use super::summary::{may_hold, may_reach, summarise};
 use super::{DocumentError, check};
 
 /// Size limit for all entries of one document, in bytes. With 64 indexes, a row still fits in one engine batch.
@@ -27,6 +31,9 @@ const ENTRIES_BYTES_MAX: usize = 64 << 10;
 
 /// Longer values are indexed by a prefix of this length.
 const PLACE_BYTES_MAX: usize = 512;
+
+/// Longer values are ordered by a prefix of this length, then by key. A paging token holds it, and must fit in a URL.
+const ORDER_BYTES_MAX: usize = 8 << 10;
 
 const ANYWHERE: u8 = 0x01;
 const HASHED: u8 = 0x02;
@@ -92,9 +99,11 @@ impl IndexOn {
         if bytes > ENTRIES_BYTES_MAX { BTreeSet::from([vec![ANYWHERE]]) } else { places }
     }
 
-    /// The entries of a document under its key.
-    pub(crate) fn entries(&self, key: &[u8], document: &[u8]) -> BTreeSet<Bytes> {
-        self.places(key, &self.values(document)).into_iter().map(|place| entry(&place, key)).collect()
+    /// The entries of a document under its key, each with its value: a summary for the overflow entry, and otherwise empty.
+    pub(crate) fn entries(&self, key: &[u8], document: &[u8]) -> BTreeMap<Bytes, Bytes> {
+        let values = self.values(document);
+        let value = |place: &[u8]| if place == [ANYWHERE] { summarise(&values) } else { Bytes::new() };
+        self.places(key, &values).into_iter().map(|place| (entry(&place, key), value(&place))).collect()
     }
 }
 
@@ -140,6 +149,16 @@ fn escaped(place: &[u8]) -> Vec<u8> {
     place.iter().flat_map(|byte| [*byte, u8::MAX].into_iter().take(if *byte == 0 { 2 } else { 1 })).collect()
 }
 
+/// The escaped first bytes of an entry or position, if its place is long enough to have been truncated.
+fn truncated_place(entry: &[u8]) -> Option<&[u8]> {
+    let mut at = 0;
+    for _ in 0..PLACE_BYTES_MAX {
+        let next = entry.get(at..at + 2).filter(|next| *next != END)?;
+        at += if next[0] == 0 { 2 } else { 1 };
+    }
+    Some(&entry[..at])
+}
+
 /// Extracts the document key from an entry; `None` if the entry is malformed.
 pub(crate) fn key_of(entry: &Bytes) -> Option<Bytes> {
     let mut at = 0;
@@ -156,12 +175,23 @@ pub(crate) struct Query {
     /// The half-open range of encoded values.
     from: Vec<u8>,
     until: Vec<u8>,
+    /// Whether positions hold untruncated values.
+    is_in_value_order: bool,
 }
 
 impl Query {
     /// Rebuilds a query received from another node.
     pub(crate) fn of(on: IndexOn, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
-        Self { on, from, until }
+        Self { on, from, until, is_in_value_order: false }
+    }
+
+    /// Orders a range by whole values. The coordinator and all replicas must agree on this.
+    pub(crate) fn in_value_order(self, is_wanted: bool) -> Self {
+        Self { is_in_value_order: is_wanted && self.on.range && !self.is_equality(), ..self }
+    }
+
+    fn is_equality(&self) -> bool {
+        self.until.split_last() == Some((&0, &self.from[..]))
     }
 
     /// The half-open range of encoded values.
@@ -192,7 +222,8 @@ impl Query {
             }
             let from = value(equals)?;
             // Appending a zero byte gives the value's immediate successor.
-            return Ok(Self { on, until: [&from[..], &[0]].concat(), from });
+            let until = [&from[..], &[0]].concat();
+            return Ok(Self::of(on, (from, until)));
         }
         if !on.range {
             return malformed(
@@ -210,36 +241,52 @@ impl Query {
         let kind = one.or(other).unwrap_or_else(|| kind(&[]));
         let first = vec![(*kind.start()).max(HASHED + 1)];
         let behind = vec![kind.end().saturating_add(1)];
-        Ok(Self { on, from: from.unwrap_or(first), until: until.unwrap_or(behind) })
+        Ok(Self::of(on, (from.unwrap_or(first), until.unwrap_or(behind))))
     }
 
     fn wants(&self, value: &[u8]) -> bool {
         self.from[..] <= *value && *value < self.until[..]
     }
 
-    /// The entry at which the query finds a document; `None` if it does not match.
+    /// Whether the document of an entry with this value may match.
+    pub(crate) fn may_match(&self, summary: &[u8]) -> bool {
+        if self.is_equality() { may_hold(summary, &self.from) } else { may_reach(summary, &self.from, &self.until) }
+    }
+
+    /// Whether the position of an entry's document may be later than the entry.
+    pub(crate) fn is_displaced(&self, entry: &[u8]) -> bool {
+        self.is_in_value_order && (entry.first() == Some(&ANYWHERE) || truncated_place(entry).is_some())
+    }
+
+    /// The position at which the query finds a document; `None` if it does not match.
     pub(crate) fn place(&self, key: &[u8], document: &[u8]) -> Option<Bytes> {
         let values = self.on.values(document);
-        let first = self.on.place(values.iter().find(|value| self.wants(value))?);
+        let first = values.iter().find(|value| self.wants(value))?;
+        if self.is_in_value_order {
+            return Some(entry(&first[..first.len().min(ORDER_BYTES_MAX)], key));
+        }
+        let first = self.on.place(first);
         // A document with too many values has only the overflow entry.
         let place = if self.on.places(key, &values).contains(&first) { first } else { vec![ANYWHERE] };
         Some(entry(&place, key))
     }
 
-    /// Whether the query finds the document at this entry.
+    /// Whether the query finds the document at this position.
     pub(crate) fn finds(&self, at: &Bytes, document: &[u8]) -> bool {
         key_of(at).is_some_and(|key| self.place(&key, document).as_ref() == Some(at))
     }
 
-    /// The half-open entry ranges to scan: the overflow entries, then the queried values.
-    pub(crate) fn ranges(&self) -> [(Bytes, Bytes); 2] {
-        let within = |from: &[u8], until: &[u8]| (entry(from, &[]), [&escaped(until)[..], &[0, 1]].concat().into());
-        let last = match self.until.split_last() {
-            // An equality query.
-            Some((0, value)) if *value == self.from[..] => self.on.place(value),
-            _ => self.on.place(&self.until),
+    /// The half-open entry ranges that hold the positions from `resume` on: the overflow entries, then the queried values.
+    pub(crate) fn ranges(&self, resume: &Bytes) -> [(Bytes, Bytes); 2] {
+        let within = |from: &[u8], until: &[u8], resume: Bytes| {
+            (entry(from, &[]).max(resume), [&escaped(until)[..], &[0, 1]].concat().into())
         };
-        [within(&[ANYWHERE], &[ANYWHERE]), within(&self.on.place(&self.from), &last)]
+        let (overflow, values) = match self.is_in_value_order {
+            true => (Bytes::new(), truncated_place(resume).map_or_else(|| resume.clone(), Bytes::copy_from_slice)),
+            false => (resume.clone(), resume.clone()),
+        };
+        let last = self.on.place(if self.is_equality() { &self.from } else { &self.until });
+        [within(&[ANYWHERE], &[ANYWHERE], overflow), within(&self.on.place(&self.from), &last, values)]
     }
 }
 
@@ -258,11 +305,11 @@ mod tests {
         let mut entries: Vec<(Bytes, &str)> = documents
             .iter()
             .flat_map(|(key, text)| {
-                query.on.entries(key.as_bytes(), text.as_bytes()).into_iter().map(move |at| (at, *text))
+                query.on.entries(key.as_bytes(), text.as_bytes()).into_keys().map(move |at| (at, *text))
             })
             .collect();
         entries.sort();
-        let is_within = |at: &Bytes| query.ranges().iter().any(|(from, until)| from <= at && at < until);
+        let is_within = |at: &Bytes| query.ranges(&Bytes::new()).iter().any(|(from, until)| from <= at && at < until);
         let found = entries.iter().filter(|(at, text)| is_within(at) && query.finds(at, text.as_bytes()));
         found.map(|(at, _)| String::from_utf8(key_of(at).unwrap().to_vec()).unwrap()).collect()
     }

@@ -20,6 +20,7 @@ mod patch;
 mod pointer;
 mod schema;
 mod shape;
+mod summary;
 #[cfg(test)]
 mod tests;
 

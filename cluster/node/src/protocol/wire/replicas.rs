@@ -106,7 +106,7 @@ pub struct ReplicaScan {
 /// A range of a secondary index.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct FoundBy {
-    /// The index number.
+    /// The index number. From cluster version 3 on, the highest bit is a flag.
     #[prost(fixed64, tag = "1")]
     pub index: u64,
     /// The inclusive start value, in order-preserving encoding (`documents/ordered.rs`).
@@ -115,6 +115,11 @@ pub struct FoundBy {
     /// The exclusive end value.
     #[prost(bytes = "vec", tag = "3")]
     pub behind: Vec<u8>,
+}
+
+impl FoundBy {
+    /// The flag that asks for a range in the order of whole values, instead of the order of index entries.
+    pub(crate) const IN_VALUE_ORDER: u64 = 1 << 63;
 }
 
 /// Reads a page of one partition for streaming, including tombstones.

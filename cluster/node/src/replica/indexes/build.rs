@@ -135,7 +135,9 @@ impl<W: World> Replica<W> {
                 if !entries.is_empty() {
                     batch = batch.require(row_key, Expected::At(entry.sequence));
                 }
-                batch = entries.iter().fold(batch, |batch, entry| batch.put([&prefix, &entry[..]].concat(), []));
+                for (entry, summary) in entries {
+                    batch = batch.put([&prefix, &entry[..]].concat(), self.stored_summary(&summary));
+                }
             }
             let number = u32::from(partition.0);
             let next = match page.next {

@@ -35,7 +35,7 @@ impl<W: World> Replica<W> {
                 for index in &indexes {
                     let entries = index.on.entries(&key[PREFIX_BYTES..], &document);
                     let prefix = prefix(keyspace, partition, index.id);
-                    expected.extend(entries.iter().map(|entry| Bytes::from([&prefix, &entry[..]].concat())));
+                    expected.extend(entries.keys().map(|entry| Bytes::from([&prefix, &entry[..]].concat())));
                 }
             }
             let entries = self.db.scan(keys_of(keyspace | ENTRIES, partition, &[], &[]), all, &snapshot).await;

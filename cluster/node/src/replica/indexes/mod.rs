@@ -1,7 +1,7 @@
 //! Secondary indexes of a replica: entries that are written in the same batch as the row that they point to.
 //!
 //! ```text
-//!   engine key   keyspace + 2^30 (4) │ partition (2) │ index (8) │ entry (documents/index.rs)        no value
+//!   engine key   keyspace + 2^30 (4) │ partition (2) │ index (8) │ entry (documents/index.rs)        no value, or a summary
 //!   catalogue    system/0/indexes/KEYSPACE   [{"id":41,"on":"address.city","stage":"built"}]
 //!
 //!   write        read the row and the catalogue ─▶ row, changed entries ─▶ one batch, if neither has changed since
@@ -17,7 +17,7 @@ mod query;
 mod recover;
 mod usage;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use bytes::Bytes;
@@ -111,6 +111,11 @@ impl<W: World> Replica<W> {
         Ok(Catalogue { key, indexes, at: Expected::At(entry.sequence) })
     }
 
+    /// Summaries are stored from cluster version 3 on. An older build would leave one unchanged when it rewrites the row.
+    fn stored_summary<'s>(&self, summary: &'s [u8]) -> &'s [u8] {
+        if self.placement.handover().is_some() { summary } else { &[] }
+    }
+
     /// Adds the index changes to a batch that replaces the row `held` with `new`.
     pub(super) async fn with_entries(
         &self,
@@ -139,17 +144,22 @@ impl<W: World> Replica<W> {
         let partition = self.placement.partition_of(key);
         let row_bytes = key.len() + new.map_or(0, |new| new.stored.len());
         for index in indexes.iter().filter(|index| index.stage != Stage::Dropped) {
-            let entries = |row: Option<&ReadRow>| -> BTreeSet<Bytes> {
+            let entries = |row: Option<&ReadRow>| -> BTreeMap<Bytes, Bytes> {
                 let document = row.and_then(|row| row.row.value.as_ref());
                 document.map(|document| index.on.entries(key, document)).unwrap_or_default()
             };
             let (before, now) = (entries(held), entries(new));
             let prefix = prefix(self.placement.keyspace(), partition, index.id);
             let (mut changed, mut bytes) = (0, 0);
-            for entry in before.symmetric_difference(&now) {
+            let entries: BTreeSet<&Bytes> = before.keys().chain(now.keys()).collect();
+            for entry in entries.into_iter().filter(|entry| before.get(*entry) != now.get(*entry)) {
                 let at = [&prefix, &entry[..]].concat();
-                (changed, bytes) = (changed + 1, bytes + at.len());
-                batch = if now.contains(entry) { batch.put(at, []) } else { batch.delete(at) };
+                let summary = now.get(entry).map(|summary| self.stored_summary(summary));
+                (changed, bytes) = (changed + 1, bytes + at.len() + summary.map_or(0, <[u8]>::len));
+                batch = match summary {
+                    Some(summary) => batch.put(at, summary),
+                    None => batch.delete(at),
+                };
             }
             self.index_usage.note_write(index.id, changed, bytes, row_bytes);
         }

@@ -4,27 +4,39 @@
 //!   partition 3   London/ada  London/eve        the entries of all partitions, merged and cut at `limit`
 //!   partition 7   London/bob  London/zoe   ─▶   ada bob eve ─▶ their rows, from the same snapshot
 //! ```
+//!
+//! An entry is normally the position of its document. The exceptions (`Query::is_displaced`) are placed by reading their documents.
 
 use std::ops::Bound;
 
 use bytes::Bytes;
-use engine::ScanLimits;
 use engine::world::World;
+use engine::{ScanLimits, Snapshot};
 
 use super::{Stage, prefix};
 use crate::documents::{Query, key_of};
 use crate::replica::scan::{Merged, ReplicaPage};
 use crate::replica::{Refusal, Replica, engine_key};
+use crate::versioning::ReadRow;
+use crate::wire::FoundBy;
+
+/// The summaries and displaced documents that one page may read, in bytes.
+const EXAMINED_BYTES_MAX: usize = 256 << 20;
+
+/// The search for the positions of one page.
+struct Search<'a> {
+    query: &'a Query,
+    snapshot: &'a Snapshot,
+    /// The first position wanted.
+    from: &'a Bytes,
+    limits: ScanLimits,
+    found: Merged,
+    examined_bytes: usize,
+}
 
 impl<W: World> Replica<W> {
-    /// Up to `limit` documents that this index finds, from the entry `from` on.
-    pub(crate) async fn scan_index(
-        &self,
-        id: u64,
-        bounds: (Vec<u8>, Vec<u8>),
-        from: &Bytes,
-        limit: usize,
-    ) -> Result<ReplicaPage, Refusal> {
+    /// Up to `limit` documents that this index finds, from the position `from` on.
+    pub(crate) async fn scan_index(&self, by: FoundBy, from: &Bytes, limit: usize) -> Result<ReplicaPage, Refusal> {
         self.check_page(limit)?;
         let (keyspace, snapshot) = (self.placement.keyspace(), self.db.snapshot());
         // Use the same snapshot: an index is incomplete before it is built and after it is dropped.
@@ -34,39 +46,22 @@ impl<W: World> Replica<W> {
                 "the index is still being built on this replica; try again later, or lower the consistency level",
             )
         };
+        let (id, in_value_order) = (by.index & !FoundBy::IN_VALUE_ORDER, by.index & FoundBy::IN_VALUE_ORDER != 0);
         let index = catalogue.indexes.into_iter().find(|index| index.id == id && index.stage == Stage::Built);
-        let query = Query::of(index.ok_or_else(not_yet)?.on, bounds);
+        let query = Query::of(index.ok_or_else(not_yet)?.on, (by.first, by.behind)).in_value_order(in_value_order);
         self.index_usage.note_page(id);
         let page_bytes = self.page_bytes();
-        let mut found = Merged::new(limit, page_bytes);
+        let (limits, found) = (ScanLimits { entries: limit, bytes: page_bytes }, Merged::new(limit, page_bytes));
+        let mut search = Search { query: &query, snapshot: &snapshot, from, limits, found, examined_bytes: 0 };
         for partition in self.placement.held_by(self.node) {
-            let prefix = prefix(keyspace, partition, id);
-            for (first, until) in query.ranges() {
-                let first = first.max(from.clone());
-                let until = found.complete_until().map_or(until.clone(), |end| end.clone().min(until));
-                if first >= until {
-                    continue;
-                }
-                let keys = [first, until].map(|entry| Bytes::from([&prefix, &entry[..]].concat()));
-                let [first, until] = keys;
-                let range = (Bound::Included(first), Bound::Excluded(until));
-                let limits = ScanLimits { entries: limit, bytes: page_bytes };
-                let page = self.db.scan(range, limits, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
-                if let Some(next) = page.next {
-                    found.cut(next.slice(prefix.len()..));
-                }
-                page.entries.into_iter().for_each(|(key, _)| found.add(key.slice(prefix.len()..), Bytes::new()));
+            for range in query.ranges(from) {
+                self.search(&prefix(keyspace, partition, id), range, &mut search).await?;
             }
         }
-        let mut page = found.into_page();
+        let mut page = search.found.into_page();
         let (mut rows, mut bytes) = (Vec::new(), 0);
         for (entry, _) in std::mem::take(&mut page.rows) {
-            let malformed = || Refusal { is_damage: true, ..Refusal::definite("corrupt index entry") };
-            let key = key_of(&entry).ok_or_else(malformed)?;
-            let row_key = engine_key(keyspace, self.placement.partition_of(&key), &key);
-            let row = self.db.get_at(&row_key, &snapshot).await.map_err(|error| Refusal::of_read(&error))?;
-            let Some(stored) = row.map(|row| row.value) else { continue };
-            let row = self.decode(stored)?;
+            let Some((key, row)) = self.row_of_entry(&entry, &snapshot).await? else { continue };
             // The document may also have an entry for another of its values.
             if !row.row.value.as_ref().is_some_and(|document| query.finds(&entry, document)) {
                 continue;
@@ -82,5 +77,64 @@ impl<W: World> Replica<W> {
             rows.push((entry, row.stored));
         }
         Ok(ReplicaPage { rows, ..page })
+    }
+
+    /// Adds the positions from one range of entries in one partition. No position is before its entry.
+    async fn search(&self, prefix: &Bytes, range: (Bytes, Bytes), search: &mut Search<'_>) -> Result<(), Refusal> {
+        let (mut first, until) = range;
+        loop {
+            let until = search.found.complete_until().map_or(&until, |end| end.min(&until));
+            if first >= until {
+                return Ok(());
+            }
+            let [start, end] = [&first, until].map(|entry| Bytes::from([prefix, &entry[..]].concat()));
+            let page = self.db.scan((Bound::Included(start), Bound::Excluded(end)), search.limits, search.snapshot);
+            let page = page.await.map_err(|error| Refusal::of_read(&error))?;
+            let mut has_excluded = false;
+            for (key, summary) in page.entries {
+                search.examined_bytes += summary.value.len();
+                match search.query.may_match(&summary.value) {
+                    true => self.add_position(key.slice(prefix.len()..), search).await?,
+                    false => has_excluded = true,
+                }
+            }
+            let Some(next) = page.next.map(|next| next.slice(prefix.len()..)) else { return Ok(()) };
+            let has_room = search.examined_bytes <= EXAMINED_BYTES_MAX;
+            // A page cannot end among displaced entries, because any of them may hold the next document.
+            if !(search.query.is_displaced(&next) || (has_excluded && has_room)) {
+                search.found.cut(next);
+                return Ok(());
+            }
+            first = next;
+        }
+    }
+
+    async fn add_position(&self, entry: Bytes, search: &mut Search<'_>) -> Result<(), Refusal> {
+        let mut position = Some(entry.clone());
+        if search.query.is_displaced(&entry) {
+            let Some((key, row)) = self.row_of_entry(&entry, search.snapshot).await? else { return Ok(()) };
+            search.examined_bytes += row.stored.len();
+            if search.examined_bytes > EXAMINED_BYTES_MAX {
+                return Err(Refusal::definite(format!(
+                    "the range needs over {} MiB of documents sorted, whose indexed values are long and begin alike, \
+                     or are very many; query single values, or index another field",
+                    EXAMINED_BYTES_MAX >> 20
+                )));
+            }
+            position = row.row.value.and_then(|document| search.query.place(&key, &document));
+        }
+        if let Some(position) = position.filter(|position| position >= search.from) {
+            search.found.add(position, Bytes::new());
+        }
+        Ok(())
+    }
+
+    /// The key and row that an entry or position refers to.
+    async fn row_of_entry(&self, entry: &Bytes, snapshot: &Snapshot) -> Result<Option<(Bytes, ReadRow)>, Refusal> {
+        let malformed = || Refusal { is_damage: true, ..Refusal::definite("corrupt index entry") };
+        let key = key_of(entry).ok_or_else(malformed)?;
+        let row_key = engine_key(self.placement.keyspace(), self.placement.partition_of(&key), &key);
+        let row = self.db.get_at(&row_key, snapshot).await.map_err(|error| Refusal::of_read(&error))?;
+        row.map(|row| Ok((key, self.decode(row.value)?))).transpose()
     }
 }

@@ -55,7 +55,7 @@ impl<W: World> Replica<W> {
             let Some(document) = self.decode(row.value)?.row.value else { continue };
             for index in &indexes {
                 let prefix = prefix(keyspace, partition, index.id);
-                let entries = index.on.entries(&key[PREFIX_BYTES..], &document).into_iter();
+                let entries = index.on.entries(&key[PREFIX_BYTES..], &document).into_keys();
                 let keys = entries.map(|entry| Bytes::from([&prefix, &entry[..]].concat()));
                 derived.extend(keys.filter(|key| range.contains(key)));
             }
