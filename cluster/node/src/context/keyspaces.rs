@@ -13,6 +13,7 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::NodeContext;
+use crate::cells::Former;
 use crate::coordinator::Coordinator;
 use crate::data_model::{DataModel, Definition, Provisional, SchemaVersion};
 use crate::metadata::{Conflict, Keyspaces, Kind};
@@ -24,7 +25,7 @@ use crate::world::ClusterWorld;
 const POLL: Duration = Duration::from_millis(5);
 
 /// Creates the data model of a kind, or of a registered name. Returns `None` for a name that this build lacks.
-pub(crate) type ModelFactory = fn(&Kind, Option<&str>) -> Option<Arc<dyn DataModel>>;
+pub(crate) type ModelFactory = fn(&Kind, Option<&str>, &[Former]) -> Option<Arc<dyn DataModel>>;
 
 /// Selects which of a keyspace's default consistency levels applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,7 +120,9 @@ impl<W: ClusterWorld> Coordinators<W> {
         }
         let (kind, registered) = (kind(), catalog.name_of(keyspace).and_then(|name| catalog.model(name)));
         let model = match &kind {
-            Some(kind) => self.model(kind, registered)?,
+            Some(kind) => {
+                self.model(kind, registered, catalog.name_of(keyspace).map_or(&[], |name| catalog.former_limits(name)))?
+            }
             None if has_partitioner(keyspace) => {
                 let reason = format!("{} has not learned of the keyspace yet; try again", base.node());
                 return Err(Failure::not_applied(FailureKind::Refused, reason));
@@ -139,8 +142,8 @@ impl<W: ClusterWorld> Coordinators<W> {
         Ok(coordinator)
     }
 
-    fn model(&self, kind: &Kind, registered: Option<&str>) -> Result<Arc<dyn DataModel>, Failure> {
-        (self.models)(kind, registered).ok_or_else(|| {
+    fn model(&self, kind: &Kind, registered: Option<&str>, history: &[Former]) -> Result<Arc<dyn DataModel>, Failure> {
+        (self.models)(kind, registered, history).ok_or_else(|| {
             let reason = format!("this build does not support the keyspace kind `{}`", registered.unwrap_or_default());
             Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired)
         })
@@ -180,7 +183,7 @@ impl<W: ClusterWorld> NodeContext<W> {
         // The record may have come from the leader. The local coordinator then has only a provisional model.
         let model = match group.keyspaces().name_of(keyspace.id) {
             Some(_) => self.coordinator_of(keyspace.id, keyspace.replication)?.replica().model().clone(),
-            None => self.of_keyspaces.model(&kind, None)?,
+            None => self.of_keyspaces.model(&kind, None, &[])?,
         };
         if model.has_schema_versions() {
             self.wait_for_metadata(started + route.timeout).await?;

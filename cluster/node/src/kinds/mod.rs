@@ -7,6 +7,7 @@ pub(crate) mod wide;
 
 use std::sync::Arc;
 
+use crate::cells::{Former, Retention};
 use crate::data_model::{DataModel, KeyValue};
 use crate::metadata::Kind;
 
@@ -21,13 +22,13 @@ pub fn registered_models() -> impl Iterator<Item = &'static str> {
 }
 
 /// The data model of a keyspace. `None` if `registered` names a model that this build lacks.
-pub(crate) fn model_of(kind: &Kind, registered: Option<&str>) -> Option<Arc<dyn DataModel>> {
+pub(crate) fn model_of(kind: &Kind, registered: Option<&str>, history: &[Former]) -> Option<Arc<dyn DataModel>> {
     if let Some(name) = registered {
         return REGISTERED.iter().find(|(known, _)| *known == name).map(|(_, new)| new());
     }
     Some(match kind {
         Kind::Kv => Arc::new(KeyValue),
         Kind::Document => Arc::new(documents::Documents::default()),
-        Kind::Wide(layout) => Arc::new(layout.clone()),
+        Kind::Wide(layout) => Arc::new(Retention { layout: layout.clone(), history: history.to_vec() }),
     })
 }

@@ -42,6 +42,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "keyspace" => is::<Keyspace>(document),
             "removed" => is::<u32>(document),
             "kind" => is::<Kind>(document),
+            "retention" => is::<Vec<crate::cells::Former>>(document),
             "model" => is::<String>(document),
             "index" => is::<Index>(document),
             "migration" => is::<Migration>(document),

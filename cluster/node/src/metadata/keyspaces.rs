@@ -18,6 +18,7 @@ use super::records::{Conflict, Keyspace};
 use super::replication::check_levels;
 use super::state::{Cluster, Metadata, check_name};
 use super::table::Table;
+use crate::cells::Former;
 use crate::ring::{DATA_KEYSPACE, has_partitioner, with_partitioner};
 
 /// The catalog of named keyspaces at some log index.
@@ -32,6 +33,7 @@ pub struct Keyspaces {
     migrations: BTreeMap<String, Migration>,
     /// The names of registered data models, by keyspace.
     models: BTreeMap<String, String>,
+    former_limits: BTreeMap<String, Vec<Former>>,
     names_by_id: BTreeMap<u32, String>,
 }
 
@@ -51,6 +53,7 @@ impl Keyspaces {
         let (schemas, migrations) = (schemas.collect(), migrations.collect());
         let (named, kinds): (BTreeMap<String, Keyspace>, BTreeMap<String, Kind>) = (named.collect(), kinds.collect());
         let models = table.scan("model/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?))).collect();
+        let former = table.scan("retention/", "").filter_map(|(name, _)| Some((last(name), table.get(name)?)));
         let names_by_id = named.iter().map(|(name, keyspace)| (keyspace.id, name.clone())).collect();
         let removed: BTreeMap<String, u32> = removed.collect();
         Self {
@@ -62,6 +65,7 @@ impl Keyspaces {
             schemas,
             migrations,
             models,
+            former_limits: former.collect(),
             names_by_id,
         }
     }
@@ -79,6 +83,11 @@ impl Keyspaces {
     /// The name of the keyspace's data model, if it is none of [`Kind`]. See [`Command::create_keyspace_of_model`](super::Command).
     pub fn model(&self, name: &str) -> Option<&str> {
         self.models.get(name).map(String::as_str)
+    }
+
+    /// The limits that the keyspace's column families had before they were raised, oldest first.
+    pub(crate) fn former_limits(&self, name: &str) -> &[Former] {
+        self.former_limits.get(name).map_or(&[], |former| former)
     }
 
     /// The keyspace's indexes, with their names.

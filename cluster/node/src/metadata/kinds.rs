@@ -18,7 +18,7 @@ use super::group::Group;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace, Plan};
 use super::state::{Metadata, check_name};
-use crate::cells::{Family, Layout};
+use crate::cells::{Family, Former, Layout};
 use crate::documents::{IndexOn, MAX_SCHEMA_BYTES, Reshape};
 use crate::ring::{has_partitioner, with_partitioner};
 use crate::world::ClusterWorld;
@@ -159,6 +159,25 @@ impl Metadata {
         Ok(Done::KeyspaceChanged(keyspace.to_string()))
     }
 
+    /// Like [`Metadata::alter_families`], and remembers the limits that it raises.
+    pub(super) fn alter_families_at(
+        &mut self,
+        keyspace: &str,
+        families: &BTreeMap<String, Family>,
+        at_micros: u64,
+    ) -> Result<Done, Refused> {
+        let (kind, mut history) = (self.keyspaces().kind(keyspace), self.keyspaces().former_limits(keyspace).to_vec());
+        let done = self.alter_families(keyspace, families)?;
+        let Kind::Wide(before) = kind else { return Ok(done) };
+        let raised =
+            |(name, after): (&String, &Family)| Former::of_change(name, *before.families.get(name)?, *after, at_micros);
+        families.iter().filter_map(raised).for_each(|former| former.add_to(&mut history));
+        if !history.is_empty() {
+            self.table.put(format!("retention/{keyspace}"), &history);
+        }
+        Ok(done)
+    }
+
     pub(super) fn create_index(
         &mut self,
         index: u64,
@@ -200,6 +219,7 @@ impl Metadata {
     pub(super) fn forget_kind(&mut self, keyspace: &str) {
         self.table.remove(&format!("kind/{keyspace}"));
         self.table.remove(&format!("model/{keyspace}"));
+        self.table.remove(&format!("retention/{keyspace}"));
         self.table.remove(&format!("schema/{keyspace}"));
         self.table.remove(&format!("migration/{keyspace}"));
         for (index, _) in self.keyspaces().clone().indexes(keyspace) {

@@ -9,6 +9,8 @@
 //! [`Command`] is a released, exhaustive type, so a newer command is logged as a `Set` with an invalid setting name. Below version 3
 //! every build rejects that entry in the same way, so members cannot diverge.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::handover::{HANDOVER, SetSources};
@@ -16,6 +18,7 @@ use super::outcome::{Done, RULES, Refused};
 use super::records::{Command, Keyspace};
 use super::state::Metadata;
 use super::stored_text::VERSION_3_GATE;
+use crate::cells::Family;
 use crate::ring::Handover;
 use crate::world::NodeId;
 
@@ -48,6 +51,8 @@ pub(crate) enum Extension {
     ReleaseName { keyspace: String, id: u32 },
     /// See [`Command::create_keyspace_of_model`].
     CreateKeyspace { name: String, keyspace: Keyspace, model: String },
+    /// [`Command::AlterFamilies`], with the time until which raised limits still apply.
+    AlterFamilies { keyspace: String, families: BTreeMap<String, Family>, at_micros: u64 },
 }
 
 impl From<Extension> for Command {
@@ -77,6 +82,16 @@ impl Command {
     /// Creates a keyspace with one of the [registered data models](crate::node::registered_models). Needs cluster version 3.
     pub fn create_keyspace_of_model(name: &str, keyspace: Keyspace, model: &str) -> Self {
         Extension::CreateKeyspace { name: name.to_string(), keyspace, model: model.to_string() }.into()
+    }
+
+    /// Adds the time to a command that depends on it. Needs cluster version 3.
+    pub(crate) fn at(self, at_micros: u64) -> Self {
+        match self {
+            Self::AlterFamilies { keyspace, families } => {
+                Extension::AlterFamilies { keyspace, families, at_micros }.into()
+            }
+            other => other,
+        }
     }
 
     /// The data model that a [`Command::create_keyspace_of_model`] names.
@@ -138,6 +153,9 @@ impl Metadata {
             }
             Extension::CaughtUp { node, epoch, read } => self.caught_up(node, epoch, &read),
             Extension::SetReplication { keyspace, replication } => self.set_replication(&keyspace, replication),
+            Extension::AlterFamilies { keyspace, families, at_micros } => {
+                self.alter_families_at(&keyspace, &families, at_micros)
+            }
             Extension::Resize { after_epoch } => self.begin_resize(after_epoch),
             Extension::Truncate { keyspace } => self.truncate_keyspace(&keyspace),
             Extension::ReleaseName { keyspace, id } => self.release_name(&keyspace, id),

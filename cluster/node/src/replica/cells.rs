@@ -17,7 +17,7 @@ use engine::{Direction, IterateOptions, ScanPage, Sequence};
 
 use super::keys::PREFIX_BYTES;
 use super::{PAGE_BYTES, Refusal, Replica, engine_key, keys_of};
-use crate::cells::{Layout, Picked, Picker, Reclaimer, Scopes, Selection};
+use crate::cells::{Picked, Picker, Reclaimer, Retention, Scopes, Selection};
 use crate::metrics::Metrics;
 use crate::ring::PartitionId;
 use crate::versioning::Stamp;
@@ -96,8 +96,8 @@ impl Page {
 }
 
 impl<W: World> Replica<W> {
-    /// The keyspace's column families and split points; `None` unless it is wide.
-    pub(crate) fn layout(&self) -> Option<Arc<Layout>> {
+    /// The keyspace's column families, their former limits, and split points; `None` unless it is wide.
+    pub(crate) fn layout(&self) -> Option<Arc<Retention>> {
         (self.model.clone() as Arc<dyn Any + Send + Sync>).downcast().ok()
     }
 

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{Existing, Options, RestoreError, Source, describe_keyspace};
+use crate::cells::Retention;
 use crate::documents::Reshape;
 use crate::metadata::{Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep};
 use crate::outcome::Level;
@@ -22,6 +23,8 @@ pub(super) struct Definition {
     pub(super) settings: Keyspace,
     pub(super) partitions: u32,
     pub(super) kind: Kind,
+    /// Set for a wide keyspace.
+    pub(super) retention: Option<Retention>,
     pub(super) model: Option<String>,
     pub(super) indexes: Vec<(String, Index)>,
     pub(super) schema: Option<KeyspaceSchema>,
@@ -39,6 +42,10 @@ impl Definition {
             settings,
             partitions: plan.partitions,
             kind: keyspaces.kind(name),
+            retention: match keyspaces.kind(name) {
+                Kind::Wide(layout) => Some(Retention { layout, history: keyspaces.former_limits(name).to_vec() }),
+                _ => None,
+            },
             model: keyspaces.model(name).map(str::to_string),
             indexes: keyspaces.indexes(name).to_vec(),
             schema: keyspaces.schema(name).cloned(),

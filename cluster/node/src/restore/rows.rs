@@ -16,7 +16,7 @@ use super::RestoreError;
 use super::plan::Definition;
 use crate::cells::{Picked, Picker, Rows, Selection};
 use crate::documents::{Reshape, reshaped};
-use crate::metadata::{Kind, Migration};
+use crate::metadata::Migration;
 use crate::replica::{Floors, PREFIX_BYTES, keys_of, readable_key};
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, merge};
@@ -90,11 +90,8 @@ impl<'a, W: World> PartitionRows<'a, W> {
             page: VecDeque::new(),
             next: Some(Bytes::new()),
         };
-        let picker = match &keyspace.kind {
-            // At time 0 no cell has expired, so the cluster applies age limits instead of this machine's clock.
-            Kind::Wide(layout) => Some(Picker::new(selection, layout, 0, false)),
-            _ => None,
-        };
+        // At time 0 no cell has expired, so the cluster applies age limits instead of this machine's clock.
+        let picker = keyspace.retention.as_ref().map(|retention| Picker::new(selection, retention, 0, false));
         let changes = keyspace.migration.as_ref().map(Migration::wanted).unwrap_or_default();
         Self { range, cursors: replicas.iter().map(cursor).collect(), picker, changes }
     }

@@ -33,6 +33,13 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
                 "unknown keyspace kind `{model}`; see `stormglass keyspace create --help`"
             )));
         }
+        let coordinator = self.context.coordinator();
+        let request = match request {
+            Request::Change(command) if coordinator.placement().handover().is_some() => {
+                Request::Change(command.at(coordinator.time_of_most().micros))
+            }
+            other => other,
+        };
         Ok(Outcome::of(group.request(request, (call.client.0, call.request), call.timeout).await))
     }
 }

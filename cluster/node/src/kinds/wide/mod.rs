@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 pub(crate) use self::read::{CellsFound, read_cells, read_local};
 pub(crate) use self::reclaim::CellReclaimer;
-use crate::cells::{Deleted, Layout, Scopes, row_of};
+use crate::cells::{Deleted, Layout, Retention, Scopes, row_of};
 use crate::data_model::DataModel;
 use crate::outcome::Failure;
 use crate::ring::{PartitionId, Partitioner, Token};
@@ -28,13 +28,13 @@ impl Partitioner for Layout {
     }
 }
 
-impl DataModel for Layout {
+impl DataModel for Retention {
     fn partitioner(self: Arc<Self>) -> Option<Arc<dyn Partitioner>> {
-        Some(self)
+        Some(Arc::new(self.layout.clone()))
     }
 
     fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), Failure> {
-        Layout::check_key(self, key, is_value).map_err(Failure::bad_request)
+        self.layout.check_key(key, is_value).map_err(Failure::bad_request)
     }
 
     fn has_covering_tombstones(&self) -> bool {

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::merge::{Answers, Behind, Merged, NodePage, decode_page, merge, stops};
-use crate::cells::{Layout, Picked, Picker, Resume, Scopes, Selection};
+use crate::cells::{Layout, Picked, Picker, Resume, Retention, Scopes, Selection};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Through, Tried, join, wanted};
 use crate::limits::MAX_SCAN_ROWS;
@@ -162,7 +162,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
         let half = began + terms.deadline.saturating_since(began) / 2;
         let (limit, mut found, mut bytes) = (selection.limit as usize, CellsFound::default(), 0);
         loop {
-            let section = Section::first_of(self.placement, &layout, &selection);
+            let section = Section::first_of(self.placement, &layout.layout, &selection);
             for partition in section.partitions(self.placement) {
                 wanted(self.placement, self.placement.replicas(partition), terms.level, self.node)?;
             }
@@ -189,7 +189,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
     async fn forwards(
         &self,
         section: &Section,
-        layout: &Layout,
+        layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Failure> {
@@ -210,7 +210,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
     async fn forwards_once(
         &self,
         section: &Section,
-        layout: &Layout,
+        layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<(CellsFound, bool), Failure> {
@@ -279,7 +279,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
     async fn forwards_on(
         &self,
         mut section: Section,
-        layout: &Layout,
+        layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Failure> {
@@ -303,7 +303,7 @@ impl<W: ClusterWorld> CellReader<'_, W> {
     async fn backwards(
         &self,
         section: &Section,
-        layout: &Layout,
+        layout: &Retention,
         terms: Terms,
         newer_epoch: &mut Option<u64>,
     ) -> Result<CellsFound, Failure> {

@@ -32,7 +32,8 @@ fn placement(layout: Layout) -> Placement {
 fn read(selection: &Selection, pages: [NodePage; 2], limit: usize) -> (Vec<String>, Option<Resume>, bool) {
     let (placement, layout) = (placement(layout(None, &[])), layout(None, &[]));
     let through = Through { placement: &placement, level: Level::Quorum, node: NodeId(1) };
-    let picker = || Picker::new(selection, &layout, 99, false);
+    let retention = Retention { layout, history: Vec::new() };
+    let picker = || Picker::new(selection, &retention, 99, false);
     let pages: BTreeMap<NodeId, NodePage> = (1..).map(NodeId).zip(pages).collect();
     let Answers { cells, next, is_short, .. } = merge(through, &pages, &stops(&pages, picker), picker(), limit);
     let told = cells.iter().map(|cell| match cell {

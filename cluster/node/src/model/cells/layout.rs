@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::key::{NotACell, Scopes, check};
+use super::key::{NotACell, check};
 
 /// Maximum number of families. Every copy of the keyspace's definition lists them all.
 const FAMILIES_MAX: usize = 100;
@@ -22,7 +22,7 @@ const NAME_BYTES_MAX: usize = 64;
 const SPLIT_BYTES_MAX: usize = 256;
 
 /// The highest version limit. To keep more, use age-based retention.
-const VERSIONS_MAX: u32 = 10_000;
+pub(super) const VERSIONS_MAX: u32 = 10_000;
 
 /// The minimum age limit, to allow for clock skew.
 const AGE_MICROS_LEAST: u64 = 1_000_000;
@@ -137,11 +137,6 @@ impl Layout {
     /// A family's retention. A family that this node does not know yet keeps everything.
     pub(super) fn family(&self, name: &str) -> Family {
         self.families.get(name).copied().unwrap_or_default()
-    }
-
-    /// Whether the key's family has a version limit, so that newer cells affect the visibility of older ones.
-    pub(crate) fn counts(&self, key: &[u8]) -> bool {
-        self.family(Scopes::of(key).family_name(key)).versions.is_some()
     }
 
     /// Validates a key for a write. A deletion may name a family that this node does not know yet.

@@ -15,6 +15,7 @@ mod key;
 mod layout;
 mod pick;
 mod reclaim;
+mod retention;
 mod selection;
 
 pub use key::{Address, Deleted, NotACell};
@@ -22,4 +23,5 @@ pub(crate) use key::{Scopes, row_of};
 pub use layout::{Family, Layout, LayoutError, check_family_name};
 pub(crate) use pick::{Picked, Picker};
 pub(crate) use reclaim::Reclaimer;
+pub(crate) use retention::{Former, Retention};
 pub use selection::{Column, Resume, Rows, Selection};

@@ -10,7 +10,7 @@
 //! A deleted cell still counts towards the family's version limit, so the versions that it displaced do not reappear.
 
 use super::key::{Place, Scopes, behind};
-use super::layout::Layout;
+use super::retention::{Counts, Retention, Verdict};
 use super::selection::Selection;
 use crate::versioning::Stamp;
 
@@ -29,7 +29,7 @@ pub(crate) enum Picked {
 #[derive(Debug)]
 pub(crate) struct Picker<'s> {
     selection: &'s Selection,
-    layout: &'s Layout,
+    retention: &'s Retention,
     /// The coordinator's time, used by all replicas.
     now_micros: u64,
     /// Whether to read whole columns, ignoring version limits.
@@ -39,7 +39,8 @@ pub(crate) struct Picker<'s> {
     scopes: Scopes,
     /// The stamps of the current row, family and column delete markers.
     deleted: [Option<Stamp>; 3],
-    pub(crate) newer: u32,
+    newer: u32,
+    former: Counts,
     pub(crate) taken: u32,
     is_full: bool,
     skip: Option<Vec<u8>>,
@@ -47,21 +48,23 @@ pub(crate) struct Picker<'s> {
 
 impl<'s> Picker<'s> {
     /// Starts at the beginning of the selection.
-    pub(crate) fn new(selection: &'s Selection, layout: &'s Layout, now_micros: u64, whole: bool) -> Self {
+    pub(crate) fn new(selection: &'s Selection, retention: &'s Retention, now_micros: u64, whole: bool) -> Self {
+        let scopes = Scopes::of(&selection.from);
+        let (newer, former) = retention.unpack(scopes.family_name(&selection.from), selection.newer);
         let mut picker = Self {
             selection,
-            layout,
+            retention,
             now_micros,
             whole,
             column: Vec::new(),
             scopes: Scopes::default(),
             deleted: [None; 3],
-            newer: selection.newer,
+            newer,
+            former,
             taken: selection.taken,
             is_full: false,
             skip: None,
         };
-        let scopes = Scopes::of(&selection.from);
         picker.column.extend_from_slice(&selection.from[..scopes.column.max(scopes.family).max(scopes.row)]);
         picker.scopes = scopes;
         picker
@@ -77,10 +80,11 @@ impl<'s> Picker<'s> {
         &self.column[..self.scopes.column]
     }
 
-    /// How many cells of the key's column precede it: (newer, taken).
+    /// How many cells of the key's column precede it: (newer, taken). `newer` includes the counts of former limits.
     pub(crate) fn counted_before(&self, key: &[u8]) -> (u32, u32) {
         let is_same = self.scopes.column > 0 && key.starts_with(self.column());
-        if is_same { (self.newer, self.taken) } else { (0, 0) }
+        let newer = || self.retention.pack(self.scopes.family_name(&self.column), self.newer, &self.former);
+        if is_same { (newer(), self.taken) } else { (0, 0) }
     }
 
     /// The key to seek to after the last cell, if cells can be skipped.
@@ -105,7 +109,8 @@ impl<'s> Picker<'s> {
             Place::Column => return self.mark(2, stamp),
             Place::Cell(timestamp) => timestamp,
         };
-        let family = self.layout.family(scopes.family_name(key));
+        let name = scopes.family_name(key);
+        let family = self.retention.layout.family(name);
         self.is_full |= self.has_all(family.versions);
         if self.is_full {
             return self.leave_column(scopes);
@@ -117,8 +122,14 @@ impl<'s> Picker<'s> {
         if is_too_old || timestamp < self.selection.since {
             return self.leave_column(scopes);
         }
+        match self.retention.judge(name, (timestamp, stamp), &mut self.former) {
+            Verdict::Kept => {}
+            Verdict::Displaced(_) if self.whole => {}
+            // A cell that was written later may follow.
+            Verdict::TooOld | Verdict::Displaced(_) => return Picked::Passed,
+        }
         let is_too_new = self.selection.before > 0 && timestamp >= self.selection.before;
-        if is_too_new && family.versions.is_none() {
+        if is_too_new && !self.retention.counts(key) {
             let first = !(self.selection.before - 1);
             self.skip = Some([&key[..scopes.column], &first.to_be_bytes()].concat());
             return Picked::Passed;
@@ -169,6 +180,7 @@ impl<'s> Picker<'s> {
         }
         self.deleted[2] = None;
         (self.newer, self.taken, self.is_full) = (0, 0, false);
+        self.former = Counts::default();
         self.column.clear();
         self.column.extend_from_slice(&key[..column.max(family).max(row)]);
         self.scopes = scopes;
@@ -178,7 +190,7 @@ impl<'s> Picker<'s> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cells::{Address, Column, Deleted, Family, Resume, Rows};
+    use crate::cells::{Address, Column, Deleted, Family, Layout, Resume, Rows};
     use crate::world::NodeId;
 
     fn stamp(time: u64) -> Stamp {
@@ -190,13 +202,13 @@ mod tests {
         Address { row, family: family.to_string(), qualifier, timestamp }.key()
     }
 
-    fn layout(versions: Option<u32>, age_micros: Option<u64>) -> Layout {
+    fn layout(versions: Option<u32>, age_micros: Option<u64>) -> Retention {
         let families = [("f".to_string(), Family { versions, age_micros }), ("g".to_string(), Family::default())];
-        Layout { families: families.into(), splits: Vec::new() }
+        Retention { layout: Layout { families: families.into(), splits: Vec::new() }, history: Vec::new() }
     }
 
     /// The timestamps that a read returns. Each cell was written at its timestamp.
-    fn taken(layout: &Layout, selection: &Selection, now: u64, cells: &[(bytes::Bytes, u64, bool)]) -> Vec<u64> {
+    fn taken(layout: &Retention, selection: &Selection, now: u64, cells: &[(bytes::Bytes, u64, bool)]) -> Vec<u64> {
         let mut picker = Picker::new(selection, layout, now, false);
         let mut skip = Vec::new();
         let mut taken = Vec::new();

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::key::{Place, Scopes};
-use super::layout::Layout;
+use super::retention::{Counts, Retention, Verdict};
 use crate::versioning::Stamp;
 
 /// Bounds of the grace period after expiry, which is otherwise an eighth of the age limit.
@@ -24,7 +24,7 @@ const GRACE_MICROS: (u64, u64) = (2_000_000, 600_000_000);
 
 /// Scans all cells of a partition. `T` identifies the stored version of a cell.
 pub(crate) struct Reclaimer<T> {
-    layout: Arc<Layout>,
+    retention: Arc<Retention>,
     now_micros: u64,
     /// GC watermarks, in hybrid time: every replica has all writes before `closed`, and tombstones before `purged` may be removed.
     closed: u64,
@@ -34,6 +34,7 @@ pub(crate) struct Reclaimer<T> {
     /// The delete markers of the current row, family and column.
     marks: [Option<(Stamp, Bytes, T)>; 3],
     newer: u32,
+    former: Counts,
     /// The write stamps of the newer cells, latest first, up to the version limit.
     written: Vec<Stamp>,
     /// The column's tombstones that every replica has.
@@ -44,9 +45,9 @@ pub(crate) struct Reclaimer<T> {
 }
 
 impl<T> Reclaimer<T> {
-    pub(crate) fn new(layout: Arc<Layout>, now_micros: u64, (closed, purged): (u64, u64)) -> Self {
+    pub(crate) fn new(retention: Arc<Retention>, now_micros: u64, (closed, purged): (u64, u64)) -> Self {
         Self {
-            layout,
+            retention,
             now_micros,
             closed,
             purged,
@@ -54,6 +55,7 @@ impl<T> Reclaimer<T> {
             scopes: Scopes::default(),
             marks: [None, None, None],
             newer: 0,
+            former: Counts::default(),
             written: Vec::new(),
             deletions: Vec::new(),
             hides: false,
@@ -82,7 +84,7 @@ impl<T> Reclaimer<T> {
             Place::Column => return self.marks[2] = Some((stamp, key.clone(), at)),
             Place::Cell(timestamp) => timestamp,
         };
-        let family = self.layout.family(scopes.family_name(key));
+        let family = self.retention.layout.family(scopes.family_name(key));
         let is_deleted = self.marks.iter().flatten().any(|(deleted, ..)| stamp < *deleted);
         let is_too_old = family.age_micros.is_some_and(|age| {
             let grace = (age / 8).clamp(GRACE_MICROS.0, GRACE_MICROS.1);
@@ -90,6 +92,11 @@ impl<T> Reclaimer<T> {
         });
         if is_deleted || is_too_old {
             return self.gone.push((key.clone(), at));
+        }
+        match self.retention.judge(scopes.family_name(key), (timestamp, stamp), &mut self.former) {
+            Verdict::Kept => {}
+            Verdict::Displaced(by) if stamp.time >= self.closed && by < Some(stamp) => return self.hides = true,
+            Verdict::TooOld | Verdict::Displaced(_) => return self.gone.push((key.clone(), at)),
         }
         if let Some(versions) = family.versions {
             let most = versions as usize;
@@ -139,7 +146,7 @@ impl<T> Reclaimer<T> {
         }
         self.deletions.clear();
         self.written.clear();
-        self.newer = 0;
+        (self.newer, self.former) = (0, Counts::default());
         for scope in (outermost..self.marks.len()).rev() {
             if let Some((_, key, at)) = self.marks[scope].take().filter(|(stamp, ..)| stamp.time < self.purged) {
                 self.gone.push((key, at));
@@ -151,7 +158,7 @@ impl<T> Reclaimer<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cells::{Address, Deleted, Family};
+    use crate::cells::{Address, Deleted, Family, Layout};
     use crate::world::NodeId;
 
     const SECOND: u64 = 1_000_000;
@@ -159,7 +166,7 @@ mod tests {
     /// The reclaimed cells. Each input has a timestamp in seconds, a write time and a tombstone flag.
     fn gone(family: Family, floors: (u64, u64), mark: Option<u64>, cells: &[(u64, u64, bool)]) -> Vec<usize> {
         let layout = Layout { families: [("f".to_string(), family)].into(), splits: Vec::new() };
-        let mut reclaimer = Reclaimer::new(Arc::new(layout), 100 * SECOND, floors);
+        let mut reclaimer = Reclaimer::new(Arc::new(Retention { layout, history: Vec::new() }), 100 * SECOND, floors);
         let stamp = |time| Stamp { time, node: NodeId(1) };
         if let Some(time) = mark {
             reclaimer.see(&Deleted::Row("r".into()).key(), 0, stamp(time), true);
