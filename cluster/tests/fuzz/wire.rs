@@ -1,0 +1,52 @@
+//! The target for wire messages: random protobuf fields with plausible tags, so that every message type is reached without a list.
+
+use bytes::Bytes;
+use cluster::cells::Resume;
+use cluster::wire;
+
+use crate::inputs::Inputs;
+
+fn varint(mut number: u64, out: &mut Vec<u8>) {
+    while number >= 0x80 {
+        out.push(number as u8 | 0x80);
+        number >>= 7;
+    }
+    out.push(number as u8);
+}
+
+fn nested(tag: usize, content: &[u8]) -> Vec<u8> {
+    let mut field = Vec::new();
+    varint(tag as u64 * 8 + 2, &mut field);
+    varint(content.len() as u64, &mut field);
+    [&field, content].concat()
+}
+
+fn field(inputs: &mut Inputs, depth: usize) -> Vec<u8> {
+    let (tag, mut field) = (1 + inputs.below(9), Vec::new());
+    let number = inputs.pick(&[0, 1, 2, 3, 300, 70_000, u64::from(u32::MAX), 1 << 63, u64::MAX]);
+    match inputs.below(if depth == 0 { 4 } else { 6 }) {
+        0 | 1 => [tag as u64 * 8, number].into_iter().for_each(|number| varint(number, &mut field)),
+        2 => field = [&[tag as u8 * 8 + 1][..], &number.to_le_bytes()].concat(),
+        3 => field = nested(tag, inputs.pick(&[&b""[..], b"k", b"r\0f\0q\0\x01", b"{}", b"\xff\0"])),
+        _ => field = nested(tag, &inputs.several::<_, Vec<_>>(3, |inputs| self::field(inputs, depth - 1)).concat()),
+    }
+    field
+}
+
+pub(crate) fn messages(inputs: &mut Inputs) {
+    // A field of the wrong type spoils a message, so most of those are left out.
+    let (tag, mut content) = (8 + inputs.below(56), Vec::new());
+    for _ in 0..inputs.below(12) {
+        let longer = [&content[..], &field(inputs, 2)].concat();
+        if wire::decode(nested(tag, &longer).into()).is_ok() || inputs.one_in(30) {
+            content = longer;
+        }
+    }
+    let frame = nested(tag, &content);
+    let frame = Bytes::from(if inputs.one_in(3) { inputs.mutated(frame) } else { inputs.shown(frame) });
+    let _ = Resume::of_bytes(&content);
+    let Ok(message) = wire::decode(frame) else { return };
+    let again = wire::encode_in(message.cluster, message.request, message.epoch, message.body.clone());
+    let decoded = wire::decode(again.clone()).unwrap();
+    assert_eq!(wire::encode_in(decoded.cluster, decoded.request, decoded.epoch, decoded.body), again);
+}
