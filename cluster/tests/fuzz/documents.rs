@@ -1,6 +1,6 @@
 //! Targets for documents, patches and paths. Results are compared with a plain implementation over `serde_json::Value`.
 
-use cluster::documents::{DocumentError, IndexOn, Patch, check};
+use cluster::documents::{Comparison, DocumentError, IndexOn, Patch, Refinement, check};
 use jsonschema::json::cmp::equal;
 use serde_json::{Value, json};
 
@@ -124,6 +124,14 @@ pub(crate) fn paths(inputs: &mut Inputs) {
     let text = inputs.shown(document.to_string().into_bytes());
     let is_path = IndexOn { path: path.clone(), range: true, each: false }.check().is_ok();
     assert!(is_path || path.is_empty() || path.contains('~'));
+    if let Ok(refinement) = Refinement::default().field(&path).and_then(|all| all.filter(&path, Comparison::Less, "2"))
+        && let Ok(projected) = refinement.project(text.clone().into())
+    {
+        // A projection keeps what its path leads to, unless a step is a position in an array.
+        let is_kept = refinement.matches(&projected) == refinement.matches(&text);
+        assert!(is_kept || path.contains(|step: char| step.is_ascii_digit()));
+        assert_eq!(parsed(&refinement.project(projected.clone()).unwrap()).unwrap(), parsed(&projected).unwrap());
+    }
     let copy = json!([{ "op": "copy", "from": path, "path": "" }]).to_string();
     match Patch::Operations(inputs.shown(copy.into_bytes()).into()).apply(Some(&text)) {
         Ok(found) => assert_eq!(parsed(&found).as_ref(), document.pointer(&path)),

@@ -1,16 +1,19 @@
 //! `stormglass document query`: finds documents by the value at a path, using an index.
 //!
 //! ```text
-//!   standard output   KEY<TAB>DOCUMENT, or one {"key", "document"} per line
+//!   standard output   KEY<TAB>DOCUMENT, or one {"key", "document"} per line; with --count, a number or {"count"}
 //!   standard error    the resume position if the limit was reached; with --explain, the query's cost
 //! ```
 
+use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use bytes::Bytes;
 use clap::Args;
+use indicatif::ProgressBar;
 use serde_json::json;
 use stormglass_node::client::{Found, Wanted};
+use stormglass_node::documents::{Comparison, DocumentError, Refinement};
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::wire::QueryCost;
 use stormglass_server::parse::{context, typed_value};
@@ -26,7 +29,9 @@ use crate::values::row_text;
 #[command(after_help = "Examples:\n  \
     stormglass document query address.city --equals London --keyspace people\n  \
     stormglass document query age --from 18 --until 65 --keyspace people\n  \
-    stormglass document query postcode --equals '\"10115\"' --keyspace people   # text, not a number\n\n\
+    stormglass document query postcode --equals '\"10115\"' --keyspace people   # text, not a number\n  \
+    stormglass document query city --equals Oslo --where 'age>=18' --field name\n  \
+    stormglass document query city --equals Oslo --count\n\n\
     A value that is valid JSON (36, true, null, \"text\") is parsed as JSON; anything else is a string. Create the index \
     with `stormglass keyspace index create`. A range index returns results in order.")]
 pub(crate) struct QueryDocuments {
@@ -41,6 +46,15 @@ pub(crate) struct QueryDocuments {
     /// Upper bound, exclusive.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     until: Option<String>,
+    /// Keep only documents that meet this condition: a path, one of = != < <= > >=, and a value. Repeat it to require several.
+    #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
+    conditions: Vec<(String, Comparison, String)>,
+    /// Return only this path of each document. Repeat it for several.
+    #[arg(long = "field", value_name = "PATH")]
+    fields: Vec<String>,
+    /// Print only the number of all matching documents.
+    #[arg(long, conflicts_with_all = ["fields", "limit", "after"])]
+    count: bool,
     /// Maximum number of documents.
     #[arg(long, value_name = "N", default_value_t = 100)]
     limit: usize,
@@ -57,28 +71,64 @@ pub(crate) struct QueryDocuments {
     pub(crate) target: Target,
 }
 
+/// Splits a condition at its first operator.
+fn condition(text: &str) -> Result<(String, Comparison, String), String> {
+    let expected = || "expected a path, one of = != < <= > >=, and a value, such as 'age>=18'".to_string();
+    let operators = [
+        ("!=", Comparison::NotEqual),
+        ("<=", Comparison::AtMost),
+        (">=", Comparison::AtLeast),
+        ("=", Comparison::Equal),
+        ("<", Comparison::Less),
+        (">", Comparison::Greater),
+    ];
+    let found = operators.into_iter().filter_map(|(sign, comparison)| Some((text.split_once(sign)?, comparison)));
+    let ((path, value), comparison) = found.min_by_key(|((path, _), _)| path.len()).ok_or_else(expected)?;
+    let (path, value) = (path.trim(), value.trim());
+    // `==`, `=>` and `<>` would otherwise compare with a string that begins with the second character.
+    if path.is_empty() || value.is_empty() || value.starts_with(['=', '<', '>']) {
+        return Err(expected());
+    }
+    Ok((path.to_string(), comparison, typed_value(value)))
+}
+
+fn refinement(wanted: &QueryDocuments) -> Result<Refinement, DocumentError> {
+    let filter =
+        |all: Refinement, (path, comparison, value): &(String, _, String)| all.filter(path, *comparison, value);
+    let filtered = wanted.conditions.iter().try_fold(Refinement::default(), filter)?;
+    wanted.fields.iter().try_fold(filtered, |all, path| all.field(path))
+}
+
 pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCode, Failed> {
     let target = &wanted.target;
     let [equals, from, until] =
         [&wanted.equals, &wanted.from, &wanted.until].map(|value| value.as_deref().map(typed_value));
     let sought = Wanted { on: wanted.on.clone(), equals, from, until };
+    let refinement = refinement(wanted).map_err(|error| Failed::usage(error.to_string()))?;
+    let is_watched = wanted.count && !json && std::io::stderr().is_terminal();
+    let progress = if is_watched { ProgressBar::new_spinner() } else { ProgressBar::hidden() };
     let mut client = connect_to(target).await?;
     let (mut next, mut left) = (Some(wanted.after.clone().unwrap_or_default()), wanted.limit);
     let (mut cost, mut pages, mut shown) = (QueryCost::default(), 0, 0);
     while let Some(after) = next.take().filter(|_| !is_unread()) {
-        let limit = if wanted.all { MAX_SCAN_ROWS } else { left.min(MAX_SCAN_ROWS) };
+        let limit = if wanted.all || wanted.count { MAX_SCAN_ROWS } else { left.min(MAX_SCAN_ROWS) };
         if limit == 0 {
             next = Some(after);
             break;
         }
-        let page = client.query(&sought, after, limit, target.consistency, target.timeout).await;
+        let page = client.query_refined((&sought, &refinement), after, limit, target.consistency, target.timeout).await;
         let Found { documents, next: behind, cost: of_page } = page.result.map_err(not_read)?;
-        for (key, document) in &documents {
+        for (key, document) in documents.iter().filter(|_| !wanted.count) {
             print(&row(key, document, json));
         }
         (left, shown, pages, next) = (left.saturating_sub(documents.len()), shown + documents.len(), pages + 1, behind);
         let (sent, read_again) = (cost.sent + of_page.sent, cost.read_again + of_page.read_again);
         cost = QueryCost { sent, read_again, ..of_page };
+        progress.set_message(format!("{shown} so far"));
+    }
+    progress.finish_and_clear();
+    if wanted.count {
+        print(&if json { json!({ "count": shown }).to_string() } else { shown.to_string() });
     }
     let after = next.map(|next| context_text(&next));
     if json && (after.is_some() || wanted.explain) {

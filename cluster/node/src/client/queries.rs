@@ -11,6 +11,8 @@ use bytes::Bytes;
 use super::Client;
 use crate::api::{IndexStatus, ScanReply, malformed};
 use crate::coordinator::{Completed, Failure, Level};
+use crate::documents::{DocumentError, Refinement};
+use crate::limits::MAX_SCAN_ROWS;
 use crate::wire::{ClientScan, IndexQuery, IndexState, MigrationState, QueryCost};
 use crate::world::ClusterWorld;
 
@@ -57,6 +59,54 @@ impl<W: ClusterWorld> Client<W> {
         self.call(scan, timeout).await.and_then(|ScanReply { rows, next, cost }| {
             Ok(Found { documents: rows, next, cost: cost.ok_or_else(malformed)? })
         })
+    }
+
+    /// Like [`Client::query`], with filters on further fields and a projection. The client applies both to what the index finds. A page
+    /// may be empty although more follow.
+    pub async fn query_refined(
+        &mut self,
+        (wanted, refinement): (&Wanted, &Refinement),
+        after: Bytes,
+        limit: usize,
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Completed<Found> {
+        let level = level.into();
+        let mut examined = if refinement.has_filters() && limit > 0 { limit.max(MAX_SCAN_ROWS) } else { limit };
+        loop {
+            let page = self.query(wanted, after.clone(), examined, level, timeout).await;
+            let documents = page.result.as_ref().map_or(&[][..], |found| &found.documents);
+            let is_match = Vec::from_iter(documents.iter().map(|(_, document)| refinement.matches(document)));
+            match (0..is_match.len()).filter(|place| is_match[*place]).nth(limit) {
+                // Only a node can make a cursor, so ask for a page that ends before the first surplus match.
+                Some(surplus) => examined = surplus,
+                None => {
+                    return page.and_then(|found| {
+                        let kept = found.documents.into_iter().zip(is_match).filter(|(_, is_match)| *is_match);
+                        let projected = kept.map(|((key, document), _)| Ok((key, refinement.project(document)?)));
+                        let documents =
+                            projected.collect::<Result<_, DocumentError>>().map_err(Failure::bad_request)?;
+                        Ok(Found { documents, ..found })
+                    });
+                }
+            }
+        }
+    }
+
+    /// Counts the documents that a query finds and that meet the filters. It reads them all; `timeout` applies to each page.
+    pub async fn count(
+        &mut self,
+        (wanted, refinement): (&Wanted, &Refinement),
+        level: impl Into<Option<Level>>,
+        timeout: Duration,
+    ) -> Result<u64, Failure> {
+        let (level, mut next, mut count) = (level.into(), Some(Bytes::new()), 0);
+        while let Some(after) = next {
+            let page = self.query(wanted, after, MAX_SCAN_ROWS, level, timeout).await.result?;
+            count += page.documents.iter().filter(|(_, document)| refinement.matches(document)).count() as u64;
+            next = page.next;
+        }
+        Ok(count)
     }
 
     /// Returns the node's progress on the keyspace's active migration, if there is one.

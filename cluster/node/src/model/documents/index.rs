@@ -24,7 +24,7 @@ use super::json::{self, Json, Work};
 use super::ordered::{kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
 use super::summary::{may_hold, may_reach, summarise};
-use super::{DocumentError, check};
+use super::{DocumentError, check, excerpt};
 
 /// Size limit for all entries of one document, in bytes. With 64 indexes, a row still fits in one engine batch.
 const ENTRIES_BYTES_MAX: usize = 64 << 10;
@@ -77,7 +77,7 @@ impl IndexOn {
     }
 
     /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
-    fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
+    pub(super) fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
         let mut found = BTreeSet::new();
         if let (Ok(pointer), Ok(text)) = (self.pointer(), json::text(document)) {
             // Ignore work limit errors: such a document is too large to patch anyway.
@@ -168,6 +168,17 @@ pub(crate) fn key_of(entry: &Bytes) -> Option<Bytes> {
     Some(entry.slice(at + 2..))
 }
 
+/// Encodes a value of a query, given as JSON text.
+pub(super) fn query_value(json: &str) -> Result<Vec<u8>, DocumentError> {
+    check(json.as_bytes())?;
+    ordered(json.trim()).ok().flatten().ok_or_else(|| {
+        let json = excerpt(json);
+        DocumentError::Malformed(format!(
+            "invalid index value `{json}`: expected a string, a number, true, false or null"
+        ))
+    })
+}
+
 /// An index query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Query {
@@ -206,21 +217,12 @@ impl Query {
         from: Option<&str>,
         until: Option<&str>,
     ) -> Result<Self, DocumentError> {
-        let value = |json: &str| {
-            check(json.as_bytes())?;
-            let value = ordered(json.trim()).ok().flatten();
-            value.ok_or_else(|| {
-                DocumentError::Malformed(format!(
-                    "invalid index value `{json}`: expected a string, a number, true, false or null"
-                ))
-            })
-        };
         let malformed = |why: &str| Err(DocumentError::Malformed(why.to_string()));
         if let Some(equals) = equals {
             if from.or(until).is_some() {
                 return malformed("specify either a single value or a range");
             }
-            let from = value(equals)?;
+            let from = query_value(equals)?;
             // Appending a zero byte gives the value's immediate successor.
             let until = [&from[..], &[0]].concat();
             return Ok(Self::of(on, (from, until)));
@@ -230,7 +232,7 @@ impl Query {
                 "this index supports only equality queries; for range queries, create an index with `--range`",
             );
         }
-        let (from, until) = (from.map(value).transpose()?, until.map(value).transpose()?);
+        let (from, until) = (from.map(query_value).transpose()?, until.map(query_value).transpose()?);
         let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
         if let [Some(one), Some(other)] = &kinds
             && one != other

@@ -5,6 +5,7 @@
 //!   pointer  /address/city (RFC 6901)
 //!   schema   validation (JSON Schema)                                         shape    transformations for migrations
 //!   index    index entries and queries                                        ordered  order-preserving encoding of values
+//!   refine   filters and projection                                           summary  Bloom filters of large arrays
 //!   patch    [{"op": "add", "path": "/tags/-", "value": "new"}] (RFC 6902)    merge    {"address": {"city": null}} (RFC 7396)
 //! ```
 //!
@@ -18,6 +19,7 @@ mod numbers;
 mod ordered;
 mod patch;
 mod pointer;
+mod refine;
 mod schema;
 mod shape;
 mod summary;
@@ -30,6 +32,7 @@ pub use self::index::IndexOn;
 pub(crate) use self::index::{Query, key_of};
 pub use self::json::check;
 use self::json::{Json, Work};
+pub use self::refine::{Comparison, Refinement};
 pub use self::schema::{MAX_SCHEMA_BYTES, Schema};
 pub use self::shape::Reshape;
 pub(crate) use self::shape::reshaped;
