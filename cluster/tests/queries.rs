@@ -88,6 +88,10 @@ fn filters_fields_and_counts(commands: &Commands) {
         [("a", person("Oslo", 70)), ("b", person("Oslo", 9)), ("c", person("Rome", 30)), ("d", person("Oslo", 30))];
     commands.documents("people", &people);
     commands.run("keyspace index create people city --on city");
+    commands.run("keyspace index create people both --on city --on age --range");
+    assert_eq!(commands.keys("both --equals Oslo --keyspace people"), "bda");
+    assert_eq!(commands.keys(r#"both --from ["Oslo",18] --keyspace people"#), "da");
+    assert_eq!(commands.attempt("keyspace index create people each --on city --on age --each").code, 2);
     let oslo = "city --equals Oslo --keyspace people";
     assert_eq!(commands.keys(&format!("{oslo} --where age>=30")), "ad");
     let run = |options: &str| commands.run(&format!("document query {oslo} {options}")).out;

@@ -14,12 +14,13 @@ use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
-use stormglass_node::documents::IndexOn;
+use stormglass_node::documents::{DocumentError, IndexOn};
 use stormglass_node::metadata::Command;
 use stormglass_node::wire::IndexState;
 use stormglass_node::world::NodeId;
 
 use crate::arguments::Asked;
+use crate::cluster::durability::require_upgrade;
 use crate::connection::{Clients, change, nodes, require_keyspace};
 use crate::error::{Failed, not_read};
 use crate::output::{is_unread, print, say};
@@ -43,15 +44,16 @@ pub(crate) enum Indexes {
 #[command(after_help = "Examples:\n  \
     stormglass keyspace index create people by-city --on address.city\n  \
     stormglass keyspace index create people by-age --on age --range\n  \
+    stormglass keyspace index create people by-both --on city --on age --range\n  \
     stormglass keyspace index create people by-tag --on tags --each\n\n\
     Strings, numbers, true, false and null are indexed. With --each, so is every element of an array. Objects are not \
     indexed.")]
 pub(crate) struct Create {
     #[command(flatten)]
     of: OfIndex,
-    /// The path of the field: address.city, or /address/city if a name contains dots.
-    #[arg(long, value_name = "PATH")]
-    on: String,
+    /// The path of the field: address.city, or /address/city if a name contains dots. Repeat it for a compound index.
+    #[arg(long, value_name = "PATH", required = true)]
+    on: Vec<String>,
     /// Also support ordered range queries. Index entries are then as long as the values.
     #[arg(long)]
     range: bool,
@@ -85,8 +87,16 @@ pub(crate) async fn indexes(command: &Indexes, json: bool) -> Result<ExitCode, F
     match command {
         Indexes::Create(create) => {
             let Create { of, on, range, each, no_wait } = create;
-            let on = IndexOn { path: on.clone(), range: *range, each: *each };
-            on.check().map_err(|error| Failed::usage(error.to_string()))?;
+            let usage = |error: DocumentError| Failed::usage(error.to_string());
+            let path = match &on[..] {
+                [only] => only.clone(),
+                several => IndexOn::compound(several, *range).map_err(usage)?.path,
+            };
+            let (is_compound, on) = (on.len() > 1, IndexOn { path, range: *range, each: *each });
+            on.check().map_err(usage)?;
+            if is_compound {
+                require_upgrade(&of.asked).await?;
+            }
             let (keyspace, name) = (of.keyspace.clone(), of.name.clone());
             let made = change(Command::CreateIndex { keyspace, name, on }, &of.asked, json).await?;
             if !no_wait {

@@ -190,7 +190,10 @@ impl Metadata {
         if self.keyspaces().kind(keyspace) != Kind::Document {
             return Err(Refused::NotDocuments(keyspace.to_string()));
         }
-        on.check().map_err(|_| Refused::BadPath(on.path.clone()))?;
+        // To an older build, the paths of a compound index are one invalid path.
+        if on.check().is_err() || (on.is_compound() && self.rules() < super::CLUSTER_VERSION) {
+            return Err(Refused::BadPath(on.path.clone()));
+        }
         let before = self.keyspaces().indexes(keyspace);
         if let Some(same) = before.iter().find(|(known, index)| *known == name || index.on == *on) {
             return Err(Refused::IndexExists(same.0.clone(), same.1.on.path.clone()));

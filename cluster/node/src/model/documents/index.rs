@@ -20,6 +20,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::compound::{self, PATHS_MAX, SEPARATOR};
 use super::json::{self, Json, Work};
 use super::ordered::{kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
@@ -42,7 +43,7 @@ const END: [u8; 2] = [0, 0];
 /// The definition of an index.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexOn {
-    /// The indexed path: `address.city`, or `/address/city` if a name contains dots.
+    /// The indexed path: `address.city`, or `/address/city` if a name contains dots. For several, see [`IndexOn::compound`].
     #[serde(rename = "on")]
     pub path: String,
     /// Whether the index supports range queries and returns results in value order.
@@ -54,36 +55,62 @@ pub struct IndexOn {
 }
 
 impl IndexOn {
+    /// An index on several paths, ordered by the first, then by the second, and so on. Needs cluster version 3. The values of a query
+    /// are arrays; with `range`, they may be shorter than the list of paths.
+    pub fn compound(paths: &[impl AsRef<str>], range: bool) -> Result<Self, DocumentError> {
+        let pointers = paths.iter().map(|path| Ok(Pointer::of_path(path.as_ref())?.to_string()));
+        let path = pointers.collect::<Result<Vec<_>, DocumentError>>()?.join(SEPARATOR);
+        let on = Self { path, range, each: false };
+        on.check().map(|()| on)
+    }
+
+    pub(crate) fn is_compound(&self) -> bool {
+        self.path.starts_with('/') && self.path.contains(SEPARATOR)
+    }
+
     /// Validates the path.
     pub fn check(&self) -> Result<(), DocumentError> {
-        self.pointer().map(drop)
+        self.pointers().map(drop)
     }
 
     /// Whether changing the value at `path` can change this index's entries.
     pub(crate) fn depends_on(&self, path: &str) -> bool {
-        let other = Pointer::of_path(path);
-        let both = self.pointer().ok().zip(other.ok());
-        both.is_some_and(|(own, other)| own == other || own.holds(&other) || other.holds(&own))
+        let both = self.pointers().ok().zip(Pointer::of_path(path).ok());
+        both.is_some_and(|(own, other)| own.iter().any(|own| own.overlaps(&other)))
     }
 
     /// Whether this index is on `path`, in either notation.
     pub(crate) fn is_on(&self, path: &str) -> bool {
         let other = Self { path: path.to_string(), ..self.clone() };
-        self.pointer().ok().zip(other.pointer().ok()).is_some_and(|(own, other)| own == other)
+        self.pointers().ok().zip(other.pointers().ok()).is_some_and(|(own, other)| own == other)
     }
 
-    fn pointer(&self) -> Result<Pointer, DocumentError> {
-        Pointer::of_path(&self.path)
+    fn pointers(&self) -> Result<Vec<Pointer>, DocumentError> {
+        if !self.is_compound() {
+            return Ok(vec![Pointer::of_path(&self.path)?]);
+        }
+        if self.each || self.path.split(SEPARATOR).count() > PATHS_MAX {
+            let why =
+                format!("a compound index has up to {PATHS_MAX} paths, and cannot index each element of an array");
+            return Err(DocumentError::Malformed(why));
+        }
+        self.path.split(SEPARATOR).map(Pointer::of_path).collect()
     }
 
     /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
     pub(super) fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
-        let mut found = BTreeSet::new();
-        if let (Ok(pointer), Ok(text)) = (self.pointer(), json::text(document)) {
+        let (Ok(pointers), Ok(text)) = (self.pointers(), json::text(document)) else { return BTreeSet::new() };
+        let mut root = Json::of(text);
+        let mut at = |pointer: &Pointer| {
+            let mut found = BTreeSet::new();
             // Ignore work limit errors: such a document is too large to patch anyway.
-            let _ = collect(&mut Json::of(text), pointer.steps(), self.each, &mut Work::default(), &mut found);
+            let _ = collect(&mut root, pointer.steps(), self.each, &mut Work::default(), &mut found);
+            found
+        };
+        match &pointers[..] {
+            [only] => at(only),
+            all => compound::value(all.iter().map(|pointer| at(pointer).pop_first()).collect()).into_iter().collect(),
         }
-        found
     }
 
     fn place(&self, value: &[u8]) -> Vec<u8> {
@@ -145,7 +172,7 @@ fn entry(place: &[u8], key: &[u8]) -> Bytes {
     [&escaped(place)[..], &END, key].concat().into()
 }
 
-fn escaped(place: &[u8]) -> Vec<u8> {
+pub(super) fn escaped(place: &[u8]) -> Vec<u8> {
     place.iter().flat_map(|byte| [*byte, u8::MAX].into_iter().take(if *byte == 0 { 2 } else { 1 })).collect()
 }
 
@@ -177,6 +204,31 @@ pub(super) fn query_value(json: &str) -> Result<Vec<u8>, DocumentError> {
             "invalid index value `{json}`: expected a string, a number, true, false or null"
         ))
     })
+}
+
+/// The half-open range of encoded values for one value, or for a range whose bounds have the same type.
+pub(super) fn scalar_bounds(
+    equals: Option<&str>,
+    from: Option<&str>,
+    until: Option<&str>,
+) -> Result<(Vec<u8>, Vec<u8>), DocumentError> {
+    if let Some(value) = equals.map(query_value).transpose()? {
+        // Appending a zero byte gives the value's immediate successor.
+        return Ok((value.clone(), [value, vec![0]].concat()));
+    }
+    let (from, until) = (from.map(query_value).transpose()?, until.map(query_value).transpose()?);
+    let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
+    if let [Some(one), Some(other)] = &kinds
+        && one != other
+    {
+        let why = "the range bounds have different types: expected two numbers or two strings";
+        return Err(DocumentError::Malformed(why.to_string()));
+    }
+    let [one, other] = kinds;
+    let kind = one.or(other).unwrap_or_else(|| kind(&[]));
+    let first = vec![(*kind.start()).max(HASHED + 1)];
+    let behind = vec![kind.end().saturating_add(1)];
+    Ok((from.unwrap_or(first), until.unwrap_or(behind)))
 }
 
 /// An index query.
@@ -218,32 +270,21 @@ impl Query {
         until: Option<&str>,
     ) -> Result<Self, DocumentError> {
         let malformed = |why: &str| Err(DocumentError::Malformed(why.to_string()));
-        if let Some(equals) = equals {
-            if from.or(until).is_some() {
-                return malformed("specify either a single value or a range");
-            }
-            let from = query_value(equals)?;
-            // Appending a zero byte gives the value's immediate successor.
-            let until = [&from[..], &[0]].concat();
-            return Ok(Self::of(on, (from, until)));
+        if equals.is_some() && from.or(until).is_some() {
+            return malformed("specify either a single value or a range");
         }
-        if !on.range {
-            return malformed(
+        let bounds = match on.pointers()?.len() {
+            1 => scalar_bounds(equals, from, until)?,
+            paths => compound::bounds(paths, equals, from, until)?,
+        };
+        let query = Self::of(on, bounds);
+        match query.on.range || (equals.is_some() && query.is_equality()) {
+            true => Ok(query),
+            false if equals.is_some() => malformed("this index needs all of its values; create one with `--range`"),
+            false => malformed(
                 "this index supports only equality queries; for range queries, create an index with `--range`",
-            );
+            ),
         }
-        let (from, until) = (from.map(query_value).transpose()?, until.map(query_value).transpose()?);
-        let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
-        if let [Some(one), Some(other)] = &kinds
-            && one != other
-        {
-            return malformed("the range bounds have different types: expected two numbers or two strings");
-        }
-        let [one, other] = kinds;
-        let kind = one.or(other).unwrap_or_else(|| kind(&[]));
-        let first = vec![(*kind.start()).max(HASHED + 1)];
-        let behind = vec![kind.end().saturating_add(1)];
-        Ok(Self::of(on, (from.unwrap_or(first), until.unwrap_or(behind))))
     }
 
     fn wants(&self, value: &[u8]) -> bool {
@@ -345,6 +386,44 @@ mod tests {
         assert!(Query::new(on("age", true, false), None, Some("1"), Some("\"a\"")).is_err());
         assert!(Query::new(on("age", false, false), None, Some("1"), None).is_err());
         assert!(Query::new(on("age", true, false), Some("[1]"), None, None).is_err());
+    }
+
+    #[test]
+    fn a_compound_index_finds_whole_values_prefixes_and_ranges_of_the_next_part() {
+        let people = [
+            ("a", r#"{"city": "Oslo", "age": 70}"#),
+            ("b", r#"{"city": "Oslo", "age": -9}"#),
+            ("c", r#"{"city": "Oslo\u0000", "age": 30}"#),
+            ("d", r#"{"city": "Oslo", "age": 30}"#),
+            ("e", r#"{"city": "Oslo"}"#),
+            ("f", r#"{"age": 30}"#),
+            ("g", r#"{"city": "Os", "age": "30"}"#),
+        ];
+        let query = |range, equals, from, until| {
+            let query = Query::new(IndexOn::compound(&["city", "/age"], range).unwrap(), equals, from, until);
+            query.map(|query| found(&query, &people).concat()).ok()
+        };
+        for range in [false, true] {
+            assert_eq!(query(range, Some(r#"["Oslo", 3e1]"#), None, None).unwrap(), "d");
+        }
+        for (equals, from, until, wanted) in [
+            (Some(r#"["Oslo"]"#), None, None, Some("ebda")),
+            (Some(r#""Os""#), None, None, Some("g")),
+            (None, Some(r#"["Oslo", 30]"#), None, Some("da")),
+            (None, None, Some(r#"["Oslo", 30]"#), Some("b")),
+            (None, Some(r#"["Oslo", -9]"#), Some(r#"["Oslo", 70]"#), Some("bd")),
+            (None, Some(r#"["Osl"]"#), None, Some("ebdac")),
+            (None, None, None, Some("gebdac")),
+            (None, Some(r#"["Os", 1]"#), Some(r#"["Oslo", 1]"#), None),
+            (Some("[]"), None, None, None),
+            (Some("[1, 2, 3]"), None, None, None),
+        ] {
+            assert_eq!(query(true, equals, from, until).as_deref(), wanted, "{equals:?} {from:?} {until:?}");
+            assert_eq!(query(false, equals, from, until), None);
+        }
+        let on = IndexOn::compound(&["a ~ b", "c.d/e"], true).unwrap();
+        assert_eq!(on.path, "/a ~0 b ~ /c/d~1e");
+        assert!(on.depends_on("c") && !on.depends_on("a") && !on.is_on("c.d/e"));
     }
 
     #[test]

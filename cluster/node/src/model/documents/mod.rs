@@ -6,12 +6,14 @@
 //!   schema   validation (JSON Schema)                                         shape    transformations for migrations
 //!   index    index entries and queries                                        ordered  order-preserving encoding of values
 //!   refine   filters and projection                                           summary  Bloom filters of large arrays
+//!   compound indexes on several paths
 //!   patch    [{"op": "add", "path": "/tags/-", "value": "new"}] (RFC 6902)    merge    {"address": {"city": null}} (RFC 7396)
 //! ```
 //!
 //! Parsing JSON into maps and floats loses member order, numeric precision and string escapes. Here, everything outside the path to a
 //! change keeps its original text. These are pure functions; `client/documents.rs` stores the results.
 
+mod compound;
 mod index;
 mod json;
 mod merge;
