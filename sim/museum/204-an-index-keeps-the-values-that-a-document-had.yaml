@@ -9,6 +9,6 @@ campaign: storm fuzz scenarios/documents-are-found-whatever-fails.yaml
 edits:
   - item: Replica::with_changed_entries
     replace: |-
-      for entry in before.symmetric_difference(&now)
+      before.keys().chain(now.keys()).collect();
     with: |-
-      for entry in now.difference(&before)
+      now.keys().collect();
