@@ -1,4 +1,6 @@
 //! Tests of schema validation and of its limits.
+//!
+//! The fuzz target `schemas` compares the verdicts with those of the unmetered library.
 
 use serde_json::json;
 
