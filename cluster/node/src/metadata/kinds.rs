@@ -18,7 +18,7 @@ use super::group::Group;
 use super::outcome::{Done, Refused};
 use super::records::{Conflict, Keyspace, Plan};
 use super::state::{Metadata, check_name};
-use crate::cells::{Family, Layout};
+use crate::cells::{Family, Former, Layout};
 use crate::documents::{IndexOn, MAX_SCHEMA_BYTES, Reshape};
 use crate::ring::{has_partitioner, with_partitioner};
 use crate::world::ClusterWorld;
@@ -159,6 +159,25 @@ impl Metadata {
         Ok(Done::KeyspaceChanged(keyspace.to_string()))
     }
 
+    /// Like [`Metadata::alter_families`], and remembers the limits that it raises.
+    pub(super) fn alter_families_at(
+        &mut self,
+        keyspace: &str,
+        families: &BTreeMap<String, Family>,
+        at_micros: u64,
+    ) -> Result<Done, Refused> {
+        let (kind, mut history) = (self.keyspaces().kind(keyspace), self.keyspaces().former_limits(keyspace).to_vec());
+        let done = self.alter_families(keyspace, families)?;
+        let Kind::Wide(before) = kind else { return Ok(done) };
+        let raised =
+            |(name, after): (&String, &Family)| Former::of_change(name, *before.families.get(name)?, *after, at_micros);
+        families.iter().filter_map(raised).for_each(|former| former.add_to(&mut history));
+        if !history.is_empty() {
+            self.table.put(format!("retention/{keyspace}"), &history);
+        }
+        Ok(done)
+    }
+
     pub(super) fn create_index(
         &mut self,
         index: u64,
@@ -171,7 +190,10 @@ impl Metadata {
         if self.keyspaces().kind(keyspace) != Kind::Document {
             return Err(Refused::NotDocuments(keyspace.to_string()));
         }
-        on.check().map_err(|_| Refused::BadPath(on.path.clone()))?;
+        // To an older build, the paths of a compound index are one invalid path.
+        if on.check().is_err() || (on.is_compound() && self.rules() < super::CLUSTER_VERSION) {
+            return Err(Refused::BadPath(on.path.clone()));
+        }
         let before = self.keyspaces().indexes(keyspace);
         if let Some(same) = before.iter().find(|(known, index)| *known == name || index.on == *on) {
             return Err(Refused::IndexExists(same.0.clone(), same.1.on.path.clone()));
@@ -200,6 +222,7 @@ impl Metadata {
     pub(super) fn forget_kind(&mut self, keyspace: &str) {
         self.table.remove(&format!("kind/{keyspace}"));
         self.table.remove(&format!("model/{keyspace}"));
+        self.table.remove(&format!("retention/{keyspace}"));
         self.table.remove(&format!("schema/{keyspace}"));
         self.table.remove(&format!("migration/{keyspace}"));
         self.table.remove(&format!("origin/{keyspace}"));

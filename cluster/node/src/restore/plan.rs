@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{Existing, Options, RestoreError, Source, describe_keyspace};
+use crate::cells::Retention;
 use crate::data_model;
 use crate::documents::Reshape;
 use crate::kinds::documents::SchemaVersions;
@@ -24,6 +25,8 @@ pub(super) struct Definition {
     pub(super) settings: Keyspace,
     pub(super) partitions: u32,
     pub(super) kind: Kind,
+    /// Set for a wide keyspace.
+    pub(super) retention: Option<Retention>,
     pub(super) model: Option<String>,
     pub(super) indexes: Vec<(String, Index)>,
     pub(super) schema: Option<KeyspaceSchema>,
@@ -43,6 +46,10 @@ impl Definition {
             settings,
             partitions: plan.partitions,
             kind: keyspaces.kind(name),
+            retention: match keyspaces.kind(name) {
+                Kind::Wide(layout) => Some(Retention { layout, history: keyspaces.former_limits(name).to_vec() }),
+                _ => None,
+            },
             model: keyspaces.model(name).map(str::to_string),
             indexes: keyspaces.indexes(name).to_vec(),
             schema: keyspaces.schema(name).cloned(),
@@ -223,7 +230,9 @@ impl Plan {
         };
         let keyspace = self.name.clone();
         let exists = |name: &String| current.indexes.iter().any(|(other, _)| other == name);
-        if let Some((name, index)) = self.source.indexes.iter().find(|(name, _)| !exists(name)) {
+        // Oldest first, because a query by path uses the oldest index.
+        let missing = self.source.indexes.iter().filter(|(name, _)| !exists(name));
+        if let Some((name, index)) = missing.min_by_key(|(_, index)| index.id) {
             return Some(Command::CreateIndex { keyspace, name: name.clone(), on: index.on.clone() });
         }
         let wanted = self.source.migration.as_ref().filter(|open| Reshape::check_new(&open.changes).is_ok())?;

@@ -17,7 +17,6 @@ use super::plan::Definition;
 use crate::cells::{Picked, Picker, Rows, Selection};
 use crate::documents::Side;
 use crate::kinds::documents::SchemaVersions;
-use crate::metadata::Kind;
 use crate::replica::{Floors, PREFIX_BYTES, keys_of, readable_key};
 use crate::ring::PartitionId;
 use crate::versioning::{Merged, ReadRow, merge};
@@ -93,11 +92,8 @@ impl<'a, W: World> PartitionRows<'a, W> {
             page: VecDeque::new(),
             next: Some(Bytes::new()),
         };
-        let picker = match &keyspace.kind {
-            // At time 0 no cell has expired, so the cluster applies age limits instead of this machine's clock.
-            Kind::Wide(layout) => Some(Picker::new(selection, layout, 0, false)),
-            _ => None,
-        };
+        // At time 0 no cell has expired, so the cluster applies age limits instead of this machine's clock.
+        let picker = keyspace.retention.as_ref().map(|retention| Picker::new(selection, retention, 0, false));
         Self { range, cursors: replicas.iter().map(cursor).collect(), picker, versions: keyspace.versions.as_ref() }
     }
 

@@ -64,7 +64,10 @@ impl Documents {
     ) -> Result<Vec<String>, Failure> {
         let Some(wanted) = catalog.schema(name) else { return Ok(Vec::new()) };
         let Some(schema) = self.compiled(wanted) else {
-            return Ok(vec![format!("this node cannot compile the schema of `{name}`; upgrade it")]);
+            let reason =
+                format!("this build cannot compile the schema of `{name}`; set a simpler schema, or remove it");
+            let refusal = Failure::bad_request(&reason).with_code(ErrorCode::InvalidState);
+            return if wanted.refuses { Err(refusal) } else { Ok(vec![reason]) };
         };
         match schema.faults(value) {
             faults if wanted.refuses && !faults.is_empty() => {

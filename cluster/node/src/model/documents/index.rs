@@ -5,28 +5,36 @@
 //!   on tags, of each     {"tags":["a","b","a"]}         ─▶ a, b
 //!
 //!   entry    place (00 escaped as 00 ff) │ 00 00 │ key        place: the truncated value (`ordered`); its hash in a non-range index
-//!   place 01 sorts first: the overflow entry of a document with too many values, which every query scans
+//!   place 01 sorts first: the overflow entry of a document with too many values, which every query scans (`summary`)
 //! ```
 //!
 //! A query returns a document once, at its first matching value. A row's entries can be recomputed from the row, so differing
 //! replicas are merged as in any other scan, and the merged result has no false matches.
+//!
+//! A document's position in a result is its entry, except in a range query from cluster version 3 on. There it has the form of an
+//! entry with the untruncated value, so that long values and overflowing documents sort correctly.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::compound::{self, PATHS_MAX, SEPARATOR};
 use super::json::{self, Json, Work};
 use super::ordered::{kind, ordered};
 use super::pointer::{Pointer, place as place_in_array};
-use super::{DocumentError, check};
+use super::summary::{may_hold, may_reach, summarise};
+use super::{DocumentError, check, excerpt};
 
 /// Size limit for all entries of one document, in bytes. With 64 indexes, a row still fits in one engine batch.
 const ENTRIES_BYTES_MAX: usize = 64 << 10;
 
 /// Longer values are indexed by a prefix of this length.
 const PLACE_BYTES_MAX: usize = 512;
+
+/// Longer values are ordered by a prefix of this length, then by key. A paging token holds it, and must fit in a URL.
+const ORDER_BYTES_MAX: usize = 8 << 10;
 
 const ANYWHERE: u8 = 0x01;
 const HASHED: u8 = 0x02;
@@ -35,7 +43,7 @@ const END: [u8; 2] = [0, 0];
 /// The definition of an index.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IndexOn {
-    /// The indexed path: `address.city`, or `/address/city` if a name contains dots.
+    /// The indexed path: `address.city`, or `/address/city` if a name contains dots. For several, see [`IndexOn::compound`].
     #[serde(rename = "on")]
     pub path: String,
     /// Whether the index supports range queries and returns results in value order.
@@ -47,36 +55,62 @@ pub struct IndexOn {
 }
 
 impl IndexOn {
+    /// An index on several paths, ordered by the first, then by the second, and so on. Needs cluster version 3. The values of a query
+    /// are arrays; with `range`, they may be shorter than the list of paths.
+    pub fn compound(paths: &[impl AsRef<str>], range: bool) -> Result<Self, DocumentError> {
+        let pointers = paths.iter().map(|path| Ok(Pointer::of_path(path.as_ref())?.to_string()));
+        let path = pointers.collect::<Result<Vec<_>, DocumentError>>()?.join(SEPARATOR);
+        let on = Self { path, range, each: false };
+        on.check().map(|()| on)
+    }
+
+    pub(crate) fn is_compound(&self) -> bool {
+        self.path.starts_with('/') && self.path.contains(SEPARATOR)
+    }
+
     /// Validates the path.
     pub fn check(&self) -> Result<(), DocumentError> {
-        self.pointer().map(drop)
+        self.pointers().map(drop)
     }
 
     /// Whether changing the value at `path` can change this index's entries.
     pub(crate) fn depends_on(&self, path: &str) -> bool {
-        let other = Pointer::of_path(path);
-        let both = self.pointer().ok().zip(other.ok());
-        both.is_some_and(|(own, other)| own == other || own.holds(&other) || other.holds(&own))
+        let both = self.pointers().ok().zip(Pointer::of_path(path).ok());
+        both.is_some_and(|(own, other)| own.iter().any(|own| own.overlaps(&other)))
     }
 
     /// Whether this index is on `path`, in either notation.
     pub(crate) fn is_on(&self, path: &str) -> bool {
         let other = Self { path: path.to_string(), ..self.clone() };
-        self.pointer().ok().zip(other.pointer().ok()).is_some_and(|(own, other)| own == other)
+        self.pointers().ok().zip(other.pointers().ok()).is_some_and(|(own, other)| own == other)
     }
 
-    fn pointer(&self) -> Result<Pointer, DocumentError> {
-        Pointer::of_path(&self.path)
+    fn pointers(&self) -> Result<Vec<Pointer>, DocumentError> {
+        if !self.is_compound() {
+            return Ok(vec![Pointer::of_path(&self.path)?]);
+        }
+        if self.each || self.path.split(SEPARATOR).count() > PATHS_MAX {
+            let why =
+                format!("a compound index has up to {PATHS_MAX} paths, and cannot index each element of an array");
+            return Err(DocumentError::Malformed(why));
+        }
+        self.path.split(SEPARATOR).map(Pointer::of_path).collect()
     }
 
     /// The document's indexed values, in order-preserving encoding. Values that cannot be queried are omitted.
-    fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
-        let mut found = BTreeSet::new();
-        if let (Ok(pointer), Ok(text)) = (self.pointer(), json::text(document)) {
+    pub(super) fn values(&self, document: &[u8]) -> BTreeSet<Vec<u8>> {
+        let (Ok(pointers), Ok(text)) = (self.pointers(), json::text(document)) else { return BTreeSet::new() };
+        let mut root = Json::of(text);
+        let mut at = |pointer: &Pointer| {
+            let mut found = BTreeSet::new();
             // Ignore work limit errors: such a document is too large to patch anyway.
-            let _ = collect(&mut Json::of(text), pointer.steps(), self.each, &mut Work::default(), &mut found);
+            let _ = collect(&mut root, pointer.steps(), self.each, &mut Work::default(), &mut found);
+            found
+        };
+        match &pointers[..] {
+            [only] => at(only),
+            all => compound::value(all.iter().map(|pointer| at(pointer).pop_first()).collect()).into_iter().collect(),
         }
-        found
     }
 
     fn place(&self, value: &[u8]) -> Vec<u8> {
@@ -92,9 +126,11 @@ impl IndexOn {
         if bytes > ENTRIES_BYTES_MAX { BTreeSet::from([vec![ANYWHERE]]) } else { places }
     }
 
-    /// The entries of a document under its key.
-    pub(crate) fn entries(&self, key: &[u8], document: &[u8]) -> BTreeSet<Bytes> {
-        self.places(key, &self.values(document)).into_iter().map(|place| entry(&place, key)).collect()
+    /// The entries of a document under its key, each with its value: a summary for the overflow entry, and otherwise empty.
+    pub(crate) fn entries(&self, key: &[u8], document: &[u8]) -> BTreeMap<Bytes, Bytes> {
+        let values = self.values(document);
+        let value = |place: &[u8]| if place == [ANYWHERE] { summarise(&values) } else { Bytes::new() };
+        self.places(key, &values).into_iter().map(|place| (entry(&place, key), value(&place))).collect()
     }
 }
 
@@ -136,8 +172,18 @@ fn entry(place: &[u8], key: &[u8]) -> Bytes {
     [&escaped(place)[..], &END, key].concat().into()
 }
 
-fn escaped(place: &[u8]) -> Vec<u8> {
+pub(super) fn escaped(place: &[u8]) -> Vec<u8> {
     place.iter().flat_map(|byte| [*byte, u8::MAX].into_iter().take(if *byte == 0 { 2 } else { 1 })).collect()
+}
+
+/// The escaped first bytes of an entry or position, if its place is long enough to have been truncated.
+fn truncated_place(entry: &[u8]) -> Option<&[u8]> {
+    let mut at = 0;
+    for _ in 0..PLACE_BYTES_MAX {
+        let next = entry.get(at..at + 2).filter(|next| *next != END)?;
+        at += if next[0] == 0 { 2 } else { 1 };
+    }
+    Some(&entry[..at])
 }
 
 /// Extracts the document key from an entry; `None` if the entry is malformed.
@@ -149,6 +195,42 @@ pub(crate) fn key_of(entry: &Bytes) -> Option<Bytes> {
     Some(entry.slice(at + 2..))
 }
 
+/// Encodes a value of a query, given as JSON text.
+pub(super) fn query_value(json: &str) -> Result<Vec<u8>, DocumentError> {
+    check(json.as_bytes())?;
+    ordered(json.trim()).ok().flatten().ok_or_else(|| {
+        let json = excerpt(json);
+        DocumentError::Malformed(format!(
+            "invalid index value `{json}`: expected a string, a number, true, false or null"
+        ))
+    })
+}
+
+/// The half-open range of encoded values for one value, or for a range whose bounds have the same type.
+pub(super) fn scalar_bounds(
+    equals: Option<&str>,
+    from: Option<&str>,
+    until: Option<&str>,
+) -> Result<(Vec<u8>, Vec<u8>), DocumentError> {
+    if let Some(value) = equals.map(query_value).transpose()? {
+        // Appending a zero byte gives the value's immediate successor.
+        return Ok((value.clone(), [value, vec![0]].concat()));
+    }
+    let (from, until) = (from.map(query_value).transpose()?, until.map(query_value).transpose()?);
+    let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
+    if let [Some(one), Some(other)] = &kinds
+        && one != other
+    {
+        let why = "the range bounds have different types: expected two numbers or two strings";
+        return Err(DocumentError::Malformed(why.to_string()));
+    }
+    let [one, other] = kinds;
+    let kind = one.or(other).unwrap_or_else(|| kind(&[]));
+    let first = vec![(*kind.start()).max(HASHED + 1)];
+    let behind = vec![kind.end().saturating_add(1)];
+    Ok((from.unwrap_or(first), until.unwrap_or(behind)))
+}
+
 /// An index query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Query {
@@ -156,12 +238,23 @@ pub(crate) struct Query {
     /// The half-open range of encoded values.
     from: Vec<u8>,
     until: Vec<u8>,
+    /// Whether positions hold untruncated values.
+    is_in_value_order: bool,
 }
 
 impl Query {
     /// Rebuilds a query received from another node.
     pub(crate) fn of(on: IndexOn, (from, until): (Vec<u8>, Vec<u8>)) -> Self {
-        Self { on, from, until }
+        Self { on, from, until, is_in_value_order: false }
+    }
+
+    /// Orders a range by whole values. The coordinator and all replicas must agree on this.
+    pub(crate) fn in_value_order(self, is_wanted: bool) -> Self {
+        Self { is_in_value_order: is_wanted && self.on.range && !self.is_equality(), ..self }
+    }
+
+    fn is_equality(&self) -> bool {
+        self.until.split_last() == Some((&0, &self.from[..]))
     }
 
     /// The half-open range of encoded values.
@@ -176,70 +269,67 @@ impl Query {
         from: Option<&str>,
         until: Option<&str>,
     ) -> Result<Self, DocumentError> {
-        let value = |json: &str| {
-            check(json.as_bytes())?;
-            let value = ordered(json.trim()).ok().flatten();
-            value.ok_or_else(|| {
-                DocumentError::Malformed(format!(
-                    "invalid index value `{json}`: expected a string, a number, true, false or null"
-                ))
-            })
-        };
         let malformed = |why: &str| Err(DocumentError::Malformed(why.to_string()));
-        if let Some(equals) = equals {
-            if from.or(until).is_some() {
-                return malformed("specify either a single value or a range");
-            }
-            let from = value(equals)?;
-            // Appending a zero byte gives the value's immediate successor.
-            return Ok(Self { on, until: [&from[..], &[0]].concat(), from });
+        if equals.is_some() && from.or(until).is_some() {
+            return malformed("specify either a single value or a range");
         }
-        if !on.range {
-            return malformed(
+        let bounds = match on.pointers()?.len() {
+            1 => scalar_bounds(equals, from, until)?,
+            paths => compound::bounds(paths, equals, from, until)?,
+        };
+        let query = Self::of(on, bounds);
+        match query.on.range || (equals.is_some() && query.is_equality()) {
+            true => Ok(query),
+            false if equals.is_some() => malformed("this index needs all of its values; create one with `--range`"),
+            false => malformed(
                 "this index supports only equality queries; for range queries, create an index with `--range`",
-            );
+            ),
         }
-        let (from, until) = (from.map(value).transpose()?, until.map(value).transpose()?);
-        let kinds = [&from, &until].map(|bound| bound.as_ref().map(|bound| kind(bound)));
-        if let [Some(one), Some(other)] = &kinds
-            && one != other
-        {
-            return malformed("the range bounds have different types: expected two numbers or two strings");
-        }
-        let [one, other] = kinds;
-        let kind = one.or(other).unwrap_or_else(|| kind(&[]));
-        let first = vec![(*kind.start()).max(HASHED + 1)];
-        let behind = vec![kind.end().saturating_add(1)];
-        Ok(Self { on, from: from.unwrap_or(first), until: until.unwrap_or(behind) })
     }
 
     fn wants(&self, value: &[u8]) -> bool {
         self.from[..] <= *value && *value < self.until[..]
     }
 
-    /// The entry at which the query finds a document; `None` if it does not match.
+    /// Whether the document of an entry with this value may match.
+    pub(crate) fn may_match(&self, summary: &[u8]) -> bool {
+        if self.is_equality() { may_hold(summary, &self.from) } else { may_reach(summary, &self.from, &self.until) }
+    }
+
+    /// Whether the position of an entry's document may be later than the entry.
+    pub(crate) fn is_displaced(&self, entry: &[u8]) -> bool {
+        self.is_in_value_order && (entry.first() == Some(&ANYWHERE) || truncated_place(entry).is_some())
+    }
+
+    /// The position at which the query finds a document; `None` if it does not match.
     pub(crate) fn place(&self, key: &[u8], document: &[u8]) -> Option<Bytes> {
         let values = self.on.values(document);
-        let first = self.on.place(values.iter().find(|value| self.wants(value))?);
+        let first = values.iter().find(|value| self.wants(value))?;
+        if self.is_in_value_order {
+            return Some(entry(&first[..first.len().min(ORDER_BYTES_MAX)], key));
+        }
+        let first = self.on.place(first);
         // A document with too many values has only the overflow entry.
         let place = if self.on.places(key, &values).contains(&first) { first } else { vec![ANYWHERE] };
         Some(entry(&place, key))
     }
 
-    /// Whether the query finds the document at this entry.
+    /// Whether the query finds the document at this position.
     pub(crate) fn finds(&self, at: &Bytes, document: &[u8]) -> bool {
         key_of(at).is_some_and(|key| self.place(&key, document).as_ref() == Some(at))
     }
 
-    /// The half-open entry ranges to scan: the overflow entries, then the queried values.
-    pub(crate) fn ranges(&self) -> [(Bytes, Bytes); 2] {
-        let within = |from: &[u8], until: &[u8]| (entry(from, &[]), [&escaped(until)[..], &[0, 1]].concat().into());
-        let last = match self.until.split_last() {
-            // An equality query.
-            Some((0, value)) if *value == self.from[..] => self.on.place(value),
-            _ => self.on.place(&self.until),
+    /// The half-open entry ranges that hold the positions from `resume` on: the overflow entries, then the queried values.
+    pub(crate) fn ranges(&self, resume: &Bytes) -> [(Bytes, Bytes); 2] {
+        let within = |from: &[u8], until: &[u8], resume: Bytes| {
+            (entry(from, &[]).max(resume), [&escaped(until)[..], &[0, 1]].concat().into())
         };
-        [within(&[ANYWHERE], &[ANYWHERE]), within(&self.on.place(&self.from), &last)]
+        let (overflow, values) = match self.is_in_value_order {
+            true => (Bytes::new(), truncated_place(resume).map_or_else(|| resume.clone(), Bytes::copy_from_slice)),
+            false => (resume.clone(), resume.clone()),
+        };
+        let last = self.on.place(if self.is_equality() { &self.from } else { &self.until });
+        [within(&[ANYWHERE], &[ANYWHERE], overflow), within(&self.on.place(&self.from), &last, values)]
     }
 }
 
@@ -258,11 +348,11 @@ mod tests {
         let mut entries: Vec<(Bytes, &str)> = documents
             .iter()
             .flat_map(|(key, text)| {
-                query.on.entries(key.as_bytes(), text.as_bytes()).into_iter().map(move |at| (at, *text))
+                query.on.entries(key.as_bytes(), text.as_bytes()).into_keys().map(move |at| (at, *text))
             })
             .collect();
         entries.sort();
-        let is_within = |at: &Bytes| query.ranges().iter().any(|(from, until)| from <= at && at < until);
+        let is_within = |at: &Bytes| query.ranges(&Bytes::new()).iter().any(|(from, until)| from <= at && at < until);
         let found = entries.iter().filter(|(at, text)| is_within(at) && query.finds(at, text.as_bytes()));
         found.map(|(at, _)| String::from_utf8(key_of(at).unwrap().to_vec()).unwrap()).collect()
     }
@@ -296,6 +386,44 @@ mod tests {
         assert!(Query::new(on("age", true, false), None, Some("1"), Some("\"a\"")).is_err());
         assert!(Query::new(on("age", false, false), None, Some("1"), None).is_err());
         assert!(Query::new(on("age", true, false), Some("[1]"), None, None).is_err());
+    }
+
+    #[test]
+    fn a_compound_index_finds_whole_values_prefixes_and_ranges_of_the_next_part() {
+        let people = [
+            ("a", r#"{"city": "Oslo", "age": 70}"#),
+            ("b", r#"{"city": "Oslo", "age": -9}"#),
+            ("c", r#"{"city": "Oslo\u0000", "age": 30}"#),
+            ("d", r#"{"city": "Oslo", "age": 30}"#),
+            ("e", r#"{"city": "Oslo"}"#),
+            ("f", r#"{"age": 30}"#),
+            ("g", r#"{"city": "Os", "age": "30"}"#),
+        ];
+        let query = |range, equals, from, until| {
+            let query = Query::new(IndexOn::compound(&["city", "/age"], range).unwrap(), equals, from, until);
+            query.map(|query| found(&query, &people).concat()).ok()
+        };
+        for range in [false, true] {
+            assert_eq!(query(range, Some(r#"["Oslo", 3e1]"#), None, None).unwrap(), "d");
+        }
+        for (equals, from, until, wanted) in [
+            (Some(r#"["Oslo"]"#), None, None, Some("ebda")),
+            (Some(r#""Os""#), None, None, Some("g")),
+            (None, Some(r#"["Oslo", 30]"#), None, Some("da")),
+            (None, None, Some(r#"["Oslo", 30]"#), Some("b")),
+            (None, Some(r#"["Oslo", -9]"#), Some(r#"["Oslo", 70]"#), Some("bd")),
+            (None, Some(r#"["Osl"]"#), None, Some("ebdac")),
+            (None, None, None, Some("gebdac")),
+            (None, Some(r#"["Os", 1]"#), Some(r#"["Oslo", 1]"#), None),
+            (Some("[]"), None, None, None),
+            (Some("[1, 2, 3]"), None, None, None),
+        ] {
+            assert_eq!(query(true, equals, from, until).as_deref(), wanted, "{equals:?} {from:?} {until:?}");
+            assert_eq!(query(false, equals, from, until), None);
+        }
+        let on = IndexOn::compound(&["a ~ b", "c.d/e"], true).unwrap();
+        assert_eq!(on.path, "/a ~0 b ~ /c/d~1e");
+        assert!(on.depends_on("c") && !on.depends_on("a") && !on.is_on("c.d/e"));
     }
 
     #[test]

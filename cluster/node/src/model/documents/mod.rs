@@ -3,14 +3,17 @@
 //! ```text
 //!   json     lazily parsed values                                             numbers  exact comparison in any notation
 //!   pointer  /address/city (RFC 6901)
-//!   schema   validation (JSON Schema)                                         shape    transformations for migrations, applied by `conversion`
+//!   schema   validation (JSON Schema)                                         shape    transformations for migrations
 //!   index    index entries and queries                                        ordered  order-preserving encoding of values
+//!   refine   filters and projection                                           summary  Bloom filters of large arrays
+//!   compound indexes on several paths                                         conversion  lossless migration of one document
 //!   patch    [{"op": "add", "path": "/tags/-", "value": "new"}] (RFC 6902)    merge    {"address": {"city": null}} (RFC 7396)
 //! ```
 //!
 //! Parsing JSON into maps and floats loses member order, numeric precision and string escapes. Here, everything outside the path to a
 //! change keeps its original text. These are pure functions; `replication/linearizable.rs` stores the results.
 
+mod compound;
 mod conversion;
 mod index;
 mod json;
@@ -20,23 +23,26 @@ mod numbers;
 mod ordered;
 mod patch;
 mod pointer;
+mod refine;
 mod schema;
 mod shape;
+mod summary;
 #[cfg(test)]
 mod tests;
 
 use bytes::Bytes;
 
+pub use self::conversion::Conversion;
+pub(crate) use self::conversion::{Inferred, Side, are_same};
 pub use self::index::IndexOn;
 pub(crate) use self::index::{Query, key_of};
 pub use self::json::check;
 use self::json::{Json, Work};
+pub(crate) use self::modification::Modification;
+pub use self::refine::{Comparison, Refinement};
 pub use self::schema::{MAX_SCHEMA_BYTES, Schema};
 pub use self::shape::Reshape;
-pub use conversion::Conversion;
-pub(crate) use conversion::{Inferred, Side, are_same};
-pub(crate) use modification::Modification;
-pub(crate) use shape::{Syntax, outside_arrays};
+pub(crate) use self::shape::{Syntax, outside_arrays};
 
 /// A partial update of a document.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,11 +67,16 @@ pub enum DocumentError {
     TooLarge(String),
 }
 
+/// The start of a user's text, short enough for an error message.
+fn excerpt(text: &str) -> String {
+    text.char_indices().nth(80).map_or_else(|| text.to_string(), |(end, _)| format!("{}...", &text[..end]))
+}
+
 impl Patch {
     /// Validates the patch alone, so that a malformed one is rejected before any read.
     pub fn check(&self) -> Result<(), DocumentError> {
         match self {
-            Self::Operations(text) => patch::operations(json::text(text)?).map(drop),
+            Self::Operations(text) => patch::check_operations(json::text(text)?),
             Self::Merge(text) => check(text),
         }
     }
@@ -77,9 +88,12 @@ impl Patch {
         }
     }
 
-    /// Applies the patch. A merge patch creates the document if it does not exist.
+    /// Applies the patch. A merge patch creates the document if it does not exist. Any input is safe: both are validated first, and
+    /// depth, size, memory and work are bounded during the evaluation.
     pub fn apply(&self, document: Option<&[u8]>) -> Result<Bytes, DocumentError> {
-        let mut work = Work::default();
+        self.check()?;
+        document.map_or(Ok(()), check)?;
+        let mut work = Work::of_patch();
         let changed = match (self, document) {
             (Self::Operations(operations), Some(document)) => {
                 let mut root = Json::of(json::text(document)?);

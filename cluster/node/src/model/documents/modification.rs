@@ -6,9 +6,9 @@
 
 use bytes::Bytes;
 
-use super::json::{self, Json, Work};
+use super::json::{self, DEPTH_MAX, Json, Work};
 use super::pointer::Pointer;
-use super::shape::{DEPTH_MAX, place};
+use super::shape::place;
 use super::{DocumentError, Patch};
 
 /// See the module.

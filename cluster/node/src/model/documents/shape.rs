@@ -12,14 +12,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::DocumentError;
-use super::json::{self, Json, Name, Work};
+use super::json::{self, DEPTH_MAX, Json, Name, Work};
 use super::pointer::{self, Pointer};
 
 /// Maximum number of transformations in one migration step.
 const CHANGES_MAX: usize = 16;
-
-/// How many objects and arrays a document may nest: the limit of the JSON parser.
-pub(super) const DEPTH_MAX: usize = 127;
 
 /// How a dotted path is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
