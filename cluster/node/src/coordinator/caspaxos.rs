@@ -153,13 +153,19 @@ impl<W: ClusterWorld> Coordinator<W> {
         (Tried { completed: Completed { result, report: Some(report) }, newer_epoch }, late)
     }
 
-    /// The node that should propose for a key instead of this one: its first live replica, while other nodes compete for the key.
+    /// The node that should propose for a key instead of this one, while other nodes compete for it: the first of its replicas that has
+    /// replied recently. All of them were asked in the ballot that revealed the competition.
     pub(crate) fn preferred_proposer(&self, key: &Bytes) -> Option<NodeId> {
-        self.queues
-            .find(self.placement.keyspace(), key)
-            .filter(|queue| queue.is_contended(self.world.clock().now()))?;
+        let now = self.world.clock().now();
+        self.queues.find(self.placement.keyspace(), key).filter(|queue| queue.is_contended(now))?;
+        let is_live = |node: &NodeId| *node == self.node || self.last_replies.is_recent(*node, now);
         let replicas = self.placement.replicas(self.placement.partition_of(key));
-        replicas.iter().copied().find(|node| !self.gone.has(*node)).filter(|node| *node != self.node)
+        replicas.iter().copied().find(is_live).filter(|node| *node != self.node)
+    }
+
+    /// Records a reply from another node, even a late one.
+    pub(crate) fn note_reply(&self, node: NodeId) {
+        self.last_replies.note(node, self.world.clock().now());
     }
 
     /// Prolongs or ends the time in which a key has a [preferred proposer](Self::preferred_proposer).

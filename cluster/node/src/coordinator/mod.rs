@@ -14,6 +14,7 @@ mod clocks;
 mod drive;
 mod fail_fast;
 mod health;
+mod last_replies;
 mod proposal_queue;
 mod quorum;
 mod read;
@@ -126,6 +127,7 @@ pub(crate) struct Coordinator<W: ClusterWorld> {
     /// Nodes considered down. Operations do not wait for them.
     gone: Arc<DownNodes>,
     queues: Arc<proposal_queue::Queues>,
+    last_replies: Arc<last_replies::LastReplies>,
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
@@ -153,6 +155,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             metrics,
             gone: Arc::default(),
             queues: Arc::default(),
+            last_replies: Arc::default(),
         }
     }
 

@@ -65,7 +65,9 @@ impl<W: ClusterWorld> Inbox<W> {
                 if !is_ours && reply.refused.is_none() {
                     return Metrics::add(&context.metrics.frames_malformed, 1);
                 }
-                if !context.coordinator().exchanges().deliver(message.request, node, reply) {
+                let coordinator = context.coordinator();
+                coordinator.note_reply(node);
+                if !coordinator.exchanges().deliver(message.request, node, reply) {
                     Metrics::add(&context.metrics.replies_late, 1);
                 }
             }
@@ -78,6 +80,7 @@ impl<W: ClusterWorld> Inbox<W> {
                 self.service.submit((ClientId(u64::from(node.0)), message.request), message.body, ReplyTo::Node(node));
             }
             Body::ClientReply(reply) => {
+                context.coordinator().note_reply(node);
                 if !context.forwarded.deliver(message.request, node, reply) {
                     Metrics::add(&context.metrics.replies_late, 1);
                 }

@@ -1,0 +1,37 @@
+//! When each node last replied to this one. It notices a silent node long before the failure detector does.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use engine::world::Instant;
+
+use crate::world::NodeId;
+
+/// Nodes whose ids are equal modulo this share a slot, so that a reply takes no lock. One of them may then look alive for the other.
+const SLOTS: usize = 256;
+
+const RECENT: Duration = Duration::from_millis(250);
+
+/// For each slot, the time until which its last reply counts as recent.
+#[derive(Debug)]
+pub(super) struct LastReplies([AtomicU64; SLOTS]);
+
+impl Default for LastReplies {
+    fn default() -> Self {
+        Self(std::array::from_fn(|_| AtomicU64::new(0)))
+    }
+}
+
+impl LastReplies {
+    pub(super) fn note(&self, node: NodeId, now: Instant) {
+        self.slot(node).store((now + RECENT).as_micros(), Ordering::Relaxed);
+    }
+
+    pub(super) fn is_recent(&self, node: NodeId, now: Instant) -> bool {
+        now.as_micros() < self.slot(node).load(Ordering::Relaxed)
+    }
+
+    fn slot(&self, node: NodeId) -> &AtomicU64 {
+        &self.0[usize::from(node.0) % SLOTS]
+    }
+}
