@@ -22,7 +22,7 @@ use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::register::{Condition, Ended, Wanted};
 use crate::replication::{self, Read, Write, propose};
 use crate::rpc::MemoryBudget;
-use crate::versioning::{ReadRow, Stamp};
+use crate::versioning::{ReadRow, Stamp, context_of_key, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, SiblingValues,
     Version,
@@ -67,6 +67,7 @@ impl<W: ClusterWorld> DataService<W> {
 
     async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
         let target = self.context.resolve(route).await?;
+        check_causal_context(&target, &write)?;
         let schema = target.schema_version(&self.context);
         write.value = write.value.map(|value| schema.apply(value));
         let (warnings, key) = (target.validate(&self.context, write.value.as_ref())?, write.key.clone());
@@ -91,7 +92,7 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
         if let Ok(Some(row)) = &outcome.completed.result {
             self.rows.note(row.stored.len());
         }
-        Ok(outcome.map(|row| get_reply(row, &schema)))
+        Ok(outcome.map(|row| get_reply(row, &schema, (&target.keyspace, &key))))
     }
 }
 
@@ -155,7 +156,9 @@ impl<W: ClusterWorld> DataService<W> {
         }
         Ok(outcome.map(|ended| match ended {
             Ended::Made(version) => ChangeReply::Applied(WriteReply { version, warnings }),
-            Ended::Holds(row) | Ended::Differs(row) => ChangeReply::Differs(get_reply(row, &schema)),
+            Ended::Holds(row) | Ended::Differs(row) => {
+                ChangeReply::Differs(get_reply(row, &schema, (&target.keyspace, &key)))
+            }
         }))
     }
 }
@@ -208,12 +211,28 @@ fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Failure> {
     token.map(Stamp::try_from).transpose().map_err(|_| Failure::bad_request("malformed session token"))
 }
 
-fn get_reply(row: Option<ReadRow>, schema: &SchemaVersion) -> GetReply {
+/// Refuses a causal context that would be ignored, or would replace values that its reader never saw.
+fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> Result<(), Failure> {
+    if write.causal_context.is_empty() {
+        return Ok(());
+    }
+    if target.conflict != Conflict::Siblings {
+        let reason = "a causal context needs a keyspace created with `--conflict siblings`";
+        return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+    }
+    if is_context_of_other_key(&write.causal_context, &target.keyspace, &write.key) {
+        return Err(Failure::bad_request("the causal context belongs to another key; use one from a read of this key"));
+    }
+    Ok(())
+}
+
+fn get_reply(row: Option<ReadRow>, schema: &SchemaVersion, (keyspace, key): (&str, &[u8])) -> GetReply {
     let schema_version = schema.number();
     let Some(row) = row else { return GetReply { schema_version, ..GetReply::default() } };
     let version = Some(row.version());
-    let siblings = (row.siblings)
-        .map(|siblings| Box::new(SiblingValues { values: siblings.values(), context: siblings.seen().encode() }));
+    let siblings = (row.siblings).map(|siblings| {
+        Box::new(SiblingValues { values: siblings.values(), context: context_of_key(siblings.seen(), keyspace, key) })
+    });
     GetReply { value: row.row.value.map(|value| schema.apply(value)), version, siblings, schema_version }
 }
 

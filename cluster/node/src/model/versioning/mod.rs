@@ -16,6 +16,7 @@
 //! clock loses to an earlier write from a fast one). Scenarios demonstrate both.
 
 mod clock_watch;
+mod context;
 mod hybrid_clock;
 mod merge;
 mod register;
@@ -24,6 +25,7 @@ mod siblings;
 mod stamp;
 
 pub(crate) use clock_watch::{ClockWatch, Standing};
+pub(crate) use context::{context_of_key, is_context_of_other_key};
 pub use hybrid_clock::{HybridClock, TooFarAhead};
 pub(crate) use merge::{Merged, covers, merge, without_purged};
 pub(crate) use register::Agreed;

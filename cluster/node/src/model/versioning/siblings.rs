@@ -98,7 +98,7 @@ impl Seen {
         }
     }
 
-    /// Encodes the causal context that a client sends with its next write.
+    /// Encodes the version vector, which is the body of a causal context.
     pub(crate) fn encode(&self) -> Bytes {
         let seen = self.0.iter().map(|(actor, time)| StoredDot::new((*actor, *time), Bytes::new())).collect();
         Bytes::from(StoredSiblings { seen, values: Vec::new() }.encode_to_vec())
