@@ -12,9 +12,9 @@ use bytes::Bytes;
 
 pub(crate) use self::read::{CellsFound, read_cells, read_local};
 pub(crate) use self::reclaim::CellReclaimer;
-use crate::cells::{Deleted, Layout, Scopes, row_of};
+use crate::cells::{Deleted, Layout, NotACell, Scopes, row_of};
 use crate::data_model::DataModel;
-use crate::outcome::Failure;
+use crate::outcome::{ErrorCode, Failure};
 use crate::ring::{PartitionId, Partitioner, Token};
 
 impl Partitioner for Layout {
@@ -34,7 +34,10 @@ impl DataModel for Layout {
     }
 
     fn check_key(&self, key: &[u8], is_value: bool) -> Result<(), Failure> {
-        Layout::check_key(self, key, is_value).map_err(Failure::bad_request)
+        Layout::check_key(self, key, is_value).map_err(|error| match error {
+            NotACell::Key => Failure::bad_request(error).with_code(ErrorCode::UnsupportedOperation),
+            _ => Failure::bad_request(error),
+        })
     }
 
     fn has_covering_tombstones(&self) -> bool {
