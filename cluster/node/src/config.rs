@@ -315,8 +315,10 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
             .map_err(|error| format!("invalid duration `{text}`: {error}; expected a value such as 10ms"))
     };
     let duration = match number.parse::<f64>() {
-        // `humantime` does not parse decimals.
-        Ok(number) if text.contains('.') && number < 1e9 => read(&format!("1{letters}"))?.mul_f64(number),
+        // `humantime` refuses decimals that are no whole number of a smaller unit.
+        Ok(number) if text.contains('.') && number < 1e9 && letters.trim().chars().all(char::is_alphabetic) => {
+            read(&format!("1{letters}"))?.mul_f64(number)
+        }
         _ => read(text)?,
     };
     if duration.is_zero() { Err(format!("invalid duration `{text}`: must be greater than zero")) } else { Ok(duration) }
