@@ -8,15 +8,15 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Answer, Command, MigrationStep, Request};
-use stormglass_node::outcome::ErrorCode;
+use stormglass_node::metadata::{Command, MigrationStep};
+use stormglass_node::outcome::Failure;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::admin::{Admin, Description};
 use stormglass_server::members::Dial;
-use stormglass_server::members::Roster;
 
 use crate::arguments::{Asked, Target};
-use crate::error::{Failed, not_read, query_failed};
+use crate::error::{Failed, query_failed};
 use crate::output::print;
 
 /// A client's world, and the node that answers at `address`.
@@ -38,39 +38,33 @@ pub(crate) async fn connect_to(target: &Target) -> Result<Client<RealClusterWorl
 /// Polling interval.
 pub(crate) const LOOK: Duration = Duration::from_millis(20);
 
+/// The metadata of the cluster that the node belongs to.
+pub(crate) async fn admin(asked: &Asked) -> Result<Admin<RealClusterWorld>, Failed> {
+    Ok(Admin::new(connect(&asked.address).await?, asked.timeout))
+}
+
+/// Like [`connect_to`], for a command that only fits a keyspace that passes `check`.
+pub(crate) async fn connect_checked(
+    target: &Target,
+    check: impl Fn(&Description) -> Result<(), stormglass_server::Error>,
+) -> Result<(NodeClient, Description), Failed> {
+    let mut admin = Admin::new(connect_to(target).await?, target.timeout);
+    let keyspace = admin.checked_keyspace(&target.keyspace, check).await.map_err(|error| match error {
+        // Nothing has been written yet, whatever became of the lookup.
+        stormglass_server::Error::Request(failure) => Failure { unknown: false, ..failure }.into(),
+        other => Failed::from(other),
+    })?;
+    Ok((admin.into_client(), keyspace))
+}
+
 /// Reads one metadata document.
 pub(crate) async fn document<T: DeserializeOwned>(name: &str, asked: &Asked) -> Result<Option<T>, Failed> {
-    let read = Request::Read { prefix: name.to_string(), after: String::new(), stale: false };
-    match connect(&asked.address).await?.metadata(&read, asked.timeout).await? {
-        Answer::Documents { mut documents, .. } => {
-            let found = documents.remove(name).map(serde_json::from_value).transpose();
-            found.map_err(|error| {
-                Failed::new(
-                    ErrorCode::UpgradeRequired,
-                    format!("cannot decode metadata {name}: {error}; upgrade this build"),
-                )
-            })
-        }
-        other => Err(unexpected_reply(&other)),
-    }
+    Ok(admin(asked).await?.record(name).await?)
 }
 
 /// Fails unless the keyspace exists. The empty name is the default keyspace.
 pub(crate) async fn require_keyspace(name: &str, asked: &Asked) -> Result<(), Failed> {
-    if name.is_empty() {
-        return Ok(());
-    }
-    let (mut client, wanted) = (connect(&asked.address).await?, format!("keyspace/{name}"));
-    // The node's own copy needs no leader, but may lack a keyspace that was just created.
-    for stale in [true, false] {
-        let read = Request::Read { prefix: wanted.clone(), after: String::new(), stale };
-        match client.metadata(&read, asked.timeout).await.map_err(not_read)? {
-            Answer::Documents { documents, .. } if documents.contains_key(&wanted) => return Ok(()),
-            Answer::Documents { .. } => {}
-            other => return Err(unexpected_reply(&other)),
-        }
-    }
-    Err(Failed::new(ErrorCode::KeyspaceNotFound, format!("keyspace `{name}` does not exist")))
+    admin(asked).await?.checked_keyspace(name, |_| Ok(())).await.map(drop).map_err(query_failed)
 }
 
 /// Commits a metadata change and prints its Raft log index.
@@ -81,10 +75,7 @@ pub(crate) async fn change(command: Command, asked: &Asked, json: bool) -> Resul
 
 /// Commits a metadata change and returns its Raft log index.
 pub(crate) async fn commit(command: Command, asked: &Asked) -> Result<u64, Failed> {
-    match connect(&asked.address).await?.metadata(&Request::Change(command), asked.timeout).await? {
-        Answer::Changed { index } => Ok(index),
-        other => Err(unexpected_reply(&other)),
-    }
+    Ok(admin(asked).await?.commit(command).await?)
 }
 
 /// What a command has done, once it is committed.
@@ -131,10 +122,6 @@ pub(crate) fn print_entry(summary: &str, index: u64, json: bool) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-pub(crate) fn unexpected_reply(answer: &Answer) -> Failed {
-    Failed::new(ErrorCode::Internal, format!("unexpected reply from the node: {answer:?}"))
-}
-
 /// Polls until `look` returns a value or the timeout expires.
 pub(crate) async fn wait_for<T>(timeout: Duration, mut look: impl AsyncFnMut() -> Option<T>) -> Option<T> {
     let until = tokio::time::Instant::now() + timeout;
@@ -155,13 +142,5 @@ pub(crate) type Clients = BTreeMap<NodeId, NodeClient>;
 
 /// Connects to every member. Returns the clients and the unreachable members.
 pub(crate) async fn nodes(asked: &Asked) -> Result<(Clients, Vec<NodeId>), Failed> {
-    let roster = Roster::read(&mut connect(&asked.address).await?, asked.timeout).await.map_err(query_failed)?;
-    let (mut nodes, mut away) = (BTreeMap::new(), Vec::new());
-    for node in roster.nodes() {
-        match roster.connect(node, asked.timeout).await {
-            Ok(client) => drop(nodes.insert(node, client)),
-            Err(_) => away.push(node),
-        }
-    }
-    Ok((nodes, away))
+    admin(asked).await?.nodes().await.map_err(query_failed)
 }

@@ -14,6 +14,12 @@ pub enum Error {
     /// The expected node does not respond, or its reply cannot be used.
     #[error("{0}")]
     Unavailable(String),
+    /// The request was refused before anything was changed.
+    #[error("{1}")]
+    Refused(ErrorCode, String),
+    /// A change was made, but a step that must follow it failed.
+    #[error("{0}")]
+    Incomplete(String),
     /// The node reported a failure.
     #[error("{}", .0.message())]
     Request(#[from] Failure),
@@ -27,7 +33,8 @@ impl Error {
     pub fn code(&self) -> ErrorCode {
         match self {
             Self::Invalid(_) => ErrorCode::InvalidRequest,
-            Self::Unavailable(_) => ErrorCode::Unavailable,
+            Self::Unavailable(_) | Self::Incomplete(_) => ErrorCode::Unavailable,
+            Self::Refused(code, _) => *code,
             Self::Request(failure) => failure.code(),
             Self::Document(DocumentError::Malformed(_)) => ErrorCode::InvalidDocument,
             Self::Document(DocumentError::Conflict(_)) => ErrorCode::ConditionFailed,

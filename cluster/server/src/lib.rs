@@ -1,9 +1,10 @@
 //! The HTTP front end of a node, and the code that it shares with the command line. Its modules, from the outside in:
 //!
 //! ```text
-//!   http          routes for keys, documents, cells and the dashboard; problem documents
+//!   http          routes for keys, documents, cells, keyspaces and the dashboard; their OpenAPI document
 //!   metrics       Prometheus metrics
 //!   diagnostics   the cluster overview, and the explanation of a slow read
+//!   admin         keyspace administration shared with the command line
 //!   members       connections to the other nodes
 //!   parse         parameters shared with the command line
 //!   render        JSON shared with the command line
@@ -13,6 +14,7 @@
 
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the HTTP server uses real sockets and timers")]
 
+pub mod admin;
 pub mod diagnostics;
 mod error;
 pub mod http;

@@ -12,7 +12,7 @@ use stormglass_node::cells::{Address, Resume};
 use stormglass_node::client::{Cell, Values};
 use stormglass_node::coordinator::{ConsistencyReport, Said};
 use stormglass_node::documents::Patch;
-use stormglass_node::wire::{CellsCost, QueryCost};
+use stormglass_node::wire::{CellsCost, IndexState, MigrationState, QueryCost};
 use stormglass_node::world::NodeId;
 
 /// Encodes the position of the next page for `--after`.
@@ -136,7 +136,39 @@ pub fn query_cost_json(cost: &QueryCost, pages: u32) -> Value {
     })
 }
 
-/// The key and document as a JSON document_json, preserving the document's number formatting and field order.
+/// An index with its build progress and usage, as JSON.
+pub fn index_json(state: &IndexState) -> Value {
+    json!({
+        "name": state.name,
+        "on": state.path,
+        "range": state.range,
+        "each": state.each,
+        "is_built": state.partitions_to_build == 0,
+        "partitions_built": state.partitions_built,
+        "partitions_to_build": state.partitions_to_build,
+        "pages_read": state.pages,
+        "rows_written": state.rows,
+        "rows_written_bytes": state.row_bytes,
+        "entries_written": state.entries,
+        "entries_written_bytes": state.entry_bytes,
+        "write_cost_increase_percent": index_overhead_percent(state),
+    })
+}
+
+/// The bytes of an index's entries in proportion to those of the rows written; `None` before the first write.
+pub fn index_overhead_percent(state: &IndexState) -> Option<f64> {
+    (state.row_bytes > 0).then(|| 100.0 * state.entry_bytes as f64 / state.row_bytes as f64)
+}
+
+/// The progress of a migration as JSON.
+pub fn migration_json(state: &MigrationState) -> Value {
+    json!({
+        "step": state.number, "is_undone": state.is_undone, "is_paused": state.is_paused, "documents_seen": state.seen,
+        "documents_rewritten": state.rewritten, "is_done": state.is_done,
+    })
+}
+
+/// The key and document as a JSON object, preserving the document's number formatting and field order.
 pub fn document_json(key: &[u8], document: &[u8]) -> String {
     let fields = Value::Object(object_of_key(key)).to_string();
     let text = std::str::from_utf8(document).ok().map(|text| text.trim_start_matches('\u{feff}'));

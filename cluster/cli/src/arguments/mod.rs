@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use stormglass_node::config::{NodeConfig, parse_duration};
+use stormglass_node::config::NodeConfig;
 use stormglass_node::coordinator::Level;
+use stormglass_server::parse::timeout;
 
 use self::engine::EngineArguments;
 use crate::error::Failed;
@@ -41,13 +42,13 @@ pub(crate) struct Target {
     pub(crate) keyspace: String,
     /// Consistency level: one, quorum, local_quorum (in the coordinator's data centre), all, or a number [default: the keyspace's level, or
     /// quorum].
-    #[arg(long, value_name = "LEVEL")]
+    #[arg(long, value_name = "LEVEL", conflicts_with = "data")]
     pub(crate) consistency: Option<Level>,
     /// Request timeout at the coordinator.
-    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_duration)]
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = timeout)]
     pub(crate) timeout: Duration,
     /// Show each replica's response: latency, version, and whether it was read-repaired.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "data")]
     pub(crate) report: bool,
     #[command(flatten)]
     pub(crate) engine: EngineArguments,
@@ -60,7 +61,7 @@ pub(crate) struct Asked {
     #[arg(long = "node", value_name = "HOST:PORT", env = NODE_VARIABLE, default_value = USUAL_NODE)]
     pub(crate) address: String,
     /// How long to wait for the cluster to respond.
-    #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_duration)]
+    #[arg(long, value_name = "TIME", default_value = "5s", value_parser = timeout)]
     pub(crate) timeout: Duration,
 }
 

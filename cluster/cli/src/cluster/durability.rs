@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 use super::rebalance::filling;
 use crate::arguments::Asked;
-use crate::connection::{commit, connect, document};
+use crate::connection::{admin, commit, connect};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -78,17 +78,11 @@ impl Ticker {
 }
 
 pub(crate) async fn is_upgraded(asked: &Asked) -> Result<bool, Failed> {
-    Ok(document::<u32>("rules", asked).await? >= Some(CLUSTER_VERSION))
+    Ok(admin(asked).await?.is_upgraded().await?)
 }
 
 pub(crate) async fn require_upgrade(asked: &Asked) -> Result<(), Failed> {
-    match is_upgraded(asked).await? {
-        true => Ok(()),
-        false => Err(Failed::new(
-            ErrorCode::UpgradeRequired,
-            format!("this needs cluster version {CLUSTER_VERSION}: see `stormglass cluster upgrade --help`"),
-        )),
-    }
+    Ok(admin(asked).await?.require_upgrade().await?)
 }
 
 pub(crate) async fn upgrade(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
@@ -124,32 +118,16 @@ pub(crate) async fn set_replication(name: &str, replication: usize, asked: &Aske
     if replication == 0 {
         return Err(Failed::usage("invalid replication factor 0: the minimum is 1"));
     }
-    let entry = commit(Command::set_replication(name, replication), asked).await?;
+    let mut admin = admin(asked).await?;
+    let entry = admin.commit(Command::set_replication(name, replication)).await?;
     let (mut client, mut ticker) = (connect(&asked.address).await?, Ticker::new());
     loop {
-        if status_of(&mut client, asked.timeout).await?.applied >= entry {
-            let metadata = client.topology(asked.timeout, true).await?;
-            let now = match name {
-                "" => metadata.plan().map(|plan| plan.replication),
-                name => metadata.keyspaces().get(name).map(|keyspace| keyspace.replication),
-            };
-            if now == Some(replication) {
-                return Ok(entry);
-            }
-            if metadata.replication_changes().get(name).is_none_or(|(_, target)| *target != replication) {
-                return Err(Failed::negative(
-                    ErrorCode::Conflict,
-                    "the keyspace was dropped or its replication factor was changed concurrently",
-                ));
-            }
-            if metadata.balance().is_paused && metadata.placement().is_some_and(|placement| !placement.is_moving()) {
-                return Err(Failed::negative(
-                    ErrorCode::InvalidState,
-                    "the change is queued, but data movement is paused: run `stormglass cluster rebalance`",
-                ));
-            }
+        match admin.has_replication(name, replication, entry).await {
+            Ok(true) => return Ok(entry),
+            Ok(false) => ticker.tick(filling(&mut client, asked).await?).await,
+            Err(stormglass_server::Error::Refused(code, reason)) => return Err(Failed::negative(code, reason)),
+            Err(error) => return Err(error.into()),
         }
-        ticker.tick(filling(&mut client, asked).await?).await;
     }
 }
 

@@ -3,7 +3,6 @@
 
 pub(crate) mod arguments;
 mod backup;
-pub(crate) mod barrier;
 pub(crate) mod durability;
 pub(crate) mod metadata;
 mod rebalance;

@@ -21,8 +21,8 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::arguments::RestoreCluster;
 use super::backup;
-use super::barrier::release_name;
 use crate::arguments::Asked;
+use crate::connection::admin;
 use crate::connection::connect;
 use crate::connection::dial;
 use crate::error::{Failed, checked};
@@ -117,7 +117,7 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
     let (options, report) = (online.options(), reporter(source.number(), json));
     let asked = Asked { address: address.clone(), timeout: options.timeout };
     let release = async |name: &str| {
-        let released = release_name(name, &asked).await;
+        let released = async { Ok::<_, Failed>(admin(&asked).await?.release_name(name).await?) }.await;
         released.map_err(|failed| Failure::not_applied(FailureKind::Refused, failed.message()).with_code(failed.code()))
     };
     let finished = tokio::select! {

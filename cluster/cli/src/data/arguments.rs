@@ -62,7 +62,7 @@ pub(crate) struct Delete {
     /// The key.
     #[arg(allow_negative_numbers = true)]
     pub(crate) key: String,
-    /// Delete only the siblings that `get` returned with this causal context (in a keyspace that keeps siblings).
+    /// Delete only the siblings that `get` returned with this causal context. Required in a keyspace that keeps siblings.
     #[arg(long, value_name = "CONTEXT", conflicts_with = "data", value_parser = stormglass_server::parse::context)]
     pub(crate) context: Option<Bytes>,
     #[command(flatten)]

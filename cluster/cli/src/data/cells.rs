@@ -12,18 +12,20 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use stormglass_node::cells::{Address, Column, Deleted, Resume, Rows, Selection};
+use stormglass_node::cells::{Address, Column, Resume, Rows, Selection};
 use stormglass_node::client::Cell;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::CellsCost;
 use stormglass_node::world::NodeId;
-use stormglass_server::parse::{column, column_of_cell, moment, narrowed, place};
+use stormglass_server::parse::{
+    CellFilter, column, column_of_cell, count, deletion, moment, narrowed, place, timestamp,
+};
 use stormglass_server::render::{cell_json, cells_cost_json, place_text, readable, time_text};
 
-use super::keys::written;
+use super::keys::{warn, written};
 use crate::arguments::Target;
-use crate::connection::connect_to;
+use crate::connection::connect_checked;
 use crate::error::{Failed, not_read};
 use crate::output::{harmless, is_unread, print, say};
 use crate::values::{row_text, typed_key};
@@ -46,8 +48,9 @@ pub(crate) enum CellCommand {
     stormglass keyspace create metrics --kind wide --family readings:versions=100,age=7d\n  \
     stormglass cell put station-7 readings:temperature 21.4 --keyspace metrics\n  \
     stormglass cell put station-7 readings:temperature 20.9 --at 2026-12-22T12:00:00Z --keyspace metrics\n\n\
-    A cell with the same row, column and timestamp is replaced. TIME is a timestamp (2026-12-22T12:00:00Z), an age (5m \
-    means five minutes ago), or microseconds since 1970.")]
+    A cell with the same row, column and timestamp is replaced. TIME is a timestamp (2026-12-22T14:00:00+02:00; UTC \
+    without an offset), an age (5m means five minutes ago), microseconds since 1970, or a count since 1970 with its \
+    unit (@1797940800s, @1797940800000ms).")]
 pub(crate) struct PutCell {
     /// The row's key.
     #[arg(allow_negative_numbers = true)]
@@ -59,7 +62,7 @@ pub(crate) struct PutCell {
     #[arg(allow_hyphen_values = true)]
     value: String,
     /// The cell's timestamp [default: now, by this machine's clock].
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = timestamp)]
     at: Option<u64>,
     #[command(flatten)]
     target: Target,
@@ -69,7 +72,7 @@ pub(crate) struct PutCell {
 #[derive(Debug, Args)]
 struct Wanted {
     /// Only the newest N cells of each column.
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = count::<u32>)]
     latest: Option<u32>,
     /// Only cells at or after this time: a timestamp, an age such as 1h, or microseconds since 1970.
     #[arg(long, value_name = "TIME", value_parser = moment)]
@@ -78,7 +81,7 @@ struct Wanted {
     #[arg(long, value_name = "TIME", value_parser = moment)]
     before: Option<u64>,
     /// Maximum number of cells.
-    #[arg(long, value_name = "N", default_value_t = 100)]
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = count::<usize>)]
     limit: usize,
     /// Return all cells.
     #[arg(long, conflicts_with = "limit")]
@@ -86,9 +89,16 @@ struct Wanted {
     /// Resume from the position printed by a read that reached its limit.
     #[arg(long, value_name = "PLACE", value_parser = place)]
     after: Option<Resume>,
-    /// Show how many cells, blocks and bytes each replica read.
+    /// Show how many cells, blocks and bytes each replica read. So does --report.
     #[arg(long)]
     explain: bool,
+}
+
+impl Wanted {
+    fn filter(&self, columns: Vec<Column>) -> CellFilter {
+        let Self { latest, since, before, .. } = *self;
+        CellFilter { columns, latest, since, before, reverse: false, after: self.after.clone() }
+    }
 }
 
 #[derive(Debug, Args)]
@@ -155,7 +165,7 @@ pub(crate) struct DeleteCells {
     #[arg(value_name = "COLUMN", value_parser = column)]
     column: Option<Column>,
     /// Delete only the cell with this timestamp.
-    #[arg(long, value_name = "TIME", value_parser = moment, requires = "column")]
+    #[arg(long, value_name = "TIME", value_parser = timestamp, requires = "column")]
     at: Option<u64>,
     #[command(flatten)]
     target: Target,
@@ -179,35 +189,31 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
     }
     match command {
         CellCommand::Put(put) => {
-            let (row, Column { family, qualifier }) = (typed_key(&put.row, put.target.key_base64)?, put.column);
-            let mut client = connect_to(&put.target).await?;
-            let timestamp = put.at.unwrap_or_else(|| client.timestamp());
-            let address = Address { row, family, qualifier: qualifier.unwrap_or_default(), timestamp };
+            let row = typed_key(&put.row, put.target.key_base64)?;
+            let (mut client, keyspace) =
+                connect_checked(&put.target, |keyspace| keyspace.check_columns([&put.column]).map(drop)).await?;
+            let (Column { family, qualifier }, now) = (put.column, client.timestamp());
+            let (qualifier, timestamp) = (qualifier.unwrap_or_default(), put.at.unwrap_or(now));
+            let address = Address { row, family, qualifier, timestamp };
             let level = put.target.consistency;
             let completed = client.put_cell(&address, Bytes::from(put.value), level, put.target.timeout).await;
+            if let Some(warning) = keyspace.expiry_warning(&address, now).filter(|_| completed.result.is_ok()) {
+                warn(&warning, json);
+            }
             written(completed, &address.row, &put.target, json)
         }
         CellCommand::Delete(delete) => {
             let row = typed_key(&delete.row, delete.target.key_base64)?;
-            let deleted = match (delete.column, delete.at) {
-                (None, _) => Deleted::Row(row.clone()),
-                (Some(Column { family, qualifier: None }), None) => Deleted::Family(row.clone(), family),
-                (Some(Column { family, qualifier: Some(qualifier) }), None) => {
-                    Deleted::Column(row.clone(), family, qualifier)
-                }
-                (Some(Column { family, qualifier }), Some(timestamp)) => {
-                    let qualifier = qualifier.ok_or_else(|| Failed::usage("--at needs a column: FAMILY:QUALIFIER"))?;
-                    Deleted::Cell(Address { row: row.clone(), family, qualifier, timestamp })
-                }
-            };
-            let mut client = connect_to(&delete.target).await?;
+            let deleted = deletion(row.clone(), delete.column.clone(), delete.at).map_err(Failed::usage)?;
+            let (mut client, _) =
+                connect_checked(&delete.target, |keyspace| keyspace.check_columns(&delete.column).map(drop)).await?;
             let completed = client.delete_cells(&deleted, delete.target.consistency, delete.target.timeout).await;
             written(completed, &row, &delete.target, json)
         }
         CellCommand::Get(get) => {
             let row = typed_key(&get.row, get.target.key_base64)?;
-            let selection = Selection::of(&Rows::One(row), &get.columns);
-            let found = read(selection, &get.wanted, &get.target, false, json).await?;
+            let filter = get.wanted.filter(get.columns);
+            let found = read(&Rows::One(row), filter, &get.wanted, &get.target, json).await?;
             if found == 0 && !json {
                 return Err(Failed::negative(ErrorCode::NotFound, format!("no matching cells in row {}", get.row)));
             }
@@ -216,27 +222,19 @@ pub(crate) async fn cell(command: CellCommand, json: bool) -> Result<ExitCode, F
         CellCommand::Scan(scan) => {
             let typed = |text: &str| typed_key(text, scan.target.key_base64);
             let (from, until) = narrowed(typed(&scan.from)?, typed(&scan.until)?, &typed(&scan.prefix)?);
-            let selection = Selection::of(&Rows::Between(from, until), &scan.columns);
-            let selection = Selection { backwards: scan.reverse, ..selection };
-            read(selection, &scan.wanted, &scan.target, true, json).await?;
+            let filter = CellFilter { reverse: scan.reverse, ..scan.wanted.filter(scan.columns) };
+            read(&Rows::Between(from, until), filter, &scan.wanted, &scan.target, json).await?;
             Ok(ExitCode::SUCCESS)
         }
     }
 }
 
 /// Prints the selected cells and returns their count.
-async fn read(
-    selection: Selection,
-    wanted: &Wanted,
-    target: &Target,
-    is_scan: bool,
-    json: bool,
-) -> Result<u64, Failed> {
-    let Wanted { latest, since, before, limit, all, after, explain } = wanted;
-    let (latest, since, before) = (latest.unwrap_or(0), since.unwrap_or(0), before.unwrap_or(0));
-    let selection = Selection { latest, since, before, ..selection };
-    let (mut left, mut count) = (if *all { usize::MAX } else { *limit }, 0);
-    let (mut client, mut next, mut costs) = (connect_to(target).await?, after.clone(), BTreeMap::new());
+async fn read(rows: &Rows, filter: CellFilter, wanted: &Wanted, target: &Target, json: bool) -> Result<u64, Failed> {
+    let (selection, is_scan) = (filter.selection(rows).map_err(Failed::usage)?, matches!(rows, Rows::Between(..)));
+    let (mut client, _) = connect_checked(target, |keyspace| keyspace.check_columns(&filter.columns).map(drop)).await?;
+    let (mut left, mut count) = (if wanted.all { usize::MAX } else { wanted.limit }, 0);
+    let (mut next, mut costs) = (filter.after, BTreeMap::new());
     loop {
         let limit = left.clamp(1, MAX_SCAN_ROWS) as u32;
         let page = Selection { limit, ..selection.clone() };
@@ -261,7 +259,7 @@ async fn read(
             say(&format!("stormglass: limit reached, there may be more: continue with --after {place}, or use --all"));
         }
     }
-    if *explain {
+    if wanted.explain || target.report {
         costs.values().for_each(|cost| tell(cost, json));
     }
     Ok(count)

@@ -15,6 +15,7 @@ use stormglass_node::coordinator::Completed;
 use stormglass_node::documents::{DocumentError, Patch, check};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
+use stormglass_server::admin::Description;
 use stormglass_server::render::{object_of_key, patch_cost_json, readable, report_json};
 
 use super::arguments::{Delete, Get, Put};
@@ -22,7 +23,7 @@ use super::conditions;
 use super::keys::{self, show_report, tell_warnings, value_to_put};
 use super::queries::{QueryDocuments, query};
 use crate::arguments::Target;
-use crate::connection::connect_to;
+use crate::connection::connect_checked;
 use crate::error::Failed;
 use crate::output::{print, say};
 use crate::values::typed_key;
@@ -84,11 +85,15 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
         ));
     }
     match command {
-        Document::Get(get) => keys::get(&get, json).await,
+        Document::Get(get) => {
+            require_documents(&get.target).await?;
+            keys::get(&get, json).await
+        }
         Document::Put(put) => {
             // Standard input can be read only once.
             let document = value_to_put(&put)?;
             check(&document)?;
+            require_documents(&put.target).await?;
             let document = String::from_utf8(document.to_vec()).expect("a valid document is UTF-8");
             let put = Put { value: Some(document), file: None, ..put };
             match put.condition.condition() {
@@ -97,10 +102,25 @@ pub(crate) async fn document(command: Document, json: bool) -> Result<ExitCode, 
             }
         }
         Document::Patch(wanted) => patch(&wanted, json).await,
-        Document::Query(wanted) => query(&wanted, json).await,
-        Document::Delete(delete) if delete.condition.condition().is_some() => conditions::delete(&delete, json).await,
-        Document::Delete(delete) => keys::delete(&delete, json).await,
+        Document::Query(wanted) if wanted.target.key_base64 => {
+            Err(Failed::usage("--key-base64 cannot be used with a query, which takes no key"))
+        }
+        Document::Query(mut wanted) => {
+            wanted.explain |= wanted.target.report;
+            query(&wanted, json).await
+        }
+        Document::Delete(delete) => {
+            require_documents(&delete.target).await?;
+            match delete.condition.condition() {
+                Some(_) => conditions::delete(&delete, json).await,
+                None => keys::delete(&delete, json).await,
+            }
+        }
     }
+}
+
+async fn require_documents(target: &Target) -> Result<(), Failed> {
+    connect_checked(target, Description::check_documents).await.map(drop)
 }
 
 async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
@@ -111,7 +131,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
         (None, operations) => Patch::Operations(Bytes::from(operations.clone().unwrap_or_default())),
     };
     patch.check()?;
-    let mut client = connect_to(target).await?;
+    let (mut client, _) = connect_checked(target, Description::check_documents).await?;
     let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
     show_report(&completed, target, json);

@@ -11,11 +11,12 @@ use stormglass_node::coordinator::Completed;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::admin::Description;
 use stormglass_server::render::{add_value, context_text, object_of_key, read_fields, report_json};
 
 use super::arguments::{Delete, Get, Put};
 use crate::arguments::Target;
-use crate::connection::connect_to;
+use crate::connection::{connect_checked, connect_to};
 use crate::error::{Failed, not_read};
 use crate::output::{print, report_text, say};
 use crate::values::{typed_key, write_value};
@@ -72,8 +73,12 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
 /// Prints the schema validation warnings for the document just written.
 pub(crate) fn tell_warnings(client: &mut Client<RealClusterWorld>, json: bool) {
     for warning in client.take_warnings() {
-        say(&if json { json!({ "warning": warning }).to_string() } else { format!("stormglass: warning: {warning}") });
+        warn(&warning, json);
     }
+}
+
+pub(crate) fn warn(warning: &str, json: bool) {
+    say(&if json { json!({ "warning": warning }).to_string() } else { format!("stormglass: warning: {warning}") });
 }
 
 /// The value that a put was given, on the command line or in a file.
@@ -99,7 +104,10 @@ pub(crate) fn value_to_put(put: &Put) -> Result<Bytes, Failed> {
 pub(crate) async fn delete(delete: &Delete, json: bool) -> Result<ExitCode, Failed> {
     let target = &delete.target;
     let key = typed_key(&delete.key, target.key_base64)?;
-    let mut client = connect_to(target).await?;
+    let mut client = match delete.context {
+        Some(_) => connect_to(target).await?,
+        None => connect_checked(target, Description::check_delete_without_context).await?.0,
+    };
     let context = delete.context.clone().unwrap_or_default();
     let completed = client.delete_knowing(key.clone(), context, target.consistency, target.timeout).await;
     written(completed, &key, target, json)

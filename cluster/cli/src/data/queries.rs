@@ -52,7 +52,7 @@ pub(crate) struct QueryDocuments {
     after: Option<Bytes>,
     /// Show the index used and the cost of the query.
     #[arg(long)]
-    explain: bool,
+    pub(super) explain: bool,
     #[command(flatten)]
     pub(crate) target: Target,
 }

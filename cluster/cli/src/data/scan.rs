@@ -68,6 +68,9 @@ struct Cut {
 pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed> {
     let (from, until) = range_of(scan)?;
     let target = &scan.target;
+    if target.report {
+        return Err(Failed::usage("--report cannot be used with a scan, which has no consistency report"));
+    }
     let mut client = connect_to(target).await?;
     let page = async |start, limit| {
         client.scan(start, until.clone(), limit, target.consistency, target.timeout).await.result.map_err(not_read)

@@ -5,7 +5,6 @@
 //!   list people                                 the write overhead and usage of each, summed over all nodes
 //! ```
 
-use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -13,15 +12,15 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use engine::quantity::format_bytes;
 use indicatif::{ProgressBar, ProgressStyle};
-use serde_json::json;
 use stormglass_node::documents::IndexOn;
 use stormglass_node::metadata::Command;
 use stormglass_node::wire::IndexState;
 use stormglass_node::world::NodeId;
+use stormglass_server::render::{index_json, index_overhead_percent};
 
 use crate::arguments::Asked;
-use crate::connection::{Clients, change, nodes, require_keyspace};
-use crate::error::{Failed, not_read};
+use crate::connection::{admin, change, nodes};
+use crate::error::{Failed, not_read, query_failed};
 use crate::output::{is_unread, print, say};
 
 /// Polling interval.
@@ -139,33 +138,10 @@ async fn indexes_of(client: &mut crate::connection::NodeClient, of: &OfIndex) ->
 }
 
 async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
-    let (mut nodes, away): (Clients, _) = nodes(&list.asked).await?;
-    let mut all: BTreeMap<String, IndexState> = BTreeMap::new();
-    for client in nodes.values_mut() {
-        for state in client.indexes(&list.keyspace, list.asked.timeout).await.map_err(not_read)? {
-            let sum = all.entry(state.name.clone()).or_insert_with(|| IndexState {
-                name: state.name.clone(),
-                path: state.path.clone(),
-                range: state.range,
-                each: state.each,
-                ..IndexState::default()
-            });
-            sum.partitions_built += state.partitions_built;
-            sum.partitions_to_build += state.partitions_to_build;
-            sum.pages += state.pages;
-            sum.rows += state.rows;
-            sum.row_bytes += state.row_bytes;
-            sum.entries += state.entries;
-            sum.entry_bytes += state.entry_bytes;
-        }
-    }
-    if all.is_empty() {
-        require_keyspace(&list.keyspace, &list.asked).await?;
-    }
-    for state in all.into_values().take_while(|_| !is_unread()) {
-        let percent = (state.row_bytes > 0).then(|| 100.0 * state.entry_bytes as f64 / state.row_bytes as f64);
+    let (indexes, away) = admin(&list.asked).await?.indexes(&list.keyspace).await.map_err(query_failed)?;
+    for state in indexes.into_iter().take_while(|_| !is_unread()) {
         if json {
-            print(&object(&state, percent).to_string());
+            print(&index_json(&state).to_string());
             continue;
         }
         let IndexState { name, path, partitions_built, partitions_to_build, .. } = &state;
@@ -180,7 +156,7 @@ async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
             0 => "never queried".to_string(),
             pages => format!("{pages} query pages served"),
         };
-        let cost = match percent {
+        let cost = match index_overhead_percent(&state) {
             None => "no writes yet".to_string(),
             Some(percent) => format!(
                 "write overhead {percent:.0}%: {} entries, {}, for {} rows, {}",
@@ -196,22 +172,4 @@ async fn show(list: &List, json: bool) -> Result<ExitCode, Failed> {
         say(&format!("{node} is unreachable and is not included"));
     }
     Ok(ExitCode::SUCCESS)
-}
-
-fn object(state: &IndexState, percent: Option<f64>) -> serde_json::Value {
-    json!({
-        "name": state.name,
-        "on": state.path,
-        "range": state.range,
-        "each": state.each,
-        "is_built": state.partitions_to_build == 0,
-        "partitions_built": state.partitions_built,
-        "partitions_to_build": state.partitions_to_build,
-        "pages_read": state.pages,
-        "rows_written": state.rows,
-        "rows_written_bytes": state.row_bytes,
-        "entries_written": state.entries,
-        "entries_written_bytes": state.entry_bytes,
-        "write_cost_increase_percent": percent,
-    })
 }

@@ -4,18 +4,21 @@
 //!   set people person.json [--refuse]      show people      remove people
 //! ```
 
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use stormglass_node::documents::Schema;
+use stormglass_node::documents::MAX_SCHEMA_BYTES;
 use stormglass_node::metadata::{Command, KeyspaceSchema};
 use stormglass_node::outcome::ErrorCode;
+use stormglass_server::admin::schema;
 
 use super::arguments::Named;
 use crate::arguments::Asked;
-use crate::connection::{change, document};
+use crate::connection::{change, document, require_keyspace};
 use crate::error::Failed;
 use crate::output::print;
 
@@ -51,10 +54,8 @@ pub(crate) struct SetSchema {
 pub(crate) async fn schemas(command: &Schemas, json: bool) -> Result<ExitCode, Failed> {
     match command {
         Schemas::Set(SetSchema { keyspace, file, refuse, asked }) => {
-            let unreadable = |error| Failed::usage(format!("{}: {error}", file.display()));
-            let text = std::fs::read_to_string(file).map_err(unreadable)?;
-            Schema::new(&text).map_err(|error| Failed::usage(format!("{}: {error}", file.display())))?;
-            let schema = Some(KeyspaceSchema { id: 0, refuses: *refuse, text });
+            let schema = read(file).and_then(|bytes| schema(bytes, *refuse));
+            let schema = Some(schema.map_err(|error| Failed::usage(format!("{}: {error}", file.display())))?);
             change(Command::SetSchema { keyspace: keyspace.clone(), schema }, asked, json).await
         }
         Schemas::Remove(Named { name, asked }) => {
@@ -62,11 +63,22 @@ pub(crate) async fn schemas(command: &Schemas, json: bool) -> Result<ExitCode, F
         }
         Schemas::Show(Named { name, asked }) => {
             let Some(schema) = document::<KeyspaceSchema>(&format!("schema/{name}"), asked).await? else {
+                require_keyspace(name, asked).await?;
                 return Err(Failed::negative(ErrorCode::NotFound, format!("keyspace `{name}` has no schema")));
             };
             let KeyspaceSchema { refuses, text, .. } = schema;
             print(&if json { json!({ "refuses": refuses, "schema": text }).to_string() } else { text });
             Ok(ExitCode::SUCCESS)
         }
+    }
+}
+
+/// Reads a schema file, but not far beyond the size limit.
+fn read(file: &Path) -> Result<Vec<u8>, String> {
+    let (mut bytes, most) = (Vec::new(), 2 * MAX_SCHEMA_BYTES as u64);
+    let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
+    match read.map_err(|error| error.to_string())? as u64 {
+        length if length < most => Ok(bytes),
+        _ => Err(format!("the schema is above the limit of {MAX_SCHEMA_BYTES} bytes")),
     }
 }

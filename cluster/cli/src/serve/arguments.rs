@@ -4,6 +4,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use stormglass_server::http::Origin;
 
 #[derive(Debug, Args)]
 #[command(after_help = "A node.yaml:\n\n  \
@@ -42,6 +43,10 @@ pub(crate) struct Serve {
     /// and change all data.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) http: Option<String>,
+    /// Let browser pages from this origin use the HTTP API, such as https://db.example.com. Can be repeated. Requests from any other origin
+    /// than the node's own address are refused.
+    #[arg(long, value_name = "ORIGIN", requires = "http")]
+    pub(crate) http_origin: Vec<Origin>,
     /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
     #[arg(long)]
     pub(crate) end_with_input: bool,

@@ -62,7 +62,7 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     // Bind the port first: a node that cannot listen should not touch its data.
     let world = crate::serve::network::listen(&config).await?;
     let http_server = match &serve.http {
-        Some(address) => Some(stormglass_server::http::listen(address).await?),
+        Some(address) => Some(stormglass_server::http::listen(address, &serve.http_origin).await?),
         None => None,
     };
     let node = tokio::select! {

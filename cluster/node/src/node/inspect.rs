@@ -9,7 +9,7 @@ use engine::{BacklogPart, Recovery};
 use super::Node;
 use crate::cells::Selection;
 use crate::kinds::wide;
-use crate::metadata::Group;
+use crate::metadata::{Group, Keyspaces};
 use crate::metrics::Metrics;
 use crate::system::LatencyHistogram;
 use crate::transfer::Progress;
@@ -85,6 +85,11 @@ impl<W: ClusterWorld> Node<W> {
     /// Progress of this node's replica rebuild; `None` if none is needed.
     pub fn filling(&self) -> Option<Progress> {
         self.parts.workers.streaming.progress()
+    }
+
+    /// This node's copy of the keyspace catalog, which may lag behind the metadata leader's.
+    pub fn keyspaces(&self) -> Arc<Keyspaces> {
+        self.context().keyspaces()
     }
 
     /// This node's member of the metadata group, if the cluster has one.

@@ -1,135 +1,184 @@
 //! The cell API: `/v1/cells/KEYSPACE/ROW` is one row of a wide keyspace, and `/v1/cells/KEYSPACE` is all its rows.
 //!
-//! ```text
-//!   GET     ?column=readings&latest=3&since=1h     200 {"cells": [{"family", "qualifier", "timestamp", "value"}, ...], "next", "costs"}
-//!   PUT     ?column=readings:temperature&at=...    200 {"key", "version"}      the body is the value
-//!   DELETE  ?column=readings                       200 the same                without a column the row
-//!   GET     /v1/cells/KEYSPACE?from=a&reverse      200 cells of many rows
-//! ```
-//!
-//! `column` accepts a comma-separated list.
+//! A read names its columns by repeating `column`, or in one list. A qualifier may contain commas, so in a list they are sent as `%2C`.
+//! Many clients also encode the separators, which is why an encoded comma before the name of a family is read both ways.
 
-use axum::body::Body;
-use axum::extract::State;
-use axum::http::{HeaderMap, Uri};
-use axum::response::Response;
-use bytes::Bytes;
-use percent_encoding::percent_decode;
-use serde_json::{Map, Value};
-use stormglass_node::cells::{Address, Column, Deleted, Rows, Selection};
+use axum::http::Method;
+use serde_json::{Value, json};
+use stormglass_node::cells::{Address, Column, Rows, Selection};
 use stormglass_node::coordinator::Completed;
 use stormglass_node::versioning::Stamp;
-use stormglass_node::world::ClusterWorld;
 
-use super::Shared;
-use super::keys::{json, object_of_change, read_body};
+use super::endpoint::{Api, Endpoint, Media};
+use super::input::{Input, decoded};
+use super::parameters::{COMMON, IN_KEYSPACE, LIMIT, Parameter, RANGE, Shape};
 use super::problem::Problem;
-use super::query::Query;
-use crate::parse::{column, column_of_cell, moment, narrowed, place};
+use super::response::{Reply, json, written};
+use super::{Served, Shared, schemas};
+use crate::admin::Description;
+use crate::members::Dial;
+use crate::parse::{CellFilter, column, column_of_cell, count, deletion, moment, place, timestamp};
 use crate::render::{cell_json, cells_cost_json, place_text};
 
-const PATH: &str = "/v1/cells/";
+const ROW: Parameter = Parameter::path("row", "The row's key, percent-encoded.");
 
-/// Query parameters accepted by reads.
-const READ: [&str; 10] =
-    ["column", "latest", "since", "before", "limit", "after", "from", "until", "prefix", "reverse"];
+const AT: Parameter = Parameter::query(
+    "at",
+    "The cell's timestamp: RFC 3339, an age such as `5m`, microseconds since 1970, or a count such as `@1797940800000ms`.",
+);
 
-/// The keyspace and row of a path.
-fn addressed(uri: &Uri, more: &[&str]) -> Result<(Query, Bytes), Problem> {
-    let mut query = Query::of(uri, more)?;
-    if !query.keyspace.is_empty() {
-        return Err(Problem::bad_request(
-            "the `keyspace` parameter is not allowed here: the keyspace is part of the path",
-        ));
-    }
-    let rest = uri.path().strip_prefix(PATH).unwrap_or_default();
-    let (keyspace, row) = rest.split_once('/').unwrap_or((rest, ""));
-    let keyspace = percent_decode(keyspace.as_bytes()).decode_utf8();
-    query.keyspace = keyspace.map_err(|_| Problem::bad_request("the keyspace name is not valid UTF-8"))?.into_owned();
-    Ok((query, percent_decode(row.as_bytes()).collect::<Vec<u8>>().into()))
-}
+const FILTERS: &[Parameter] = &[
+    Parameter::query("column", "FAMILY or FAMILY:QUALIFIER. The default is all columns.").of(Shape::Texts),
+    Parameter::query("latest", "Only this many of the newest cells of each column.").of(Shape::Count(u32::MAX)),
+    Parameter::query("since", "Only cells at or after this time, written as for `at`."),
+    Parameter::query("before", "Only cells before this time."),
+    Parameter::query("after", "The previous page's `next`."),
+    LIMIT,
+];
 
-/// Parses an optional text parameter.
-fn said<T>(query: &Query, name: &str, read: impl Fn(&str) -> Result<T, String>) -> Result<Option<T>, Problem> {
-    let bytes = query.bytes(name);
-    if bytes.is_empty() {
-        return Ok(None);
-    }
-    let text = std::str::from_utf8(&bytes)
-        .map_err(|_| Problem::bad_request(format!("parameter `{name}` is not valid UTF-8")))?;
-    read(text).map(Some).map_err(Problem::bad_request)
-}
-
-pub(super) async fn get<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) -> Result<Response, Problem> {
-    let (query, row) = addressed(&uri, &READ)?;
-    read(&served, &query, &Rows::One(row)).await
-}
-
-pub(super) async fn scan<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) -> Result<Response, Problem> {
-    let (query, _) = addressed(&uri, &READ)?;
-    let (from, until) = narrowed(query.bytes("from"), query.bytes("until"), &query.bytes("prefix"));
-    read(&served, &query, &Rows::Between(from, until)).await
-}
-
-async fn read<W: ClusterWorld>(served: &super::Served<W>, query: &Query, rows: &Rows) -> Result<Response, Problem> {
-    let columns = |text: &str| text.split(',').map(column).collect::<Result<Vec<Column>, String>>();
-    let columns = said(query, "column", columns)?.unwrap_or_default();
-    let number = |name| query.number(name).map(|number| number.unwrap_or(0) as u32);
-    let limit = query.number("limit")?.unwrap_or(100) as u32;
-    let backwards = matches!(rows, Rows::Between(..)) && query.has("reverse");
-    let selection = Selection {
-        latest: number("latest")?,
-        since: said(query, "since", moment)?.unwrap_or(0),
-        before: said(query, "before", moment)?.unwrap_or(0),
-        limit,
-        backwards,
-        ..Selection::of(rows, &columns)
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    api.tag = "cells";
+    let of_row = |method, name, summary| {
+        Endpoint::new(method, "/v1/cells/{keyspace}/{*row}", name, summary).takes(&[IN_KEYSPACE, ROW]).takes(COMMON)
     };
-    let selection = said(query, "after", place)?.into_iter().fold(selection, Selection::after);
-    let page = query.client(served).cells(&selection, query.level, query.timeout).await;
+    let (page, applied) = (|| [Media::json::<schemas::CellPage>()], || [Media::json::<schemas::Written>()]);
+    api.add(of_row(Method::GET, "get_cells", "Read a row").takes(FILTERS).returns(200, "One page.", page()), get);
+    api.add(
+        of_row(Method::PUT, "put_cell", "Write a cell")
+            .takes(&[
+                Parameter::query("column", "The cell's column, as FAMILY:QUALIFIER.")
+                    .of(Shape::Pattern("^[A-Za-z0-9_-]{1,64}:"))
+                    .required(),
+                AT,
+            ])
+            .body(Media::bytes())
+            .returns(200, "Applied.", applied()),
+        put,
+    );
+    api.add(
+        of_row(Method::DELETE, "delete_cells", "Delete a row, a family, a column or a cell")
+            .takes(&[
+                Parameter::query("column", "FAMILY or FAMILY:QUALIFIER. Without it the whole row is deleted.")
+                    .of(Shape::Pattern("^[A-Za-z0-9_-]{1,64}(:|$)")),
+                AT,
+            ])
+            .returns(200, "Applied.", applied()),
+        delete,
+    );
+    api.add(
+        Endpoint::new(Method::GET, "/v1/cells/{keyspace}", "scan_cells", "Read a range of rows")
+            .takes(&[IN_KEYSPACE, Parameter::query("reverse", "Return the last row first.").of(Shape::Switch)])
+            .takes(RANGE)
+            .takes(FILTERS)
+            .takes(COMMON)
+            .returns(200, "One page.", page()),
+        scan,
+    );
+}
+
+async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    read(&served, &input, &Rows::One(input.parameters.bytes("row"))).await
+}
+
+async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (from, until) = input.parameters.range();
+    read(&served, &input, &Rows::Between(from, until)).await
+}
+
+async fn read<W: Dial>(served: &Served<W>, input: &Input, rows: &Rows) -> Reply {
+    let parameters = &input.parameters;
+    let listed = parameters.encoded("column").flat_map(|list| list.split(',')).map(decoded);
+    let listed: Vec<String> = listed.collect::<Result<_, _>>().map_err(invalid_column)?;
+    let readings: Vec<_> =
+        listed.iter().map(|text| Readings::of(text)).collect::<Result<_, _>>().map_err(invalid_column)?;
+    let mut filter = CellFilter {
+        columns: Vec::new(),
+        latest: parameters.parsed("latest", count)?,
+        since: parameters.parsed("since", moment)?,
+        before: parameters.parsed("before", moment)?,
+        reverse: parameters.switch("reverse")?,
+        // An empty position is the start, so that a loop can pass it for the first page.
+        after: parameters.parsed("after", |text| (!text.is_empty()).then(|| place(text)).transpose())?.flatten(),
+    };
+    let limit = parameters.page_size()? as u32;
+    let certain = || readings.iter().flat_map(|readings| &readings.certain);
+    let keyspace = served.checked_keyspace(input, |keyspace| keyspace.check_columns(certain()).map(drop)).await?;
+    let is_alone = parameters.encoded("column").count() == 1 && readings.len() == 1;
+    let possible = readings.iter().filter(|readings| is_alone && readings.is_list_in(&keyspace));
+    filter.columns = certain().chain(possible.flat_map(|readings| &readings.as_list)).cloned().collect();
+    let selection = Selection { limit, ..filter.selection(rows).map_err(Problem::bad_request)? };
+    let selection = filter.after.into_iter().fold(selection, Selection::after);
+    let page = input.client(served).cells(&selection, input.level, input.timeout).await;
     let page = page.result.map_err(|failure| Problem::of_read(failure, None))?;
-    let mut fields = Map::new();
-    fields.insert("cells".to_string(), page.cells.iter().map(cell_json).collect());
-    fields.insert("next".to_string(), page.next.as_ref().map(place_text).into());
-    if query.wants_report {
-        fields.insert("costs".to_string(), page.costs.iter().map(cells_cost_json).collect::<Value>());
+    let cells: Value = page.cells.iter().map(cell_json).collect();
+    let mut fields = json!({ "cells": cells, "next": page.next.as_ref().map(place_text) });
+    if input.wants_report {
+        fields["costs"] = page.costs.iter().map(cells_cost_json).collect();
     }
     Ok(json(fields))
 }
 
-pub(super) async fn put<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Problem> {
-    let (query, row) = addressed(&uri, &["column", "at"])?;
-    let column = said(&query, "column", column_of_cell)?;
-    let Column { family, qualifier } =
-        column.ok_or_else(|| Problem::bad_request("missing parameter `column`: expected ?column=FAMILY:QUALIFIER"))?;
-    let (value, _room) = read_body(&served, &headers, body, query.timeout).await?;
-    let mut client = query.client(&served);
-    let timestamp = said(&query, "at", moment)?.unwrap_or_else(|| client.timestamp());
-    let address = Address { row: row.clone(), family, qualifier: qualifier.unwrap_or_default(), timestamp };
-    changed(&query, &row, client.put_cell(&address, value, query.level, query.timeout).await)
+/// The columns that a text with commas can mean.
+struct Readings {
+    /// The text as one column; or as a list, if it is no column.
+    certain: Vec<Column>,
+    /// Empty if the text is no list.
+    as_list: Vec<Column>,
 }
 
-pub(super) async fn delete<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) -> Result<Response, Problem> {
-    let (query, row) = addressed(&uri, &["column", "at"])?;
-    let deleted = match (said(&query, "column", column)?, said(&query, "at", moment)?) {
-        (None, None) => Deleted::Row(row.clone()),
-        (Some(Column { family, qualifier: None }), None) => Deleted::Family(row.clone(), family),
-        (Some(Column { family, qualifier: Some(qualifier) }), None) => Deleted::Column(row.clone(), family, qualifier),
-        (Some(Column { family, qualifier: Some(qualifier) }), Some(timestamp)) => {
-            Deleted::Cell(Address { row: row.clone(), family, qualifier, timestamp })
+impl Readings {
+    fn of(text: &str) -> Result<Self, String> {
+        let as_list = text.split(',').map(column).collect::<Result<Vec<_>, _>>();
+        match column(text) {
+            Ok(one) => Ok(Self { certain: vec![one], as_list: as_list.unwrap_or_default() }),
+            Err(_) => Ok(Self { certain: as_list?, as_list: Vec::new() }),
         }
-        _ => return Err(Problem::bad_request("`at` needs a column: ?column=FAMILY:QUALIFIER")),
-    };
-    changed(&query, &row, query.client(&served).delete_cells(&deleted, query.level, query.timeout).await)
+    }
+
+    fn is_list_in(&self, keyspace: &Description) -> bool {
+        self.as_list.len() > 1 && keyspace.check_columns(&self.as_list).is_ok()
+    }
 }
 
-fn changed(query: &Query, row: &[u8], completed: Completed<Stamp>) -> Result<Response, Problem> {
-    let Completed { result, report } = completed;
+async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (column, at) = (input.parameters.parsed("column", column_of_cell)?, input.parameters.parsed("at", timestamp)?);
+    let keyspace = keyspace_of_write(&served, &input, column.as_ref()).await?;
+    let Column { family, qualifier } = column.expect("the endpoint requires a column");
+    let mut client = input.client(&served);
+    let (row, qualifier, now) = (input.parameters.bytes("row"), qualifier.unwrap_or_default(), client.timestamp());
+    let address = Address { row, family, qualifier, timestamp: at.unwrap_or(now) };
+    let completed = client.put_cell(&address, input.body.clone(), input.level, input.timeout).await;
+    changed(&input, completed, keyspace.expiry_warning(&address, now))
+}
+
+async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (column, at) = (input.parameters.parsed("column", column)?, input.parameters.parsed("at", timestamp)?);
+    let deleted = deletion(input.parameters.bytes("row"), column.clone(), at).map_err(Problem::bad_request)?;
+    keyspace_of_write(&served, &input, column.as_ref()).await?;
+    changed(&input, input.client(&served).delete_cells(&deleted, input.level, input.timeout).await, None)
+}
+
+/// The keyspace of a write, which must have the column's family. What a read would take as a list is refused.
+async fn keyspace_of_write<W: Dial>(
+    served: &Served<W>,
+    input: &Input,
+    column: Option<&Column>,
+) -> Result<Description, Problem> {
+    let keyspace = served.checked_keyspace(input, |keyspace| keyspace.check_columns(column).map(drop)).await?;
+    let listed = input.parameters.encoded("column").find(|encoded| encoded.contains(','));
+    let readings = listed.and_then(|encoded| Readings::of(&decoded(encoded).ok()?).ok());
+    if readings.is_some_and(|readings| readings.is_list_in(&keyspace)) {
+        return Err(invalid_column("a write takes one column; send a comma in its qualifier as %2C".to_string()));
+    }
+    Ok(keyspace)
+}
+
+fn invalid_column(reason: String) -> Problem {
+    Problem::bad_request(format!("parameter `column`: {reason}"))
+}
+
+fn changed(input: &Input, Completed { result, report }: Completed<Stamp>, warning: Option<String>) -> Reply {
     let version = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;
-    Ok(json(object_of_change(row, version, report.filter(|_| query.wants_report))))
+    let report = report.filter(|_| input.wants_report);
+    Ok(json(written(&input.parameters.bytes("row"), version, report, warning.into_iter().collect())))
 }

@@ -5,6 +5,7 @@
 //!   GET /v1/overview            cluster health, as `stormglass top --json`; cached for one second
 //!   GET /v1/system/levels       this node's rows, as `stormglass system levels --json`; ?node=n2 or ?node=all for other nodes
 //!   GET /v1/why/user1           where the time of a read goes, as `stormglass why user1 --json`
+//!   GET /v1/openapi.json        the description of all endpoints
 //!   GET /metrics /health /ready for monitoring
 //! ```
 
@@ -12,9 +13,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::{Path, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
-use axum::http::{HeaderName, HeaderValue, Uri};
+use axum::http::{HeaderName, HeaderValue, Method};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use stormglass_node::client::Client;
@@ -24,9 +24,12 @@ use stormglass_node::world::NodeId;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use super::Served;
+use super::endpoint::{Api, Endpoint, Media};
+use super::input::Input;
+use super::parameters::{CONSISTENCY, KEY, KEYSPACE, Parameter, TIMEOUT};
 use super::problem::Problem;
-use super::query::{Query, rest_of_path};
+use super::response::Reply;
+use super::{Shared, schemas};
 use crate::diagnostics;
 use crate::diagnostics::{Ask, Connections, look, roster};
 use crate::members::Dial;
@@ -46,35 +49,57 @@ const PAGE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'sel
 type Known = Option<(Instant, Arc<String>)>;
 
 /// What the console keeps between requests.
-#[derive(Clone)]
 pub(super) struct Console<W: Dial> {
-    served: Served<W>,
     connections: Connections<W>,
     /// The members, for a cluster with fixed membership.
-    fixed: Arc<BTreeMap<NodeId, String>>,
-    seen: Arc<Mutex<Known>>,
+    fixed: BTreeMap<NodeId, String>,
+    seen: Mutex<Known>,
 }
 
 impl<W: Dial> Console<W> {
-    pub(super) fn of(served: Served<W>, fixed: BTreeMap<NodeId, String>) -> Self {
-        Self { served, connections: Connections::default(), fixed: Arc::new(fixed), seen: Arc::default() }
+    pub(super) fn new(fixed: BTreeMap<NodeId, String>) -> Self {
+        Self { connections: Connections::default(), fixed, seen: Mutex::default() }
     }
+}
+
+/// The dashboard's files: path, operation name, media type and text.
+const FILES: [(&str, &str, &str, &str); 3] = [
+    ("/", "get_dashboard", "text/html; charset=utf-8", include_str!("../../assets/index.html")),
+    ("/console.js", "get_script", "text/javascript; charset=utf-8", include_str!("../../assets/console.js")),
+    ("/console.css", "get_style", "text/css; charset=utf-8", include_str!("../../assets/console.css")),
+];
+
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    let get = |path, name, summary, media| Endpoint::new(Method::GET, path, name, summary).returns(200, "OK", [media]);
+    api.tag = "dashboard";
+    for (path, name, kind, text) in FILES {
+        let endpoint = get(path, name, "A file of the dashboard", Media::text(kind)).file();
+        api.add(endpoint, move |_, _| std::future::ready(Ok(static_file(kind, text))));
+    }
+    api.tag = "monitoring";
+    let (fields, rows) = (Media::json::<schemas::Fields>, Media::json::<schemas::Table>);
+    api.add(get("/v1/overview", "get_overview", "Show the cluster's health", fields()), overview);
+    api.add(get("/v1/system", "list_system_tables", "List the system tables", rows()), tables);
+    api.add(
+        get("/v1/system/{table}", "get_system_table", "Read a system table", rows()).takes(&[
+            Parameter::path("table", "The table's name."),
+            Parameter::query("node", "A member such as `n2`, or `all`. The default is this node."),
+            Parameter::query("key", "The key, for the table `explain`."),
+            KEYSPACE,
+            TIMEOUT,
+        ]),
+        table,
+    );
+    let why = get("/v1/why/{*key}", "explain_read", "Read a key, and show where the time goes", fields());
+    api.add(why.takes(&[KEY, KEYSPACE, CONSISTENCY, TIMEOUT]), explain);
+    api.add(get("/metrics", "get_metrics", "Prometheus metrics", Media::text(crate::metrics::CONTENT_TYPE)), metrics);
+    api.add(get("/health", "get_health", "Check that the process responds", fields()), health);
+    api.add(get("/ready", "get_readiness", "Check that the node can write", fields()), ready);
+    api.add(get("/v1/openapi.json", "get_openapi", "This document", fields()), openapi);
 }
 
 fn json_of(text: String) -> Response {
     ([(CONTENT_TYPE, "application/json"), (CACHE_CONTROL, "no-store")], text).into_response()
-}
-
-pub(super) async fn page() -> Response {
-    static_file("text/html; charset=utf-8", include_str!("../../assets/index.html"))
-}
-
-pub(super) async fn script() -> Response {
-    static_file("text/javascript; charset=utf-8", include_str!("../../assets/console.js"))
-}
-
-pub(super) async fn style() -> Response {
-    static_file("text/css; charset=utf-8", include_str!("../../assets/console.css"))
 }
 
 fn static_file(kind: &'static str, text: &'static str) -> Response {
@@ -83,34 +108,38 @@ fn static_file(kind: &'static str, text: &'static str) -> Response {
     (headers, text).into_response()
 }
 
-pub(super) async fn overview<W: Dial>(State(console): State<Console<W>>) -> Response {
+async fn openapi<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+    Ok(json_of(served.openapi.get().cloned().unwrap_or_default()))
+}
+
+async fn overview<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+    let console = &served.console;
     let mut seen = console.seen.lock().await;
     if let Some((_, known)) = seen.as_ref().filter(|(at, _)| at.elapsed() < FRESH) {
-        return json_of(known.to_string());
+        return Ok(json_of(known.to_string()));
     }
-    let mut client = Client::within(&console.served.node);
+    let mut client = Client::within(&served.node);
     let text = look(&mut client, &console.fixed, &console.connections).await.to_string();
     *seen = Some((Instant::now(), Arc::new(text.clone())));
-    json_of(text)
+    Ok(json_of(text))
 }
 
-pub(super) async fn tables() -> Response {
+async fn tables<W: Dial>(_: Shared<W>, _: Input) -> Reply {
     let rows = TABLES.iter().map(|(name, about)| json!({ "table": name, "about": about }));
-    json_of(Value::Array(rows.collect()).to_string())
+    Ok(json_of(Value::Array(rows.collect()).to_string()))
 }
 
-pub(super) async fn table<W: Dial>(
-    State(console): State<Console<W>>,
-    Path(table): Path<String>,
-    uri: Uri,
-) -> Result<Response, Problem> {
-    let query = Query::of(&uri, &["node", "key"])?;
-    let (mut client, connections) =
-        (Client::within(&console.served.node).in_keyspace(&query.keyspace), &console.connections);
-    let ask = Ask { table, key: query.bytes("key"), keyspace: query.keyspace.clone() };
-    let of = query.text("node")?;
+async fn table<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (console, parameters) = (&served.console, &input.parameters);
+    let (mut client, connections) = (input.client(&served), &console.connections);
+    let table = parameters.text("table")?.unwrap_or_default();
+    let ask = Ask { table, key: parameters.bytes("key"), keyspace: input.keyspace.clone() };
+    if ask.table != "explain" && !(ask.key.is_empty() && ask.keyspace.is_empty()) {
+        return Err(Problem::bad_request("only the table `explain` takes `key` and `keyspace`"));
+    }
+    let of = parameters.text("node")?;
     let Some(of) = of else {
-        let rows = client.system_table(&ask.table, ask.key, query.timeout).await;
+        let rows = client.system_table(&ask.table, ask.key, input.timeout).await;
         let rows = rows.map_err(|failure| Problem::of_read(failure, None))?;
         return Ok(json_of(Value::Array(rows).to_string()));
     };
@@ -133,30 +162,27 @@ pub(super) async fn table<W: Dial>(
     Ok(json_of(Value::Array(rows).to_string()))
 }
 
-pub(super) async fn explain<W: Dial>(State(console): State<Console<W>>, uri: Uri) -> Result<Response, Problem> {
-    let query = Query::of(&uri, &[])?;
-    let mut client = query.client(&console.served);
-    let asked = (rest_of_path(&uri, "/v1/why/"), query.keyspace.clone(), query.level, query.timeout);
+async fn explain<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (mut client, console) = (input.client(&served), &served.console);
+    let asked = (input.parameters.bytes("key"), input.keyspace.clone(), input.level, input.timeout);
     let answer = diagnostics::explain(&mut client, asked, &console.fixed, &console.connections).await;
     Ok(json_of(answer?.to_string()))
 }
 
-pub(super) async fn metrics<W: Dial>(State(console): State<Console<W>>) -> Response {
-    let text = crate::metrics::text(crate::metrics::of(&console.served.node));
-    ([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response()
+async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+    let text = crate::metrics::text(crate::metrics::of(&served.node));
+    Ok(([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response())
 }
 
 /// Liveness: succeeds whenever the process responds.
-pub(super) async fn health() -> Response {
-    json_of(json!({ "status": "ok" }).to_string())
+async fn health<W: Dial>(_: Shared<W>, _: Input) -> Reply {
+    Ok(json_of(json!({ "status": "ok" }).to_string()))
 }
 
 /// Readiness: whether the node can write. A load balancer should route around it while it cannot.
-pub(super) async fn ready<W: Dial>(State(console): State<Console<W>>) -> Result<Response, Problem> {
-    let facts = Client::within(&console.served.node)
-        .health(PATIENCE)
-        .await
-        .map_err(|failure| Problem::of_read(failure, None))?;
+async fn ready<W: Dial>(served: Shared<W>, _: Input) -> Reply {
+    let facts =
+        Client::within(&served.node).health(PATIENCE).await.map_err(|failure| Problem::of_read(failure, None))?;
     let fact = |name: &str| facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str());
     match fact("can_write") {
         Some("yes") => Ok(json_of(json!({ "can_write": true }).to_string())),

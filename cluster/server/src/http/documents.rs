@@ -1,175 +1,194 @@
-//! The document API: `/v1/documents/KEYSPACE/ID` is a JSON document, and `PATCH` changes part of it.
-//!
-//! ```text
-//!   GET     200 the document as it was written, ETag its version           304, 404 as for keys
-//!   PUT     200 {"key", "version"}                                         400 invalid JSON
-//!   PATCH   200 {"key", "version", "cost"}    409 the patch does not apply   415 neither JSON Patch nor merge patch
-//!   GET     /v1/documents/KEYSPACE?on=PATH&equals=VALUE: 200 {"documents": [{"key", "document"}, ...], "next"}
-//!   POST    /v1/documents/KEYSPACE: 201, with the generated id in Location
-//! ```
+//! The document API: `/v1/documents/KEYSPACE/KEY` is a JSON document, and `PATCH` changes part of it.
+//! `/v1/documents/KEYSPACE` queries an index, or stores a document under a generated key.
 
-use axum::body::Body;
-use axum::extract::State;
 use axum::http::header::{CONTENT_TYPE, ETAG, LOCATION};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri};
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderName, Method, StatusCode};
+use axum::response::IntoResponse;
 use bytes::Bytes;
-use percent_encoding::percent_decode;
 use serde_json::Value;
-use stormglass_node::client::{Changed, Condition, Found, Patched, Wanted};
-use stormglass_node::coordinator::Completed;
+use stormglass_node::client::{Changed, Client, Condition, Found, Patched, Wanted};
+use stormglass_node::coordinator::{Completed, Failure};
 use stormglass_node::documents::{DocumentError, Patch, check};
-use stormglass_node::world::ClusterWorld;
+use tokio::time::Instant;
 
-use super::Shared;
-use super::keys::{add_warnings, change, differs, header, json, link, object_of_change, read, read_body, rows_of};
+use super::conditions::Preconditions;
+use super::endpoint::{Api, Endpoint, Media};
+use super::headers::media_type;
+use super::input::Input;
+use super::keys::{change, differs, overtaken, read};
+use super::parameters::{COMMON, CONDITIONS, IF_MATCH, IN_KEYSPACE, KEY, LIMIT, Parameter};
 use super::problem::Problem;
-use super::query::{Precondition, Query, etag, part_of_path, precondition, single};
+use super::response::{JSON, Reply, etag, header, json, link, segment, written};
+use super::{Shared, schemas};
+use crate::admin::Description;
+use crate::members::Dial;
 use crate::parse::{context, typed_value};
-use crate::render::{context_text, document_json, patch_cost_json, query_cost_json, report_json};
-
-const PATH: &str = "/v1/documents/";
+use crate::render::{context_text, document_json, patch_cost_json, query_cost_json};
 
 const OPERATIONS: &str = "application/json-patch+json";
 
 const MERGE: &str = "application/merge-patch+json";
 
-/// The keyspace and key of a path.
-fn addressed(uri: &Uri) -> Result<(Query, Bytes), Problem> {
-    addressed_with(uri, &[])
-}
+const QUERY: &[Parameter] = &[
+    Parameter::query("on", "The path of a field, such as `address.city`, or the name of an index.").required(),
+    Parameter::query("equals", "The value to match. What is not valid JSON is a string."),
+    Parameter::query("from", "The lower bound, inclusive. It needs a range index."),
+    Parameter::query("until", "The upper bound, exclusive. It needs a range index."),
+    Parameter::query("after", "The position in the previous page's `next`."),
+    LIMIT,
+];
 
-/// Like `addressed`, for a request that accepts the extra parameters `more`.
-fn addressed_with(uri: &Uri, more: &[&str]) -> Result<(Query, Bytes), Problem> {
-    let mut query = Query::of(uri, more)?;
-    if !query.keyspace.is_empty() {
-        return Err(Problem::bad_request(
-            "the `keyspace` parameter is not allowed here: the keyspace is part of the path",
-        ));
-    }
-    let rest = uri.path().strip_prefix(PATH).unwrap_or_default();
-    let (keyspace, key) = rest.split_once('/').unwrap_or((rest, ""));
-    let keyspace = percent_decode(keyspace.as_bytes()).decode_utf8();
-    query.keyspace = keyspace.map_err(|_| Problem::bad_request("the keyspace name is not valid UTF-8"))?.into_owned();
-    Ok((query, percent_decode(key.as_bytes()).collect::<Vec<u8>>().into()))
-}
-
-pub(super) async fn get<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let (query, key) = addressed(&uri)?;
-    read(&served, &headers, query, key, "application/json").await
-}
-
-pub(super) async fn query<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) -> Result<Response, Problem> {
-    let (query, _) = addressed_with(&uri, &["on", "equals", "from", "until", "after", "limit"])?;
-    let limit = rows_of(&query)?;
-    let value = |name: &str| query.text(name).map(|value| value.map(|value| typed_value(&value)));
-    let Some(on) = query.text("on")? else {
-        return Err(Problem::bad_request("missing parameter `on`: for example ?on=address.city&equals=London"));
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    api.tag = "documents";
+    let of_all =
+        |method, name, summary| Endpoint::new(method, "/v1/documents/{keyspace}", name, summary).takes(&[IN_KEYSPACE]);
+    let of_one = |method, name, summary| {
+        Endpoint::new(method, "/v1/documents/{keyspace}/{*key}", name, summary).takes(&[IN_KEYSPACE, KEY]).takes(COMMON)
     };
+    let applied = || [Media::json::<schemas::Written>()];
+    let write = |method, name, summary| of_one(method, name, summary).returns(200, "Applied.", applied());
+    api.add(
+        of_one(Method::GET, "get_document", "Read a document as it was written")
+            .takes(CONDITIONS)
+            .returns(200, "The document, with its version in `ETag`.", [Media::any_json()])
+            .returns(304, "The version in `If-None-Match` is current.", []),
+        get,
+    );
+    api.add(write(Method::PUT, "put_document", "Write a document").takes(CONDITIONS).body(Media::any_json()), put);
+    api.add(write(Method::DELETE, "delete_document", "Delete a document").takes(CONDITIONS), delete);
+    api.add(
+        write(
+            Method::PATCH,
+            "patch_document",
+            "Change part of a document atomically; a merge patch creates a missing one",
+        )
+        .takes(&[IF_MATCH])
+        .body(Media::json::<schemas::JsonPatch>().named(OPERATIONS))
+        .body(Media::json::<schemas::MergePatch>().named(MERGE)),
+        patch,
+    );
+    api.add(
+        of_all(Method::POST, "post_document", "Store a document under a generated key")
+            .takes(COMMON)
+            .body(Media::any_json())
+            .returns(201, "Stored, at the path in `Location`.", applied()),
+        post,
+    );
+    let page = [Media::json::<schemas::DocumentPage>()];
+    let queries = of_all(Method::GET, "query_documents", "Find documents through an index");
+    api.add(queries.takes(QUERY).takes(COMMON).returns(200, "One page.", page), query);
+}
+
+async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    served.checked_keyspace(&input, Description::check_documents).await?;
+    read(&served, &input, Some(JSON)).await
+}
+
+async fn query<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let parameters = &input.parameters;
+    let value = |name: &str| parameters.parsed(name, |text| Ok(typed_value(text)));
+    let on = parameters.text("on")?.unwrap_or_default();
     let wanted = Wanted { on, equals: value("equals")?, from: value("from")?, until: value("until")? };
-    let after = context(&query.text("after")?.unwrap_or_default()).map_err(Problem::bad_request)?;
-    let found = query.client(&served).query(&wanted, after, limit, query.level, query.timeout).await;
+    if wanted.equals.is_some() && (wanted.from.is_some() || wanted.until.is_some()) {
+        return Err(Problem::bad_request("`equals` cannot be combined with `from` or `until`"));
+    }
+    let (after, limit) = (parameters.parsed("after", context)?.unwrap_or_default(), parameters.page_size()?);
+    let found = input.client(&served).query(&wanted, after, limit, input.level, input.timeout).await;
     let Found { documents, next, cost } = found.result.map_err(|failure| Problem::of_read(failure, None))?;
     let documents: Vec<String> = documents.iter().map(|(key, document)| document_json(key, document)).collect();
-    let next = Value::from(next.map(|next| link(&uri, "after", context_text(&next).as_bytes())));
-    let cost = if query.wants_report { format!(",\"cost\":{}", query_cost_json(&cost, 1)) } else { String::new() };
+    let next = Value::from(next.map(|next| link(&input.uri, "after", context_text(&next).as_bytes())));
+    let cost = if input.wants_report { format!(",\"cost\":{}", query_cost_json(&cost, 1)) } else { String::new() };
     let text = format!("{{\"documents\":[{}],\"next\":{next}{cost}}}\n", documents.join(","));
-    Ok(([(CONTENT_TYPE, "application/json")], text).into_response())
+    Ok(([(CONTENT_TYPE, JSON)], text).into_response())
 }
 
-pub(super) async fn put<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Problem> {
-    let (query, key) = addressed(&uri)?;
-    let (document, _room) = read_body(&served, &headers, body, query.timeout).await?;
-    check(&document).map_err(refused)?;
-    change(&served, &headers, query, key, Some(document)).await
+async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    check(&input.body).map_err(refused)?;
+    served.checked_keyspace(&input, Description::check_documents).await?;
+    change(&served, &input, Some(input.body.clone())).await
 }
 
-pub(super) async fn delete<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let (query, key) = addressed(&uri)?;
-    change(&served, &headers, query, key, None).await
+async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    served.checked_keyspace(&input, Description::check_documents).await?;
+    change(&served, &input, None).await
 }
 
-pub(super) async fn post<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Problem> {
-    let (query, _) = addressed(&uri)?;
-    let (document, _room) = read_body(&served, &headers, body, query.timeout).await?;
-    check(&document).map_err(refused)?;
-    let key = Bytes::from(served.new_identity());
-    let mut client = query.client(&served);
-    let completed = client.put_if(key.clone(), document, Condition::Absent, query.level, query.timeout).await;
-    let Completed { result, report } = completed;
+async fn post<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    check(&input.body).map_err(refused)?;
+    let (key, mut client) = (Bytes::from(served.new_identity()), input.client(&served));
+    let Completed { result, report } =
+        client.put_if(key.clone(), input.body.clone(), Condition::Absent, input.level, input.timeout).await;
     match result.map_err(|failure| Problem::of(failure, report.as_ref()))? {
         Changed::Made(version) => {
-            let mut fields = object_of_change(&key, version, report.filter(|_| query.wants_report));
-            add_warnings(&mut fields, &mut client);
-            let [keyspace, id] = [query.keyspace.as_bytes(), &key].map(part_of_path);
-            let place = header(&format!("{PATH}{keyspace}/{id}"));
-            Ok((StatusCode::CREATED, [(LOCATION, place), (ETAG, header(&etag(version)))], json(fields)).into_response())
+            let fields = written(&key, version, report.filter(|_| input.wants_report), client.take_warnings());
+            let place = header(&format!("/v1/documents/{}/{}", segment(input.keyspace.as_bytes()), segment(&key)));
+            Ok((StatusCode::CREATED, [(LOCATION, place), (ETAG, etag(version))], json(fields)).into_response())
         }
-        Changed::Differs(there) => Ok(differs(there, None)),
+        Changed::Differs(current) => Err(differs(&current, None)),
     }
 }
 
-pub(super) async fn patch<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Problem> {
-    let (query, key) = addressed(&uri)?;
-    let kind = single(&headers, CONTENT_TYPE)?.unwrap_or_default().split(';').next().unwrap_or_default().trim();
-    let patch = match kind {
-        OPERATIONS => Patch::Operations,
-        MERGE => Patch::Merge,
+async fn patch<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let patch = match media_type(&input.headers)?.as_str() {
+        OPERATIONS => Patch::Operations(input.body.clone()),
+        MERGE => Patch::Merge(input.body.clone()),
         other => {
             let why = format!("unsupported content type `{other}`: expected {OPERATIONS} or {MERGE}");
             let problem = Problem::bad_request(why).with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE);
-            let accepted = HeaderValue::from_static("application/json-patch+json, application/merge-patch+json");
-            return Ok(([("accept-patch", accepted)], problem).into_response());
+            return Err(problem.with_header(HeaderName::from_static("accept-patch"), &format!("{OPERATIONS}, {MERGE}")));
         }
     };
-    let version = match precondition(&headers)? {
-        None => None,
-        // JSON Patch already requires an existing document; a merge patch would create one.
-        Some(Precondition::Present) if kind == OPERATIONS => None,
-        Some(Precondition::Of(Condition::Version(version))) => Some(version),
-        Some(Precondition::Present | Precondition::Of(_)) => {
-            return Err(Problem::bad_request(
-                "unsupported precondition: PATCH accepts If-Match with a version, and a JSON Patch also If-Match: *",
-            ));
+    let (key, preconditions) = (input.parameters.bytes("key"), Preconditions::of(&input.headers)?);
+    served.checked_keyspace(&input, Description::check_documents).await?;
+    let mut client = input.client(&served);
+    let Completed { result, report } = match preconditions.as_condition() {
+        Some(Condition::Version(version)) => {
+            client.patch(key.clone(), &patch, Some(version), input.level, input.timeout).await
         }
+        _ if preconditions.is_empty() => client.patch(key.clone(), &patch, None, input.level, input.timeout).await,
+        _ => patch_as_read(&mut client, (&key, &patch), &preconditions, &input).await,
     };
-    let (text, _room) = read_body(&served, &headers, body, query.timeout).await?;
-    let (patch, mut client) = (patch(text), query.client(&served));
-    let completed = client.patch(key.clone(), &patch, version, query.level, query.timeout).await;
-    let Completed { result, report } = completed;
-    match result.map_err(|failure| Problem::of(failure, report.as_ref()))? {
+    let patched = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;
+    let report = report.filter(|_| input.wants_report);
+    match patched {
         Patched::Made { version, document, begun_again } => {
-            let mut fields = object_of_change(&key, version, report.filter(|_| query.wants_report));
+            let mut fields = written(&key, version, report, client.take_warnings());
             fields.insert("cost".to_string(), patch_cost_json(&patch, &document, begun_again));
-            add_warnings(&mut fields, &mut client);
-            Ok(([(ETAG, header(&etag(version)))], json(fields)).into_response())
+            Ok(([(ETAG, etag(version))], json(fields)).into_response())
         }
-        Patched::Differs(there) => Ok(differs(there, report.filter(|_| query.wants_report).as_ref().map(report_json))),
+        Patched::Differs(current) => Err(differs(&current, report.as_ref())),
         Patched::Refused(error) => Err(refused(error)),
     }
+}
+
+/// Reads a document, evaluates `If-Match`, and patches the version that was read.
+async fn patch_as_read<W: Dial>(
+    client: &mut Client<W>,
+    (key, patch): (&Bytes, &Patch),
+    preconditions: &Preconditions,
+    input: &Input,
+) -> Completed<Patched> {
+    let started = Instant::now();
+    let Completed { result, mut report } = client.get(key.clone(), input.level, input.timeout).await;
+    let mut current = match result {
+        Ok(current) => current,
+        Err(failure) => return Completed { result: Err(Failure { unknown: false, ..failure }), report },
+    };
+    // A JSON Patch never creates a document, so `*` need not hold it to one version.
+    let needs_version = !(preconditions.is_existence() && matches!(patch, Patch::Operations(_)));
+    while preconditions.matches(&current) {
+        let left = input.timeout.saturating_sub(started.elapsed());
+        if left.is_zero() {
+            return Completed { result: Err(overtaken()), report };
+        }
+        let patched =
+            client.patch(key.clone(), patch, current.version.filter(|_| needs_version), input.level, left).await;
+        match patched.result {
+            Ok(Patched::Differs(other)) => (current, report) = (other, patched.report),
+            _ => return patched,
+        }
+    }
+    Completed { result: Ok(Patched::Differs(current)), report }
 }
 
 fn refused(error: DocumentError) -> Problem {

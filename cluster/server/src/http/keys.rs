@@ -1,304 +1,195 @@
 //! The key-value API: `/v1/keys/KEY` is a value's raw bytes, and `/v1/keys` lists keys.
 //!
-//! ```text
-//!   GET     200 the value, ETag its version       304 it matches If-None-Match      404 no value
-//!   PUT     200 {"key", "version"}                412 If-Match or If-None-Match failed; the body has the current state
-//!   DELETE  200 the same
-//!   GET /v1/keys?prefix=a&limit=2                 200 {"rows": [{"key", "value"}, ...], "next": "/v1/keys?from=..."}
-//! ```
-//!
 //! With `Accept: application/json`, a value is returned as `stormglass get --json` prints it. A key with several siblings returns 300, with
 //! all of them and a causal context. A write that sends this context in `Stormglass-Context` replaces them.
 
-use std::time::Duration;
-
-use axum::body::{Body, to_bytes};
-use axum::extract::State;
-use axum::http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE, ETAG};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri};
-use axum::response::{IntoResponse, Response};
+use axum::body::Body;
+use axum::http::header::{ACCEPT_RANGES, CONTENT_TYPE, ETAG, VARY};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
+use axum::response::IntoResponse;
 use bytes::Bytes;
-use serde_json::{Map, Value};
+use serde_json::{Value, json};
 use stormglass_node::client::{Changed, Client, Condition, Versioned};
-use stormglass_node::coordinator::{Completed, ConsistencyReport};
-use stormglass_node::limits::{MAX_SCAN_ROWS, MAX_VALUE_BYTES};
+use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind};
 use stormglass_node::outcome::ErrorCode;
-use stormglass_node::versioning::Stamp;
-use stormglass_node::world::ClusterWorld;
-use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
+use super::conditions::Preconditions;
+use super::endpoint::{Api, Endpoint, Media};
+use super::headers::{prefers_json, single};
+use super::input::Input;
+use super::parameters::{COMMON, CONDITIONS, CONSISTENCY, CONTEXT, KEY, KEYSPACE, LIMIT, RANGE, TIMEOUT};
 use super::problem::Problem;
-use super::query::{Precondition, Query, etag, is_known, part_of_path, precondition, rest_of_path, single};
-use super::{Served, Shared};
-use crate::parse::{context, narrowed};
+use super::response::{OCTETS, Reply, etag, header, in_ascii, json, link, written};
+use super::{Served, Shared, schemas};
+use crate::admin::Description;
+use crate::members::Dial;
+use crate::parse::context;
 use crate::render::{add_bytes, context_text, object_of_key, read_fields, report_json};
 
-const PATH: &str = "/v1/keys/";
-
 /// Carries the requested consistency report when the body is the raw value.
-const REPORT: HeaderName = HeaderName::from_static("stormglass-report");
+const REPORT_HEADER: HeaderName = HeaderName::from_static("stormglass-report");
 
 /// Carries the causal context of a key with siblings.
-const CONTEXT: HeaderName = HeaderName::from_static("stormglass-context");
+const CONTEXT_HEADER: HeaderName = HeaderName::from_static("stormglass-context");
 
-/// The default page size.
-const USUAL_ROWS: usize = 100;
-
-pub(super) async fn get<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let query = Query::of(&uri, &[])?;
-    read(&served, &headers, query, rest_of_path(&uri, PATH), "application/octet-stream").await
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    api.tag = "keys";
+    let of_key = |method, name, summary| {
+        Endpoint::new(method, "/v1/keys/{*key}", name, summary).takes(&[KEY, KEYSPACE]).takes(COMMON).takes(CONDITIONS)
+    };
+    let write = |method, name, summary| {
+        of_key(method, name, summary).takes(&[CONTEXT]).returns(200, "Applied.", [Media::json::<schemas::Written>()])
+    };
+    let fields = Media::json::<schemas::KeyValues>;
+    api.add(
+        of_key(Method::GET, "get_key", "Read a key")
+            .returns(200, "The value, with its version in `ETag`.", [Media::bytes(), fields()])
+            .returns(300, "The key has several siblings.", [fields()])
+            .returns(304, "The version in `If-None-Match` is current.", []),
+        get,
+    );
+    api.add(write(Method::PUT, "put_key", "Write a key").body(Media::bytes()), put);
+    api.add(write(Method::DELETE, "delete_key", "Delete a key"), delete);
+    api.add(
+        Endpoint::new(Method::GET, "/v1/keys", "scan_keys", "List keys and values in key order")
+            .takes(RANGE)
+            .takes(&[LIMIT, KEYSPACE, CONSISTENCY, TIMEOUT])
+            .returns(200, "One page.", [Media::json::<schemas::KeyPage>()]),
+        scan,
+    );
 }
 
-/// Reads a key and returns its value with the content type `kind`.
-pub(super) async fn read<W: ClusterWorld>(
-    served: &Served<W>,
-    headers: &HeaderMap,
-    query: Query,
-    key: Bytes,
-    kind: &'static str,
-) -> Result<Response, Problem> {
-    let Completed { result, report } = query.client(served).get_all(key.clone(), query.level, query.timeout).await;
+async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let media_type = (!prefers_json(&input.headers)).then_some(OCTETS);
+    Ok(([(VARY, "Accept")], read(&served, &input, media_type).await).into_response())
+}
+
+/// Reads a key and returns its value with this media type, or without one as the fields of `get --json`.
+pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type: Option<&'static str>) -> Reply {
+    let (key, preconditions) = (input.parameters.bytes("key"), Preconditions::of(&input.headers)?);
+    let Completed { result, report } = input.client(served).get_all(key.clone(), input.level, input.timeout).await;
     let read = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
-    let report = report.filter(|_| query.wants_report);
-    let mut more = HeaderMap::new();
-    if let Some(version) = read.version {
-        more.insert(ETAG, header(&etag(version)));
-        if !read.values.is_empty() && is_known(headers, version)? {
-            return Ok((StatusCode::NOT_MODIFIED, more).into_response());
-        }
-    }
+    let report = report.filter(|_| input.wants_report);
+    let mut headers = HeaderMap::from_iter([(ACCEPT_RANGES, HeaderValue::from_static("none"))]);
+    headers.extend(read.version.map(|version| (ETAG, etag(version))));
     if !read.context.is_empty() {
-        more.insert(CONTEXT, header(&context_text(&read.context)));
+        headers.insert(CONTEXT_HEADER, header(&context_text(&read.context)));
     }
-    let wants_fields = |accept: &HeaderValue| accept.as_bytes().starts_with(b"application/json");
-    // A document is already JSON.
-    let wants_json = kind != "application/json" && headers.get_all(ACCEPT).iter().any(wants_fields);
-    match &read.values[..] {
+    let fields = || json(read_fields(&key, &read, report.as_ref()));
+    // Preconditions apply only to what would be a 200 (RFC 9110, section 13.2.1).
+    let value = match &read.values[..] {
         [] => {
-            let problem = Problem::new(ErrorCode::NotFound, "the key has no value");
-            let problem = match read.version {
-                Some(version) => problem.with("version", version.to_string()),
-                None => problem,
-            };
-            let problem = match &report {
-                Some(report) => problem.with("report", report_json(report)),
-                None => problem,
-            };
-            Ok((more, problem).into_response())
+            let problem = Problem::new(ErrorCode::NotFound, "the key has no value").with_report(report.as_ref());
+            let problem =
+                read.version.iter().fold(problem, |problem, version| problem.with("version", version.to_string()));
+            return Ok((headers, problem).into_response());
         }
-        [value] if !wants_json => {
-            more.insert(CONTENT_TYPE, HeaderValue::from_static(kind));
-            if let Some(report) = &report {
-                more.insert(REPORT, header(&in_ascii(&report_json(report).to_string())));
-            }
-            Ok((more, Body::from(value.clone())).into_response())
-        }
-        values => {
-            let status = if values.len() > 1 { StatusCode::MULTIPLE_CHOICES } else { StatusCode::OK };
-            let fields = read_fields(&key, &read, report.as_ref());
-            Ok((status, more, json(fields)).into_response())
-        }
+        [value] => value.clone(),
+        _ => return Ok((StatusCode::MULTIPLE_CHOICES, headers, fields()).into_response()),
+    };
+    let current = Versioned { value: Some(value.clone()), version: read.version };
+    if !preconditions.matches(&current) {
+        return Err(differs(&current, report.as_ref()));
     }
+    if !preconditions.none_matches(&current) {
+        return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
+    }
+    let Some(media_type) = media_type else { return Ok((headers, fields()).into_response()) };
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    headers.extend(report.map(|report| (REPORT_HEADER, header(&in_ascii(&report_json(&report).to_string())))));
+    Ok((headers, Body::from(value)).into_response())
 }
 
-pub(super) async fn put<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-    body: Body,
-) -> Result<Response, Problem> {
-    let query = Query::of(&uri, &[])?;
-    let (value, _room) = read_body(&served, &headers, body, query.timeout).await?;
-    change(&served, &headers, query, rest_of_path(&uri, PATH), Some(value)).await
+async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    change(&served, &input, Some(input.body.clone())).await
 }
 
-pub(super) async fn delete<W: ClusterWorld>(
-    State(served): Shared<W>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let query = Query::of(&uri, &[])?;
-    change(&served, &headers, query, rest_of_path(&uri, PATH), None).await
+async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    if input.headers.get(CONTEXT_HEADER).is_none_or(HeaderValue::is_empty) {
+        served.checked_keyspace(&input, Description::check_delete_without_context).await?;
+    }
+    change(&served, &input, None).await
 }
 
-pub(super) async fn scan<W: ClusterWorld>(State(served): Shared<W>, uri: Uri) -> Result<Response, Problem> {
-    let query = Query::of(&uri, &["from", "until", "prefix", "limit"])?;
-    let (from, until) = narrowed(query.bytes("from"), query.bytes("until"), &query.bytes("prefix"));
-    let limit = rows_of(&query)?;
-    let Completed { result, report } = query.client(&served).scan(from, until, limit, query.level, query.timeout).await;
-    let page = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
+async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let ((from, until), limit) = (input.parameters.range(), input.parameters.page_size()?);
+    let page = input.client(&served).scan(from, until, limit, input.level, input.timeout).await;
+    let page = page.result.map_err(|failure| Problem::of_read(failure, None))?;
     let row = |(key, value): &(Bytes, Bytes)| {
         let mut row = object_of_key(key);
         add_bytes(&mut row, "value", value);
         Value::Object(row)
     };
-    let mut fields = Map::new();
-    fields.insert("rows".to_string(), page.rows.iter().map(row).collect());
-    fields.insert("next".to_string(), page.next.map(|next| link(&uri, "from", &next)).into());
-    let report = report.filter(|_| query.wants_report);
-    fields.extend(report.map(|report| ("report".to_string(), report_json(&report))));
-    Ok(json(fields))
-}
-
-/// The page size of a request.
-pub(super) fn rows_of(query: &Query) -> Result<usize, Problem> {
-    match query.number("limit")?.unwrap_or(USUAL_ROWS) {
-        limit if (1..=MAX_SCAN_ROWS).contains(&limit) => Ok(limit),
-        _ => Err(Problem::bad_request(format!("invalid `limit`: expected 1 to {MAX_SCAN_ROWS}"))),
-    }
-}
-
-/// The link to the next page: the same request with the parameter `name` set to `from`.
-pub(super) fn link(uri: &Uri, name: &str, from: &[u8]) -> String {
-    let name = format!("{name}=");
-    let others = uri.query().unwrap_or_default().split('&').filter(|part| !part.is_empty() && !part.starts_with(&name));
-    let from = format!("{name}{}", part_of_path(from));
-    format!("{}?{}", uri.path(), others.chain([&from[..]]).collect::<Vec<_>>().join("&"))
+    let next = page.next.map(|next| link(&input.uri, "from", &next));
+    Ok(json(json!({ "rows": page.rows.iter().map(row).collect::<Value>(), "next": next })))
 }
 
 /// Writes or deletes a key, subject to the request's conditional headers.
-pub(super) async fn change<W: ClusterWorld>(
-    served: &Served<W>,
-    headers: &HeaderMap,
-    query: Query,
-    key: Bytes,
-    value: Option<Bytes>,
-) -> Result<Response, Problem> {
-    let mut client = query.client(served);
-    let knowing = single(headers, CONTEXT)?.map(context).transpose().map_err(Problem::bad_request)?;
-    let completed = match (precondition(headers)?, knowing) {
-        (Some(_), Some(_)) => {
-            return Err(Problem::bad_request("a conditional header cannot be combined with Stormglass-Context"));
-        }
-        (Some(Precondition::Of(condition)), None) => {
-            client.put_or_delete_if(key.clone(), value, condition, query.level, query.timeout).await
-        }
-        (Some(Precondition::Present), None) => change_present(&mut client, &key, value, &query).await,
-        (None, knowing) => {
-            let knowing = knowing.unwrap_or_default();
-            let written = match value {
-                Some(value) => client.put_knowing(key.clone(), value, knowing, query.level, query.timeout).await,
-                None => client.delete_knowing(key.clone(), knowing, query.level, query.timeout).await,
-            };
-            Completed { result: written.result.map(Changed::Made), report: written.report }
-        }
+pub(super) async fn change<W: Dial>(served: &Served<W>, input: &Input, value: Option<Bytes>) -> Reply {
+    let (mut client, key) = (input.client(served), input.parameters.bytes("key"));
+    let knowing = single(&input.headers, CONTEXT_HEADER)?.map(context).transpose().map_err(Problem::bad_request)?;
+    let preconditions = Preconditions::of(&input.headers)?;
+    let Completed { result, report } = if preconditions.is_empty() {
+        let knowing = knowing.unwrap_or_default();
+        let written = match value {
+            Some(value) => client.put_knowing(key.clone(), value, knowing, input.level, input.timeout).await,
+            None => client.delete_knowing(key.clone(), knowing, input.level, input.timeout).await,
+        };
+        Completed { result: written.result.map(Changed::Made), report: written.report }
+    } else if knowing.is_some() {
+        return Err(Problem::bad_request("a conditional header cannot be combined with Stormglass-Context"));
+    } else if let Some(condition) = preconditions.as_condition() {
+        client.put_or_delete_if(key.clone(), value, condition, input.level, input.timeout).await
+    } else {
+        change_as_read(&mut client, (&key, value), &preconditions, input).await
     };
-    let Completed { result, report } = completed;
-    match result.map_err(|failure| Problem::of(failure, report.as_ref()))? {
+    let changed = result.map_err(|failure| Problem::of(failure, report.as_ref()))?;
+    let report = report.filter(|_| input.wants_report);
+    match changed {
         Changed::Made(version) => {
-            let mut fields = object_of_change(&key, version, report.filter(|_| query.wants_report));
-            add_warnings(&mut fields, &mut client);
-            Ok(([(ETAG, header(&etag(version)))], json(fields)).into_response())
+            Ok(([(ETAG, etag(version))], json(written(&key, version, report, client.take_warnings()))).into_response())
         }
-        Changed::Differs(there) => Ok(differs(there, report.filter(|_| query.wants_report).as_ref().map(report_json))),
+        Changed::Differs(current) => Err(differs(&current, report.as_ref())),
     }
 }
 
-/// The 412 response for a failed condition, with the current state.
-pub(super) fn differs(there: Versioned, report: Option<Value>) -> Response {
-    let problem = Problem::new(ErrorCode::ConditionFailed, "the condition does not hold: nothing was changed");
-    let problem = problem.with("version", there.version.map(|version| version.to_string()));
-    let problem = match report {
-        Some(report) => problem.with("report", report),
-        None => problem,
-    };
-    let mut more = HeaderMap::new();
-    more.extend(there.version.map(|version| (ETAG, header(&etag(version)))));
-    (more, problem).into_response()
-}
-
-/// Changes a key only if it has a value: reads it, then writes on condition that it is unchanged.
-async fn change_present<W: ClusterWorld>(
+/// Reads a key, evaluates the preconditions, and writes on condition that the key is unchanged.
+async fn change_as_read<W: Dial>(
     client: &mut Client<W>,
-    key: &Bytes,
-    value: Option<Bytes>,
-    query: &Query,
+    (key, value): (&Bytes, Option<Bytes>),
+    preconditions: &Preconditions,
+    input: &Input,
 ) -> Completed<Changed> {
     let started = Instant::now();
-    let read = client.get(key.clone(), query.level, query.timeout).await;
-    let (mut there, mut report) = match read.result {
-        Ok(there) => (there, read.report),
-        Err(failure) => return Completed { result: Err(failure), report: read.report },
+    let Completed { result, mut report } = client.get(key.clone(), input.level, input.timeout).await;
+    let mut current = match result {
+        Ok(current) => current,
+        Err(failure) => return Completed { result: Err(Failure { unknown: false, ..failure }), report },
     };
-    while let Versioned { value: Some(_), version: Some(version) } = there {
-        let left = query.timeout.saturating_sub(started.elapsed());
-        let condition = Condition::Version(version);
-        let changed = client.put_or_delete_if(key.clone(), value.clone(), condition, query.level, left).await;
+    while preconditions.matches(&current) && preconditions.none_matches(&current) {
+        let left = input.timeout.saturating_sub(started.elapsed());
+        if left.is_zero() {
+            return Completed { result: Err(overtaken()), report };
+        }
+        let condition = current.version.map_or(Condition::Absent, Condition::Version);
+        let changed = client.put_or_delete_if(key.clone(), value.clone(), condition, input.level, left).await;
         match changed.result {
-            Ok(Changed::Differs(other)) => (there, report) = (other, changed.report),
+            Ok(Changed::Differs(other)) => (current, report) = (other, changed.report),
             _ => return changed,
         }
     }
-    Completed { result: Ok(Changed::Differs(there)), report }
+    Completed { result: Ok(Changed::Differs(current)), report }
 }
 
-/// The response fields for a successful write.
-pub(super) fn object_of_change(key: &[u8], version: Stamp, report: Option<ConsistencyReport>) -> Map<String, Value> {
-    let mut fields = object_of_key(key);
-    fields.insert("version".to_string(), version.to_string().into());
-    fields.extend(report.map(|report| ("report".to_string(), report_json(&report))));
-    fields
+/// The failure of a conditional write that other writers kept overtaking.
+pub(super) fn overtaken() -> Failure {
+    Failure::not_applied(FailureKind::Timeout, "timed out between reading the key and writing it; try again")
 }
 
-/// Adds the schema validation warnings for the document just written.
-pub(super) fn add_warnings<W: ClusterWorld>(fields: &mut Map<String, Value>, client: &mut Client<W>) {
-    let warnings = client.take_warnings();
-    if !warnings.is_empty() {
-        fields.insert("warnings".to_string(), warnings.into());
-    }
-}
-
-/// Reads a request body once it fits in the memory budget.
-pub(super) async fn read_body<W: ClusterWorld>(
-    served: &Served<W>,
-    headers: &HeaderMap,
-    body: Body,
-    timeout: Duration,
-) -> Result<(Bytes, OwnedSemaphorePermit), Problem> {
-    let too_long = || {
-        let why = format!("the body exceeds {MAX_VALUE_BYTES} bytes: split the value over several keys");
-        Problem::new(ErrorCode::ValueTooLarge, why)
-    };
-    // Without a Content-Length, reserve the maximum size.
-    let said = single(headers, CONTENT_LENGTH)?.and_then(|length| length.parse().ok());
-    let length: usize = said.unwrap_or(MAX_VALUE_BYTES);
-    if length > MAX_VALUE_BYTES {
-        return Err(too_long());
-    }
-    let until = Instant::now() + timeout;
-    let late = || {
-        Problem::new(ErrorCode::Timeout, "timed out reading the request body; nothing was changed")
-            .with_status(StatusCode::REQUEST_TIMEOUT)
-    };
-    let busy = || Problem::new(ErrorCode::Overloaded, "the memory budget for request bodies is exhausted; retry later");
-    let room = timeout_at(until, served.bodies.clone().acquire_many_owned(length as u32)).await.map_err(|_| busy())?;
-    let value = timeout_at(until, to_bytes(body, MAX_VALUE_BYTES)).await.map_err(|_| late())?;
-    let value = value.map_err(|_| too_long())?;
-    Ok((value, room.expect("the semaphore is never closed")))
-}
-
-pub(super) fn json(fields: Map<String, Value>) -> Response {
-    ([(CONTENT_TYPE, "application/json")], Value::Object(fields).to_string() + "\n").into_response()
-}
-
-/// A header value from text that we generated, which is printable ASCII.
-pub(super) fn header(text: &str) -> HeaderValue {
-    HeaderValue::from_str(text).unwrap_or_else(|_| HeaderValue::from_static("?"))
-}
-
-/// Escapes JSON so that it is valid in a header.
-fn in_ascii(json: &str) -> String {
-    let mut text = String::with_capacity(json.len());
-    for letter in json.chars() {
-        match letter {
-            ' '..='~' => text.push(letter),
-            _ => letter.encode_utf16(&mut [0; 2]).iter().for_each(|unit| text.push_str(&format!("\\u{unit:04x}"))),
-        }
-    }
-    text
+/// The 412 response for a failed condition, with the current version.
+pub(super) fn differs(current: &Versioned, report: Option<&ConsistencyReport>) -> Problem {
+    let problem = Problem::new(ErrorCode::ConditionFailed, "the condition does not hold: nothing was changed");
+    let problem = problem.with("version", current.version.map(|version| version.to_string())).with_report(report);
+    current.version.iter().fold(problem, |problem, version| problem.with_header(ETAG, &format!("\"{version}\"")))
 }

@@ -1,45 +1,56 @@
-//! The HTTP front end: keys, documents and cells for `curl` and any HTTP client, and the dashboard.
+//! The HTTP front end: keys, documents, cells and keyspaces for `curl` and any HTTP client, and the dashboard.
 //!
 //! ```text
-//!   GET /v1/keys/milk ─▶ router ─▶ query.rs: keyspace, level, timeout ────▶ keys.rs ─▶ Client::within(node)
-//!                                                            200, value, ETag ◀─┴─▶ problem.rs: 412, not applied, why
+//!   GET /v1/keys/milk ─▶ origin.rs ─▶ endpoint.rs ─▶ input.rs: parameters, headers, body ─▶ keys.rs ─▶ Client::within(node)
+//!                                                                         200, value, ETag ◀─┴─▶ problem.rs: 412, not applied, why
 //! ```
 //!
 //! This layer only translates requests. Connections may idle for 30 seconds. At most 1,024 are open at once; the rest wait.
 
 mod cells;
+mod conditions;
 mod dashboard;
+mod definitions;
 mod documents;
+mod endpoint;
+mod headers;
+mod input;
 mod keys;
+mod keyspaces;
+mod origin;
+mod parameters;
 mod problem;
-mod query;
+mod response;
+mod schemas;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::{Request, State};
-use axum::http::header::{CONTENT_SECURITY_POLICY, X_CONTENT_TYPE_OPTIONS};
-use axum::http::{HeaderValue, Method, StatusCode, Uri};
-use axum::middleware::{Next, from_fn};
-use axum::response::{IntoResponse, Response};
-use axum::routing::get;
+use axum::http::{Request, StatusCode, Uri};
+use axum::middleware::from_fn_with_state;
 use engine::world::{Clock, Rng};
 use hyper::server::conn::http1;
+use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
-use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::NodeId;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use self::dashboard::Console;
+use self::endpoint::Api;
+use self::input::Input;
+pub use self::origin::Origin;
+use self::origin::{LocalAddress, guard};
 use self::problem::Problem;
 use crate::Error;
+use crate::admin::Description;
 use crate::members::Dial;
 
 /// Maximum open connections; further ones wait.
@@ -55,18 +66,32 @@ const REST: Duration = Duration::from_millis(100);
 const BODIES_BYTES_MAX: usize = 128 << 20;
 
 /// State shared by all handlers.
-#[derive(Clone)]
-struct Served<W: ClusterWorld> {
+struct Served<W: Dial> {
     node: Node<W>,
     /// The body memory budget, one permit per byte.
     bodies: Arc<Semaphore>,
     clock: W::Clock,
-    identities: Arc<Mutex<Rng>>,
+    identities: Mutex<Rng>,
+    console: Console<W>,
+    /// The OpenAPI document, set once all routes are declared.
+    openapi: OnceLock<String>,
 }
 
-type Shared<W> = State<Served<W>>;
+type Shared<W> = Arc<Served<W>>;
 
-impl<W: ClusterWorld> Served<W> {
+impl<W: Dial> Served<W> {
+    /// The request's keyspace, if it passes `check`. The node's own catalog answers the common case.
+    async fn checked_keyspace(
+        &self,
+        input: &Input,
+        check: impl Fn(&Description) -> Result<(), Error>,
+    ) -> Result<Description, Problem> {
+        match Description::in_catalog(&self.node.keyspaces(), &input.keyspace) {
+            Some(keyspace) if check(&keyspace).is_ok() => Ok(keyspace),
+            _ => Ok(Box::pin(input.admin(self).checked_keyspace(&input.keyspace, check)).await?),
+        }
+    }
+
     /// A new time-ordered id (UUID version 7).
     fn new_identity(&self) -> String {
         let mut identities = self.identities.lock().unwrap_or_else(PoisonError::into_inner);
@@ -76,15 +101,34 @@ impl<W: ClusterWorld> Served<W> {
     }
 }
 
+/// A bound address, and the origins whose pages may use it.
+#[derive(Debug)]
+pub struct Listener {
+    socket: TcpListener,
+    origins: Vec<Origin>,
+}
+
+impl Listener {
+    /// The bound address.
+    pub fn local_addr(&self) -> std::io::Result<SocketAddr> {
+        self.socket.local_addr()
+    }
+}
+
 /// Binds the address early, so that the node fails to start if it is unavailable.
-pub async fn listen(address: &str) -> Result<TcpListener, Error> {
+pub async fn listen(address: &str, origins: &[Origin]) -> Result<Listener, Error> {
     let refused = |error| Error::Unavailable(format!("cannot listen on {address} for HTTP: {error}"));
-    TcpListener::bind(address).await.map_err(refused)
+    let (socket, mut origins) = (TcpListener::bind(address).await.map_err(refused)?, origins.to_vec());
+    // An address that is given by name is the node's own under that name too.
+    if address.parse::<SocketAddr>().is_err() {
+        origins.extend(format!("http://{address}").parse());
+    }
+    Ok(Listener { socket, origins })
 }
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
 pub async fn serve<W: Dial>(
-    listener: TcpListener,
+    Listener { socket: listener, origins }: Listener,
     (node, world): (&Node<W>, &W),
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
@@ -93,9 +137,11 @@ pub async fn serve<W: Dial>(
         node: node.clone(),
         bodies: Arc::new(Semaphore::new(BODIES_BYTES_MAX)),
         clock: world.clock().clone(),
-        identities: Arc::new(Mutex::new(world.rng("documents"))),
+        identities: Mutex::new(world.rng("documents")),
+        console: Console::new(fixed),
+        openapi: OnceLock::new(),
     };
-    let (service, open) = (TowerToHyperService::new(router(served, fixed)), GracefulShutdown::new());
+    let (service, open) = (TowerToHyperService::new(router(Arc::new(served), origins)), GracefulShutdown::new());
     let mut connections = http1::Builder::new();
     connections.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
@@ -114,7 +160,13 @@ pub async fn serve<W: Dial>(
             Ok((stream, _)) => {
                 // Responses are small and latency-sensitive.
                 let _ = stream.set_nodelay(true);
-                let served = open.watch(connections.serve_connection(TokioIo::new(stream), service.clone()));
+                // Only a connection that is already closed has no address.
+                let (Ok(local), service) = (stream.local_addr(), service.clone()) else { continue };
+                let service = service_fn(move |mut request: Request<_>| {
+                    request.extensions_mut().insert(LocalAddress(local));
+                    service.call(request)
+                });
+                let served = open.watch(connections.serve_connection(TokioIo::new(stream), service));
                 tokio::spawn(async move {
                     // A disconnect or protocol error affects only that client.
                     let _ = served.await;
@@ -131,65 +183,23 @@ pub async fn serve<W: Dial>(
     open.shutdown().await;
 }
 
-/// The routes for keys, documents and cells. They use no network except through the node.
-fn data_routes<W: ClusterWorld>(served: Served<W>) -> Router {
-    Router::new()
-        .route("/v1/keys", get(keys::scan))
-        .route("/v1/keys/{*key}", get(keys::get).put(keys::put).delete(keys::delete))
-        .route("/v1/documents/{keyspace}", get(documents::query).post(documents::post))
-        .route("/v1/cells/{keyspace}", get(cells::scan))
-        .route("/v1/cells/{keyspace}/{*row}", get(cells::get).put(cells::put).delete(cells::delete))
-        .route(
-            "/v1/documents/{keyspace}/{*id}",
-            get(documents::get).put(documents::put).patch(documents::patch).delete(documents::delete),
-        )
-        .with_state(served)
-}
-
-fn router<W: Dial>(served: Served<W>, fixed: BTreeMap<NodeId, String>) -> Router {
-    Router::new()
-        .route("/", get(dashboard::page))
-        .route("/console.js", get(dashboard::script))
-        .route("/console.css", get(dashboard::style))
-        .route("/v1/overview", get(dashboard::overview))
-        .route("/v1/system", get(dashboard::tables))
-        .route("/v1/system/{table}", get(dashboard::table))
-        .route("/v1/why/{*key}", get(dashboard::explain))
-        .route("/metrics", get(dashboard::metrics))
-        .route("/health", get(dashboard::health))
-        .route("/ready", get(dashboard::ready))
-        .with_state(Console::of(served.clone(), fixed))
-        .merge(data_routes(served))
+fn router<W: Dial>(served: Shared<W>, origins: Vec<Origin>) -> Router {
+    let mut api = Api::new(served.clone());
+    for routes in
+        [keys::routes, documents::routes, cells::routes, keyspaces::routes, definitions::routes, dashboard::routes]
+    {
+        routes(&mut api);
+    }
+    let (router, openapi) = api.finish();
+    served.openapi.get_or_init(|| openapi.to_json().expect("the document has only text keys"));
+    router
         .fallback(async |uri: Uri| {
-            let why = format!("unknown path {}: the endpoints are listed in cluster/docs/http.md", uri.path());
+            let why = format!("unknown path {}: /v1/openapi.json lists the endpoints", uri.path());
             Problem::new(ErrorCode::NotFound, why)
         })
         .method_not_allowed_fallback(async || {
             Problem::new(ErrorCode::UnsupportedOperation, "method not allowed; see the Allow header")
                 .with_status(StatusCode::METHOD_NOT_ALLOWED)
         })
-        .layer(from_fn(guard))
-}
-
-/// Rejects cross-site requests, and stops browsers from executing stored values.
-async fn guard(request: Request, next: Next) -> Response {
-    // Other sites may only link to the dashboard. Its own requests are then same-origin.
-    let is_link_to_page = request.uri().path() == "/" && request.method() == Method::GET;
-    let is_of_another_site = !is_link_to_page
-        && request
-            .headers()
-            .get("sec-fetch-site")
-            .is_some_and(|site| matches!(site.as_bytes(), b"cross-site" | b"same-site"));
-    let mut response = if is_of_another_site {
-        Problem::new(ErrorCode::InvalidRequest, "cross-site requests are not allowed")
-            .with_status(StatusCode::FORBIDDEN)
-            .into_response()
-    } else {
-        next.run(request).await
-    };
-    let headers = response.headers_mut();
-    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    // The dashboard's files set their own policy.
-    headers.entry(CONTENT_SECURITY_POLICY).or_insert(HeaderValue::from_static("default-src 'none'; sandbox"));
-    response
+        .layer(from_fn_with_state(Arc::from(origins), guard))
 }

@@ -11,7 +11,7 @@
 
 use axum::body::Body;
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
 use stormglass_node::coordinator::{ConsistencyReport, Failure, FailureKind};
@@ -40,12 +40,20 @@ pub(super) struct Problem {
     detail: String,
     is_unknown: bool,
     more: Map<String, Value>,
+    headers: Vec<(HeaderName, HeaderValue)>,
 }
 
 impl Problem {
     /// An error for a request that was definitely not applied.
     pub(super) fn new(code: ErrorCode, detail: impl Into<String>) -> Self {
-        Self { code, status: status_of(code), detail: detail.into(), is_unknown: false, more: Map::new() }
+        Self {
+            code,
+            status: status_of(code),
+            detail: detail.into(),
+            is_unknown: false,
+            more: Map::new(),
+            headers: Vec::new(),
+        }
     }
 
     pub(super) fn bad_request(detail: impl ToString) -> Self {
@@ -61,10 +69,39 @@ impl Problem {
             // The node has classified the request as invalid, so clients must not be told to retry it.
             problem.status = StatusCode::BAD_REQUEST;
         }
-        match report {
-            Some(report) => problem.with("report", report_json(report)),
-            None => problem,
+        problem.with_report(report)
+    }
+
+    /// The failure of a metadata change.
+    pub(super) fn of_change(error: Error) -> Self {
+        match error {
+            Error::Request(failure) => Self::of(failure, None),
+            Error::Incomplete(_) => Self::from(error).into_unknown(),
+            other => other.into(),
         }
+    }
+
+    /// The failure of a request that has already committed the change `entry`; 0 if it has not.
+    pub(super) fn after_entry(self, entry: u64) -> Self {
+        if entry == 0 { self } else { self.with("entry", entry) }
+    }
+
+    fn into_unknown(self) -> Self {
+        Self { is_unknown: true, status: StatusCode::GATEWAY_TIMEOUT, ..self }
+    }
+
+    pub(super) fn code(&self) -> ErrorCode {
+        self.code
+    }
+
+    pub(super) fn with_report(self, report: Option<&ConsistencyReport>) -> Self {
+        report.into_iter().fold(self, |problem, report| problem.with("report", report_json(report)))
+    }
+
+    /// Adds a response header, whose value is printable ASCII.
+    pub(super) fn with_header(mut self, name: HeaderName, value: &str) -> Self {
+        self.headers.extend(HeaderValue::from_str(value).map(|value| (name, value)));
+        self
     }
 
     /// Like `of`, for a read. A read changes nothing, so its outcome is never unknown.
@@ -95,7 +132,7 @@ impl From<Error> for Problem {
 
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
-        let Self { code, status, detail, is_unknown, more: mut fields } = self;
+        let Self { code, status, detail, is_unknown, more: mut fields, headers: more_headers } = self;
         fields.insert("title".to_string(), status.canonical_reason().unwrap_or("failed").into());
         fields.insert("status".to_string(), status.as_u16().into());
         fields.insert("code".to_string(), code.as_str().into());
@@ -104,6 +141,7 @@ impl IntoResponse for Problem {
         let mut response = Response::new(Body::from(Value::Object(fields).to_string() + "\n"));
         *response.status_mut() = status;
         let headers = response.headers_mut();
+        headers.extend(more_headers);
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if status == StatusCode::SERVICE_UNAVAILABLE {
             headers.insert(RETRY_AFTER, HeaderValue::from_static("1"));

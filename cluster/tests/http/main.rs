@@ -2,65 +2,22 @@
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
+mod administration;
+mod input;
+mod served;
+#[path = "../support/mod.rs"]
 mod support;
 
-use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
 use std::thread;
 
 use serde_json::{Value, json};
-use support::{ClusterFiles, STORMGLASS, Server, free_ports, stormglass};
+use served::Served;
+use support::{STORMGLASS, stormglass, wait_until};
 
-const MANUAL: &str = concat!(include_str!("../docs/http.md"), include_str!("../docs/documents.md"));
-
-/// A single node that serves HTTP.
-struct Served {
-    folder: tempfile::TempDir,
-    node: String,
-    port: u16,
-    server: Server,
-}
-
-impl Served {
-    fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let (cluster, port) = (ClusterFiles::new(folder.path(), 1, ""), free_ports(1)[0]);
-        let mut serve = Command::new(STORMGLASS);
-        serve.args(["serve", "--config"]).arg(cluster.config(1)).args(["--http", &format!("127.0.0.1:{port}")]);
-        let server = Server::start(&mut serve);
-        Self { node: cluster.address(1), port, server, folder }
-    }
-
-    fn keyspace(&self, name: &str, conflict: &str) {
-        let created = stormglass(&["keyspace", "create", name, "--conflict", conflict, "--node", &self.node]);
-        assert_eq!(created.code, 0, "{}", created.err);
-    }
-
-    /// Sends a request as it is written here; returns status, head and body.
-    fn ask(&self, request: &str, body: &[u8]) -> (u16, String, Vec<u8>) {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.port)).unwrap();
-        let length = format!("Host: localhost\r\nConnection: close\r\nContent-Length: {}\r\n\r\n", body.len());
-        let (line, headers) = request.split_once('\n').unwrap_or((request, ""));
-        let headers: String = headers.lines().map(|header| format!("{header}\r\n")).collect();
-        let head = format!("{line} HTTP/1.1\r\n{headers}");
-        stream.write_all(head.as_bytes()).unwrap();
-        stream.write_all(length.as_bytes()).unwrap();
-        // A node that refuses a long body does not wait for it.
-        let _ = stream.write_all(body);
-        let mut answer = Vec::new();
-        let _ = stream.read_to_end(&mut answer);
-        let end = answer.windows(4).position(|four| four == b"\r\n\r\n").unwrap();
-        let head = String::from_utf8(answer[..end].to_vec()).unwrap();
-        (head[9..12].parse().unwrap(), head, answer[end + 4..].to_vec())
-    }
-
-    fn json(&self, request: &str, body: &[u8]) -> (u16, Value) {
-        let (status, _, body) = self.ask(request, body);
-        (status, serde_json::from_slice(&body).unwrap())
-    }
-}
+const MANUAL: &str = concat!(include_str!("../../docs/http.md"), include_str!("../../docs/documents.md"));
 
 /// Masks versions, which differ between runs.
 fn without_versions(text: &str) -> String {
@@ -156,7 +113,7 @@ fn invalid_requests_are_rejected_as_not_applied() {
         ("PUT /v1/documents/users/a", b"{", 400),
         ("PATCH /v1/documents/users/a\nContent-Type: application/json", b"{}", 415),
         ("PATCH /v1/documents/users/a\nContent-Type: application/json-patch+json", b"[]", 409),
-        ("PATCH /v1/documents/users/a\nIf-Match: *\nContent-Type: application/merge-patch+json", b"{}", 400),
+        ("PATCH /v1/documents/users/a\nIf-Match: *\nContent-Type: application/merge-patch+json", b"{}", 412),
         ("PUT /v1/keys/a?keyspace=users\nIf-Match: *", b"x", 412),
     ];
     for (request, body, status) in wrong {
@@ -261,6 +218,10 @@ fn a_posted_document_gets_an_id_and_http_stops_with_the_node() {
 #[test]
 fn the_dashboard_and_the_commands_say_the_same() {
     let served = Served::new();
+    // The node records its start in the background, and that must not become the newest change later.
+    wait_until("n1 has recorded its start", || {
+        served.json("GET /v1/system/history", b"").1.to_string().contains("n1 started")
+    });
     for key in 0..50 {
         assert_eq!(served.ask(&format!("PUT /v1/keys/k{key}"), &[b'v'; 1_000]).0, 200);
     }

@@ -1,0 +1,176 @@
+//! The indexes, the schema and the migration of a document keyspace, below `/v1/keyspaces/KEYSPACE`.
+//!
+//! An index is built and a migration is backfilled in the background. A client polls `is_built` or `is_done`.
+
+use axum::http::{Method, StatusCode};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use stormglass_node::documents::{IndexOn, Reshape};
+use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
+use stormglass_node::outcome::ErrorCode;
+use utoipa::ToSchema;
+
+use super::endpoint::{Api, Endpoint, Media};
+use super::input::Input;
+use super::keyspaces::{changing, commit, committed, created, reading};
+use super::parameters::{IN_KEYSPACE, Parameter, Shape, TIMEOUT};
+use super::problem::Problem;
+use super::response::{Reply, json};
+use super::{Shared, schemas};
+use crate::admin::schema;
+use crate::members::Dial;
+use crate::render::{index_json, migration_json};
+
+const INDEX: Parameter = Parameter::path("index", "The index's name.");
+
+/// A new index.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewIndex {
+    /// 1 to 255 bytes, without a slash.
+    #[schema(min_length = 1, pattern = "^[^/]+$")]
+    name: String,
+    /// The path of the field: `address.city`, or `/address/city` if a name contains dots.
+    on: String,
+    /// Also support ordered range queries.
+    #[serde(default)]
+    range: bool,
+    /// Index each element of the arrays on the path.
+    #[serde(default)]
+    each: bool,
+}
+
+/// A new migration.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewMigration {
+    /// As for `stormglass keyspace migration begin`, such as `[{"move": {"from": "town", "to": "address.city"}}]`.
+    #[schema(value_type = Vec<schemas::MigrationChange>, min_items = 1)]
+    changes: Box<RawValue>,
+}
+
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    api.tag = "indexes";
+    let path = "/v1/keyspaces/{keyspace}/indexes";
+    let all = [Media::json::<schemas::Indexes>()];
+    api.add(reading(path, "list_indexes", "List the indexes").returns(200, "All of them.", all), list_indexes);
+    api.add(
+        Endpoint::new(Method::POST, path, "create_index", "Create an index")
+            .takes(&[IN_KEYSPACE, TIMEOUT])
+            .body(Media::json::<NewIndex>())
+            .returns(201, "Created. Poll `Location` until `is_built`.", [Media::json::<schemas::Committed>()]),
+        create_index,
+    );
+    let (path, one) = ("/v1/keyspaces/{keyspace}/indexes/{index}", [Media::json::<schemas::Index>()]);
+    api.add(reading(path, "get_index", "Show an index").takes(&[INDEX]).returns(200, "Its state.", one), get_index);
+    api.add(changing(Method::DELETE, path, "drop_index", "Drop an index").takes(&[INDEX]), drop_index);
+
+    api.tag = "schemas";
+    let (path, one) = ("/v1/keyspaces/{keyspace}/schema", [Media::json::<schemas::StoredSchema>()]);
+    api.add(reading(path, "get_schema", "Show the JSON Schema").returns(200, "The schema.", one), get_schema);
+    api.add(
+        changing(Method::PUT, path, "set_schema", "Validate future writes against a JSON Schema")
+            .takes(&[Parameter::query("refuse", "Reject invalid documents instead of warning.").of(Shape::Switch)])
+            .body(Media::any_json()),
+        set_schema,
+    );
+    api.add(changing(Method::DELETE, path, "remove_schema", "Remove the JSON Schema"), remove_schema);
+
+    api.tag = "migrations";
+    let (path, one) = ("/v1/keyspaces/{keyspace}/migration", [Media::json::<schemas::Migration>()]);
+    api.add(
+        reading(path, "get_migration", "Show the open migration").returns(200, "Its progress.", one),
+        get_migration,
+    );
+    api.add(
+        changing(Method::POST, path, "begin_migration", "Begin a migration").body(Media::json::<NewMigration>()),
+        begin,
+    );
+    let step = |path, name, summary| changing(Method::POST, path, name, summary);
+    api.add(
+        step("/v1/keyspaces/{keyspace}/migration/pause", "pause_migration", "Pause the backfill"),
+        |served, input| migrate(served, input, MigrationStep::Pause),
+    );
+    api.add(
+        step("/v1/keyspaces/{keyspace}/migration/resume", "resume_migration", "Resume the backfill"),
+        |served, input| migrate(served, input, MigrationStep::Resume),
+    );
+    api.add(
+        step("/v1/keyspaces/{keyspace}/migration/undo", "undo_migration", "Reverse the migration"),
+        |served, input| migrate(served, input, MigrationStep::Undo),
+    );
+    api.add(
+        step("/v1/keyspaces/{keyspace}/migration/close", "close_migration", "Close a finished migration"),
+        |served, input| migrate(served, input, MigrationStep::Close),
+    );
+}
+
+async fn list_indexes<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (indexes, away) = input.admin(&served).indexes(&input.keyspace).await?;
+    let away: Vec<String> = away.iter().map(ToString::to_string).collect();
+    Ok(json(json!({ "indexes": indexes.iter().map(index_json).collect::<Value>(), "unreachable": away })))
+}
+
+async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let name = input.parameters.text("index")?.unwrap_or_default();
+    let (indexes, _) = input.admin(&served).indexes(&input.keyspace).await?;
+    let index = indexes.iter().find(|index| index.name == name).ok_or_else(|| {
+        let reason = format!("keyspace `{}` has no index `{name}`", input.keyspace);
+        Problem::new(ErrorCode::IndexNotFound, reason).with_status(StatusCode::NOT_FOUND)
+    })?;
+    Ok(json(index_json(index)))
+}
+
+async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let NewIndex { name, on, range, each } = input.json()?;
+    let on = IndexOn { path: on, range, each };
+    on.check().map_err(Problem::bad_request)?;
+    let command = Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on };
+    Ok(created(commit(&served, &input, command).await?, &[&input.keyspace, "indexes", &name]))
+}
+
+async fn drop_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let name = input.parameters.text("index")?.unwrap_or_default();
+    let dropped = commit(&served, &input, Command::DropIndex { keyspace: input.keyspace.clone(), name }).await;
+    // Here the index is the resource, and not a parameter of a query.
+    dropped.map_err(|problem| match problem.code() {
+        ErrorCode::IndexNotFound => problem.with_status(StatusCode::NOT_FOUND),
+        _ => problem,
+    })
+}
+
+async fn get_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let (mut admin, name) = (input.admin(&served), &input.keyspace);
+    let Some(KeyspaceSchema { refuses, text, .. }) = admin.record(&format!("schema/{name}")).await? else {
+        admin.keyspace(name).await?;
+        return Err(Problem::new(ErrorCode::NotFound, format!("keyspace `{name}` has no schema")));
+    };
+    Ok(json(json!({ "refuses": refuses, "schema": text })))
+}
+
+async fn set_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let schema = schema(input.body.to_vec(), input.parameters.switch("refuse")?).map_err(Problem::bad_request)?;
+    commit(&served, &input, Command::SetSchema { keyspace: input.keyspace.clone(), schema: Some(schema) }).await
+}
+
+async fn remove_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    commit(&served, &input, Command::SetSchema { keyspace: input.keyspace.clone(), schema: None }).await
+}
+
+async fn get_migration<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let none = || Problem::new(ErrorCode::NotFound, format!("keyspace `{}` has no open migration", input.keyspace));
+    Ok(json(migration_json(&input.admin(&served).migration(&input.keyspace).await?.ok_or_else(none)?)))
+}
+
+async fn begin<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let NewMigration { changes } = input.json()?;
+    let changes = Reshape::read(changes.get()).map_err(Problem::bad_request)?;
+    migrate(served, input, MigrationStep::Begin { changes }).await
+}
+
+async fn migrate<W: Dial>(served: Shared<W>, input: Input, step: MigrationStep) -> Reply {
+    let mut admin = input.admin(&served);
+    let entry = admin.migrate(&input.keyspace, step).await;
+    committed(&mut admin, &input, entry).await
+}

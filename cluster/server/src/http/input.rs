@@ -1,0 +1,217 @@
+//! A request's input, checked against its endpoint's declaration. What is not declared is refused.
+//!
+//! ```text
+//!   /v1/keys/caf%C3%A9?keyspace=users&consistency=one&timeout=2s&report
+//!            ╰ bytes    ╰ as --keyspace, --consistency, --timeout and --report of the command line
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::{Body, HttpBody, to_bytes};
+use axum::extract::Request;
+use axum::http::{HeaderMap, StatusCode, Uri};
+use bytes::Bytes;
+use percent_encoding::percent_decode_str;
+use serde::de::DeserializeOwned;
+use stormglass_node::client::Client;
+use stormglass_node::coordinator::Level;
+use stormglass_node::limits::{MAX_SCAN_ROWS, MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
+use stormglass_node::outcome::ErrorCode;
+use stormglass_node::text;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{Instant, timeout_at};
+
+use super::endpoint::Endpoint;
+use super::parameters::{Place, Shape};
+use super::problem::Problem;
+use super::{Served, headers};
+use crate::admin::Admin;
+use crate::members::Dial;
+use crate::parse;
+
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
+
+const DEFAULT_PAGE_SIZE: usize = 100;
+
+/// The checked input of one request.
+#[derive(Debug)]
+pub(super) struct Input {
+    pub(super) uri: Uri,
+    pub(super) headers: HeaderMap,
+    pub(super) parameters: Parameters,
+    /// Empty for the default keyspace.
+    pub(super) keyspace: String,
+    pub(super) level: Option<Level>,
+    pub(super) timeout: Duration,
+    /// Whether the response includes the consistency report.
+    pub(super) wants_report: bool,
+    pub(super) body: Bytes,
+    /// The body's share of the memory budget, held until the request ends.
+    _memory: Option<OwnedSemaphorePermit>,
+}
+
+impl Input {
+    pub(super) async fn read(endpoint: &Endpoint, request: Request, budget: &Arc<Semaphore>) -> Result<Self, Problem> {
+        let (head, body) = request.into_parts();
+        let parameters = Parameters::of(endpoint, &head.uri)?;
+        headers::check(endpoint, &head.headers)?;
+        let level = parameters.text("consistency")?.map(|level| level.parse::<Level>()).transpose();
+        let level = level.map_err(|error| Problem::new(ErrorCode::InvalidConsistencyLevel, error.to_string()))?;
+        let timeout = parameters.parsed("timeout", parse::timeout)?.unwrap_or(DEFAULT_TIMEOUT);
+        let timeout = timeout.min(Duration::from_micros(MAX_TIMEOUT_MICROS));
+        let (keyspace, wants_report) = (parameters.text("keyspace")?.unwrap_or_default(), parameters.switch("report")?);
+        let (body, _memory) = read_body(body, budget, timeout).await?;
+        if endpoint.bodies.is_empty() && !body.is_empty() {
+            return Err(Problem::bad_request("this request takes no body; its parameters go in the URL"));
+        }
+        Ok(Self {
+            uri: head.uri,
+            headers: head.headers,
+            parameters,
+            keyspace,
+            level,
+            timeout,
+            wants_report,
+            body,
+            _memory,
+        })
+    }
+
+    /// A client for the keyspace. It has no session: HTTP clients state what they have seen in their own headers.
+    pub(super) fn client<W: Dial>(&self, served: &Served<W>) -> Client<W> {
+        Client::within(&served.node).in_keyspace(&self.keyspace).without_session()
+    }
+
+    pub(super) fn admin<W: Dial>(&self, served: &Served<W>) -> Admin<W> {
+        Admin::new(Client::within(&served.node), self.timeout)
+    }
+
+    /// The body as a JSON object. Serde would also take an array, as the fields in their order.
+    pub(super) fn json<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        let invalid = |reason: String| Problem::bad_request(format!("invalid body: {reason}"));
+        let body = text::decode(self.body.to_vec()).map_err(invalid)?;
+        if !body.trim_start().starts_with('{') {
+            return Err(invalid("expected a JSON object".to_string()));
+        }
+        serde_json::from_str(&body).map_err(|error| invalid(error.to_string()))
+    }
+}
+
+/// The path and query parameters of a request, still percent-encoded.
+#[derive(Debug)]
+pub(super) struct Parameters(Vec<(&'static str, String)>);
+
+impl Parameters {
+    fn of(endpoint: &Endpoint, uri: &Uri) -> Result<Self, Problem> {
+        let templates = endpoint.path.split('/');
+        let segments = templates.clone().zip(uri.path().splitn(templates.count(), '/'));
+        let name_of = |template: &'static str| Some(template.strip_prefix('{')?.trim_matches(['*', '}']));
+        let mut given: Vec<_> =
+            segments.filter_map(|(template, segment)| Some((name_of(template)?, segment.to_string()))).collect();
+        if let Some((name, _)) = given.iter().find(|(_, segment)| segment.is_empty()) {
+            return Err(Problem::bad_request(format!("the {name} in the path is empty")));
+        }
+        let query = uri.query().filter(|_| !endpoint.is_file).unwrap_or_default();
+        for part in query.split('&').filter(|part| !part.is_empty()) {
+            let (name, value) = part.split_once('=').unwrap_or((part, ""));
+            let Some(declared) = endpoint.declared(Place::Query).find(|declared| declared.name == name) else {
+                let known = endpoint.declared(Place::Query).map(|known| known.name).collect::<Vec<_>>().join(", ");
+                let known = if known.is_empty() { "none" } else { &known };
+                return Err(Problem::bad_request(format!("unknown parameter `{name}`: this request takes {known}")));
+            };
+            if declared.shape != Shape::Texts && given.iter().any(|(other, _)| *other == name) {
+                return Err(Problem::bad_request(format!("duplicate parameter `{name}`")));
+            }
+            given.push((declared.name, value.replace('+', " ")));
+        }
+        let given = Self(given);
+        match endpoint.declared(Place::Query).find(|declared| declared.is_required && !given.has(declared.name)) {
+            Some(missing) => {
+                Err(Problem::bad_request(format!("missing parameter `{}`. {}", missing.name, missing.meaning)))
+            }
+            None => Ok(given),
+        }
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.encoded(name).next().is_some()
+    }
+
+    /// Every value of a parameter, as it was sent.
+    pub(super) fn encoded(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(move |(given, _)| *given == name).map(|(_, value)| value.as_str())
+    }
+
+    /// A parameter's bytes; empty if it is absent.
+    pub(super) fn bytes(&self, name: &str) -> Bytes {
+        percent_decode_str(self.encoded(name).next().unwrap_or_default()).collect::<Vec<u8>>().into()
+    }
+
+    pub(super) fn text(&self, name: &str) -> Result<Option<String>, Problem> {
+        self.parsed(name, |text| Ok(text.to_string()))
+    }
+
+    /// Parses a parameter that is present. An empty value is parsed like any other.
+    pub(super) fn parsed<T>(
+        &self,
+        name: &str,
+        parse: impl Fn(&str) -> Result<T, String>,
+    ) -> Result<Option<T>, Problem> {
+        let parsed = self.encoded(name).next().map(|value| parse(&decoded(value)?));
+        parsed.transpose().map_err(|reason| Problem::bad_request(format!("parameter `{name}`: {reason}")))
+    }
+
+    pub(super) fn switch(&self, name: &str) -> Result<bool, Problem> {
+        Ok(self.parsed(name, parse::boolean)?.unwrap_or(false))
+    }
+
+    pub(super) fn page_size(&self) -> Result<usize, Problem> {
+        let size = self.parsed("limit", |text| {
+            let size = parse::count(text).ok().filter(|size| *size <= MAX_SCAN_ROWS);
+            size.ok_or_else(|| format!("invalid page size `{text}`: expected 1 to {MAX_SCAN_ROWS}"))
+        });
+        Ok(size?.unwrap_or(DEFAULT_PAGE_SIZE))
+    }
+
+    /// The keys that `from`, `until` and `prefix` select.
+    pub(super) fn range(&self) -> (Bytes, Bytes) {
+        parse::narrowed(self.bytes("from"), self.bytes("until"), &self.bytes("prefix"))
+    }
+}
+
+/// Decodes percent-encoded text.
+pub(super) fn decoded(encoded: &str) -> Result<String, String> {
+    percent_decode_str(encoded).decode_utf8().map(String::from).map_err(|_| "the value is not valid UTF-8".to_string())
+}
+
+/// Reads a request body once it fits in the memory budget.
+async fn read_body(
+    body: Body,
+    budget: &Arc<Semaphore>,
+    timeout: Duration,
+) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
+    let too_long = || {
+        let why = format!("the body exceeds {MAX_VALUE_BYTES} bytes: split the value over several keys");
+        Problem::new(ErrorCode::ValueTooLarge, why)
+    };
+    // Without a Content-Length, reserve the maximum size.
+    let length = match body.size_hint().exact().unwrap_or(MAX_VALUE_BYTES as u64) {
+        0 => return Ok((Bytes::new(), None)),
+        length if length > MAX_VALUE_BYTES as u64 => return Err(too_long()),
+        length => length as u32,
+    };
+    let until = Instant::now() + timeout;
+    let late = || {
+        Problem::new(ErrorCode::Timeout, "timed out reading the request body; nothing was changed")
+            .with_status(StatusCode::REQUEST_TIMEOUT)
+    };
+    let busy = || Problem::new(ErrorCode::Overloaded, "the memory budget for request bodies is exhausted; retry later");
+    let memory = timeout_at(until, budget.clone().acquire_many_owned(length)).await.map_err(|_| busy())?;
+    let read = timeout_at(until, to_bytes(body, MAX_VALUE_BYTES)).await.map_err(|_| late())?;
+    let body = read.map_err(|error| match error.into_inner().is::<http_body_util::LengthLimitError>() {
+        true => too_long(),
+        false => Problem::bad_request("the request body is incomplete or malformed"),
+    })?;
+    Ok((body, Some(memory.expect("the semaphore is never closed"))))
+}

@@ -1,0 +1,262 @@
+//! The schemas of JSON bodies in the OpenAPI document.
+//!
+//! `render.rs` builds these bodies for the command line too. The tests in `cluster/tests/http` validate every response against its schema.
+
+#![expect(dead_code, reason = "these types only describe JSON")]
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use super::keyspaces::Family;
+
+/// A failure (RFC 9457).
+#[derive(ToSchema)]
+pub(super) struct Problem {
+    status: u16,
+    title: String,
+    /// The stable error code, such as `keyspace_not_found`. Later versions may add codes.
+    code: String,
+    detail: String,
+    outcome: Outcome,
+    /// The key's current version, after a failed condition or a deletion.
+    version: Option<String>,
+    /// The Raft log index of the last step that an alteration applied before it failed.
+    entry: Option<u64>,
+    report: Option<Report>,
+}
+
+/// Whether a failed request may have changed something.
+#[derive(ToSchema)]
+#[schema(rename_all = "snake_case")]
+enum Outcome {
+    NotApplied,
+    Unknown,
+}
+
+/// How the replicas responded.
+#[derive(ToSchema)]
+struct Report {
+    level: String,
+    required: u32,
+    coordinator: String,
+    took_micros: u64,
+    answers: Vec<ReplicaAnswer>,
+}
+
+/// The response of one replica.
+#[derive(ToSchema)]
+struct ReplicaAnswer {
+    node: String,
+    /// `nothing`, `holds`, `applied`, `superseded` or `refused`.
+    said: String,
+    version: Option<String>,
+    after_micros: Option<u64>,
+    repaired: bool,
+    reason: Option<String>,
+}
+
+/// An applied write. Here and elsewhere, bytes that are not UTF-8 have their exact value in the field `NAME_base64`.
+#[derive(ToSchema)]
+pub(super) struct Written {
+    key: String,
+    key_base64: Option<String>,
+    version: String,
+    /// Violations of a schema that only warns, or that a cell has already expired.
+    warnings: Option<Vec<String>>,
+    cost: Option<PatchCost>,
+    report: Option<Report>,
+}
+
+/// The cost of a patch.
+#[derive(ToSchema)]
+struct PatchCost {
+    bytes_asked: u64,
+    bytes_written: u64,
+    /// Retries caused by concurrent writes.
+    begun_again: u32,
+}
+
+/// A key's newest value, and all its siblings in a keyspace that keeps them.
+#[derive(ToSchema)]
+pub(super) struct KeyValues {
+    key: String,
+    key_base64: Option<String>,
+    value: String,
+    value_base64: Option<String>,
+    version: String,
+    /// The causal context for `Stormglass-Context`.
+    context: Option<String>,
+    siblings: Option<Vec<Sibling>>,
+    report: Option<Report>,
+}
+
+#[derive(ToSchema)]
+struct Sibling {
+    value: String,
+    value_base64: Option<String>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct KeyPage {
+    rows: Vec<KeyRow>,
+    /// The path and query of the next page; null on the last.
+    #[schema(required)]
+    next: Option<String>,
+}
+
+#[derive(ToSchema)]
+struct KeyRow {
+    key: String,
+    key_base64: Option<String>,
+    value: String,
+    value_base64: Option<String>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct DocumentPage {
+    documents: Vec<FoundDocument>,
+    /// The path and query of the next page; null on the last.
+    #[schema(required)]
+    next: Option<String>,
+    cost: Option<Fields>,
+}
+
+#[derive(ToSchema)]
+struct FoundDocument {
+    key: String,
+    key_base64: Option<String>,
+    document: Value,
+}
+
+/// A JSON Patch (RFC 6902).
+#[derive(ToSchema)]
+pub(super) struct JsonPatch(Vec<PatchOperation>);
+
+#[derive(ToSchema)]
+struct PatchOperation {
+    /// `add`, `remove`, `replace`, `move`, `copy` or `test`.
+    op: String,
+    /// A JSON Pointer.
+    path: String,
+    from: Option<String>,
+    value: Option<Value>,
+}
+
+/// A JSON Merge Patch (RFC 7396). A field that is null is removed.
+#[derive(ToSchema)]
+pub(super) struct MergePatch(BTreeMap<String, Value>);
+
+#[derive(ToSchema)]
+pub(super) struct CellPage {
+    cells: Vec<Cell>,
+    /// The parameter `after` of the next page; null on the last.
+    #[schema(required)]
+    next: Option<String>,
+    costs: Option<Vec<Fields>>,
+}
+
+#[derive(ToSchema)]
+struct Cell {
+    row: String,
+    row_base64: Option<String>,
+    family: String,
+    qualifier: String,
+    qualifier_base64: Option<String>,
+    /// Microseconds since 1970.
+    timestamp: u64,
+    /// The timestamp in RFC 3339.
+    time: String,
+    value: String,
+    value_base64: Option<String>,
+}
+
+/// A committed metadata change.
+#[derive(ToSchema)]
+pub(super) struct Committed {
+    /// Its Raft log index.
+    entry: u64,
+}
+
+/// How concurrent writes are resolved.
+#[derive(ToSchema)]
+#[schema(rename_all = "snake_case")]
+pub(super) enum ConflictMode {
+    Lww,
+    Siblings,
+    Linearizable,
+}
+
+#[derive(ToSchema)]
+pub(super) struct Keyspaces {
+    keyspaces: Vec<Keyspace>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct Keyspace {
+    name: String,
+    kind: String,
+    conflict: ConflictMode,
+    replication: u32,
+    write: String,
+    read: String,
+    families: Option<Vec<Family>>,
+    splits: Option<Vec<String>>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct Indexes {
+    indexes: Vec<Index>,
+    /// The nodes that did not answer, and are not included.
+    unreachable: Vec<String>,
+}
+
+/// An index, with its progress and usage summed over the nodes that answer.
+#[derive(ToSchema)]
+pub(super) struct Index {
+    name: String,
+    on: String,
+    range: bool,
+    each: bool,
+    is_built: bool,
+    partitions_built: u32,
+    partitions_to_build: u32,
+    pages_read: u64,
+    rows_written: u64,
+    rows_written_bytes: u64,
+    entries_written: u64,
+    entries_written_bytes: u64,
+    write_cost_increase_percent: Option<f64>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct StoredSchema {
+    /// Whether invalid documents are rejected.
+    refuses: bool,
+    /// The text of the JSON Schema.
+    schema: String,
+}
+
+/// One change, named by its only field: `move`, `wrap`, `unwrap`, `split` or `join`.
+#[derive(ToSchema)]
+pub(super) struct MigrationChange(BTreeMap<String, Value>);
+
+#[derive(ToSchema)]
+pub(super) struct Migration {
+    /// The migration's number within the keyspace.
+    step: u32,
+    is_undone: bool,
+    is_paused: bool,
+    /// Whether the backfill has finished, so that the migration can be closed.
+    is_done: bool,
+    documents_seen: u64,
+    documents_rewritten: u64,
+}
+
+/// Diagnostic fields, as the corresponding command prints them with `--json`.
+#[derive(ToSchema)]
+pub(super) struct Fields(BTreeMap<String, Value>);
+
+#[derive(ToSchema)]
+pub(super) struct Table(Vec<Fields>);
