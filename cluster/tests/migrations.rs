@@ -62,6 +62,10 @@ fn swap_restore_and_undo(nodes: &Nodes, backups: &str) {
         (&nodes.status()["unconverted"][0]["key"], &nodes.status()["schema_version"]),
         (&json!("misfit"), &json!(1))
     );
+    nodes.refuses(r#"document put two {"a":1,"b":2} --keyspace d"#, "ambiguous_schema_version");
+    nodes.run(r#"document put two {"a":1,"b":2} --keyspace d --schema-version 0"#);
+    nodes.run(r#"document patch two --merge {"a":null} --keyspace d --schema-version 1"#);
+    assert_eq!(nodes.get("d", "two"), json!({ "b": 1 }));
     nodes.refuses("increment one --path a --keyspace d", "ambiguous_schema_version");
     nodes.refuses("increment one --path a --keyspace d --schema-version 2", "schema_version_mismatch");
     nodes.run("increment one --path a --by 10 --keyspace d --schema-version 0");

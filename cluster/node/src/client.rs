@@ -190,6 +190,7 @@ impl<W: ClusterWorld> Client<W> {
         if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
             return Completed { result: Err(error.into()), report: None };
         }
+        // A node refuses a causal context wherever there are schema versions.
         if self.schema_version.is_some() && context.is_empty() {
             let changed = Box::pin(self.change((key, Some(value)), None, None, level.into(), timeout)).await;
             return changed.and_then(|changed| match changed {

@@ -47,6 +47,9 @@ pub(crate) struct Put {
     pub(crate) context: Option<Bytes>,
     #[command(flatten)]
     pub(crate) condition: crate::data::conditions::OfPut,
+    /// The schema version that a document is written for. During a migration it is inferred by default.
+    #[arg(long, value_name = "N", conflicts_with_all = ["data", "context"])]
+    pub(crate) schema_version: Option<u32>,
     /// Expire the value after this time, such as 10s or 1h (with --data).
     #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "data")]
     pub(crate) ttl: Option<Duration>,
@@ -62,7 +65,7 @@ pub(crate) struct Delete {
     /// The key.
     #[arg(allow_negative_numbers = true)]
     pub(crate) key: String,
-    /// Delete only the siblings that `get` returned with this causal context (in a keyspace that keeps siblings).
+    /// Delete only the siblings that `get` returned with this causal context. Required in a keyspace that keeps siblings.
     #[arg(long, value_name = "CONTEXT", conflicts_with = "data", value_parser = stormglass_server::parse::context)]
     pub(crate) context: Option<Bytes>,
     #[command(flatten)]

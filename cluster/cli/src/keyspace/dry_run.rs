@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use stormglass_node::documents::{Conversion, Reshape};
 use stormglass_node::metadata::{Conflict, Keyspace, Kind};
 use stormglass_node::outcome::ErrorCode;
-use stormglass_server::render::{object_of_key, readable};
+use stormglass_server::render::{object_of_key, readable, unconverted_json};
 
 use crate::arguments::Asked;
 use crate::connection::{connect, document, require_keyspace};
@@ -99,12 +99,6 @@ fn print_example(key: &[u8], before: &[u8], after: &[u8], json: bool) {
         cut.unwrap_or(text)
     };
     print(&format!("{}:\n  before {}\n  after  {}", harmless(&readable(key)), short(before), short(after)));
-}
-
-pub(super) fn unconverted_json(key: &[u8], reason: &str) -> Value {
-    let mut fields = object_of_key(key);
-    fields.insert("unconverted".to_string(), reason.into());
-    Value::Object(fields)
 }
 
 pub(super) fn unconverted_text(key: &[u8], reason: &str) -> String {

@@ -7,18 +7,18 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use serde_json::json;
 use stormglass_node::client::MigrationReport;
 use stormglass_node::documents::Reshape;
 use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::wire::MigrationState;
+use stormglass_server::render::migration_json;
 
 use super::arguments::Named;
-use super::dry_run::{dry_run, unconverted_json, unconverted_text};
+use super::dry_run::{dry_run, unconverted_text};
 use crate::arguments::Asked;
-use crate::connection::{change, connect, document, nodes, require_keyspace};
-use crate::error::{Failed, not_read};
+use crate::connection::{admin, change, connect, document};
+use crate::error::{Failed, query_failed};
 use crate::output::{counted, print, say};
 
 #[derive(Debug, Subcommand)]
@@ -115,21 +115,8 @@ async fn begin(keyspace: &str, changes: Vec<Reshape>, asked: &Asked, json: bool)
     Ok(code)
 }
 
-/// The state reported by the node that runs the backfill, or else by any node; `None` if no migration is open. A node of an older build
-/// has no report.
 async fn state(Named { name, asked }: &Named) -> Result<Option<(MigrationState, Option<MigrationReport>)>, Failed> {
-    let (mut nodes, mut found) = (nodes(asked).await?.0, None::<(MigrationState, _)>);
-    for client in nodes.values_mut() {
-        if let Some(state) = client.migration(name, asked.timeout).await.map_err(not_read)?
-            && found.as_ref().is_none_or(|(found, _)| state.is_rewriting && !found.is_done)
-        {
-            found = Some((state, client.migration_report(name, asked.timeout).await.ok()));
-        }
-    }
-    if found.is_none() {
-        require_keyspace(name, asked).await?;
-    }
-    Ok(found)
+    admin(asked).await?.migration(name).await.map_err(query_failed)
 }
 
 async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
@@ -142,15 +129,7 @@ async fn show(named: &Named, json: bool) -> Result<ExitCode, Failed> {
     let MigrationState { number, is_undone, is_paused, seen, rewritten, is_done, .. } = state;
     let examples = report.iter().flat_map(|report| &report.examples);
     if json {
-        let fields = json!({
-            "step": number, "is_undone": is_undone, "is_paused": is_paused, "documents_seen": seen,
-            "documents_rewritten": rewritten, "is_done": is_done,
-            "schema_version": report.as_ref().map(|report| report.schema_version),
-            "other_schema_version": report.as_ref().and_then(|report| report.other_schema_version),
-            "documents_unconverted": report.as_ref().map(|report| report.unconverted),
-            "unconverted": Vec::from_iter(examples.map(|example| unconverted_json(&example.key, &example.reason))),
-        });
-        print(&fields.to_string());
+        print(&migration_json(&state, report.as_ref()).to_string());
         return Ok(ExitCode::SUCCESS);
     }
     let way = if is_undone { "rolling back" } else { "applying" };

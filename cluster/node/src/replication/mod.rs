@@ -26,7 +26,7 @@ use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Listed, Listing, Tried};
 use crate::metadata::Conflict;
 use crate::outcome::Level;
-use crate::versioning::{ReadRow, Stamp};
+use crate::versioning::{ReadRow, Stamp, context_of_key};
 use crate::wire::SiblingValues;
 use crate::world::ClusterWorld;
 
@@ -85,11 +85,12 @@ pub(crate) async fn write<W: ClusterWorld>(
 }
 
 /// The reply for a row of a keyspace that is not linearizable, and so has no migrations.
-fn get_reply(row: Option<ReadRow>) -> GetReply {
+fn get_reply(row: Option<ReadRow>, keyspace: &str, key: &[u8]) -> GetReply {
     let Some(row) = row else { return GetReply::default() };
     let version = Some(row.version());
-    let siblings = (row.siblings)
-        .map(|siblings| Box::new(SiblingValues { values: siblings.values(), context: siblings.seen().encode() }));
+    let siblings = (row.siblings).map(|siblings| {
+        Box::new(SiblingValues { values: siblings.values(), context: context_of_key(siblings.seen(), keyspace, key) })
+    });
     GetReply { value: row.row.value, version, siblings, revision: 0 }
 }
 

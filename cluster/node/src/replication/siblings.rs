@@ -16,7 +16,8 @@ pub(super) struct Siblings;
 
 impl Replication for Siblings {
     async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
-        context.across_epochs(target, read).await.map(get_reply)
+        let key = read.key.clone();
+        context.across_epochs(target, read).await.map(|row| get_reply(row, &target.keyspace, &key))
     }
 
     async fn write<W: ClusterWorld>(

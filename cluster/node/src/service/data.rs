@@ -25,7 +25,7 @@ use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::register::Condition;
 use crate::replication::{self, Read, Write};
 use crate::rpc::MemoryBudget;
-use crate::versioning::Stamp;
+use crate::versioning::{Stamp, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
@@ -66,6 +66,7 @@ impl<W: ClusterWorld> DataService<W> {
 
     async fn write(&self, route: Route, write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
         let target = self.context.resolve(route).await?;
+        check_causal_context(&target, &write)?;
         let key = write.key.clone();
         self.statistics.record_access(&target, &key, Access::Write);
         let outcome = replication::write(&self.context, &target, write).await;
@@ -195,6 +196,21 @@ fn route(call: Call, keyspace: String, level: u32, access: Access) -> Route {
 
 fn session_token(token: Option<Version>) -> Result<Option<Stamp>, Failure> {
     token.map(Stamp::try_from).transpose().map_err(|_| Failure::bad_request("malformed session token"))
+}
+
+/// Refuses a causal context that would be ignored, or would replace values that its reader never saw.
+fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> Result<(), Failure> {
+    if write.causal_context.is_empty() {
+        return Ok(());
+    }
+    if target.conflict != Conflict::Siblings {
+        let reason = "a causal context needs a keyspace created with `--conflict siblings`";
+        return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+    }
+    if is_context_of_other_key(&write.causal_context, &target.keyspace, &write.key) {
+        return Err(Failure::bad_request("the causal context belongs to another key; use one from a read of this key"));
+    }
+    Ok(())
 }
 
 fn page_bytes(rows: &[(Bytes, Bytes)]) -> usize {
