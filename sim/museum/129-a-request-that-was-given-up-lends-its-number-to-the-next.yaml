@@ -19,7 +19,7 @@ edits:
       self.reply(number, request.into_body(micros(timeout)))
   - item: Client::call
     replace: |-
-      let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
+      completed::<R>(reply)
     with: |-
       self.last_request = number;
-      let report = reply.report.as_ref().and_then(ConsistencyReport::from_wire);
+      completed::<R>(reply)

@@ -9,7 +9,9 @@ campaign: storm fuzz scenarios/a-read-returns-what-is-there-to-stay.yaml
 edits:
   - item: Coordinator::look
     replace: |-
-      Some((row, true)) => return agreement.proposer.seen(row).map(|ended| Round::Ended(ended, None)),
       Some((_, false)) => return None,
     with: |-
-      Some((row, _)) => return agreement.proposer.seen(row).map(|ended| Round::Ended(ended, None)),
+      Some((row, false)) => {
+          let seen = agreement.pending.state().proposer.seen(row.as_ref());
+          return seen.map(|ended| Round::Ended(Some(ended), None));
+      }

@@ -7,8 +7,8 @@ mechanism: >-
 check: refused only if need be
 campaign: storm fuzz scenarios/an-index-is-made-again-and-again.yaml
 edits:
-  - item: DataService::change
+  - item: is_served_as
     replace: |-
-      && Some(stored) != tried.as_ref()
+      let served = rules.serve(stored.clone());
     with: |-
-      && Some(stored) == tried.as_ref()
+      let served = stored.value.clone();

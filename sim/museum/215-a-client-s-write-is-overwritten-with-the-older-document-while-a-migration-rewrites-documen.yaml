@@ -12,19 +12,24 @@ blind: true
 edits:
   - item: Backfill::reshape_page
     replace: |-
-      Ok(converted) => old.extend(converted.map(|_| key)),
+      for (key, document) in rows
     with: |-
-      Ok(converted) => old.extend(converted.map(|converted| (key, converted))),
+      let mut scanned = BTreeMap::new();
+      for (key, document) in rows
   - item: Backfill::reshape_page
     replace: |-
-      let rewriting = keys.iter().map(|key| {
+      Ok(converted) => old.extend(converted.map(|_| key)),
     with: |-
-      let rewriting = keys.iter().map(|(key, scanned)| {
+      Ok(converted) => {
+          scanned.insert(key.clone(), converted.clone());
+          old.extend(converted.map(|_| key));
+      }
   - item: Backfill::reshape_page
     replace: |-
       let wanted = |rules| Ok(Wanted::Change(conversion(&rules)));
     with: |-
+      let written = Written { value: scanned[&key.clone()].clone(), warnings: Vec::new() };
       let wanted = |_| {
-          let written = Written { value: Some(scanned.clone()), warnings: Vec::new() };
+          let written = written.clone();
           Ok(Wanted::Change(Update::new(move |_| Effect::Write(written.clone()))))
       };

@@ -281,11 +281,9 @@ impl Reshape {
     }
 
     fn apply_here(&self, text: &str, paths: &[Path], work: &mut Work) -> Result<Option<String>, DocumentError> {
-        let new;
         let mut root = Json::of(text);
         let Some(there) = found(paths[0].rest.find(&mut root, work))? else { return Ok(None) };
-        let Some(value) = self.value(&there.to_text(work)?) else { return Ok(None) };
-        new = value;
+        let Some(new) = self.value(&there.to_text(work)?) else { return Ok(None) };
         let (Self::Move { to: name, .. }, [from, to]) = (self, paths) else {
             *there = Json::Text(&new);
             return root.to_text(work).map(Some);
