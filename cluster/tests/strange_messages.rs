@@ -84,6 +84,8 @@ async fn a_backup_never_replaces_an_existing_one() {
     let _server = cluster.serve(1);
     let (world, node) = dial(&cluster.address(1)).await;
     let mut client = Client::new(world, node);
+    // This waits for the first placement, which would otherwise invalidate the backup.
+    client.get("key".into(), None, TIMEOUT).await.result.unwrap();
     let begun = client.backup(3, TIMEOUT).await.unwrap();
     assert_eq!((begun.last, begun.making), (0, 3), "{begun:?}");
     // The first backup creates the folder; concurrent status requests are still answered.
