@@ -69,13 +69,13 @@ pub(super) struct Loader<'a, C> {
     overwrites: bool,
     is_wide: bool,
     is_linearizable: bool,
-    reopens_migration: bool,
+    schema_versions: Option<(u32, u32)>,
 }
 
 impl<'a, C: Clock> Loader<'a, C> {
     pub(super) fn new(plan: &Plan, retry: Retry<'a, C>) -> Self {
         Self {
-            reopens_migration: plan.reopens_migration(),
+            schema_versions: plan.schema_versions,
             retry,
             level: plan.level(),
             overwrites: plan.record.existing == Some(Existing::Overwrite),
@@ -128,8 +128,8 @@ impl<'a, C: Clock> Loader<'a, C> {
     async fn load_row<W: ClusterWorld>(&self, client: &mut Client<W>, row: &LiveRow) -> Result<Outcome, Failure> {
         let rejected = |reason: String| Ok(Outcome::Rejected(format!("key `{}`: {reason}", row.key.escape_ascii())));
         let (began, values) = (self.retry.clock.now(), writable(&row.values));
-        // The first migration of a keyspace leads from version 0 to version 1.
-        client.set_schema_version(row.side.filter(|_| self.reopens_migration).map(|side| u32::from(side == Side::New)));
+        let version = |(side, (old, new))| if side == Side::Old { old } else { new };
+        client.set_schema_version(row.side.zip(self.schema_versions).map(version));
         loop {
             match self.attempt(client, &row.key, values).await {
                 Ok(Outcome::Written | Outcome::Unchanged) if values.len() < row.values.len() => {

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{Existing, Options, RestoreError, Source, describe_keyspace};
 use crate::cells::Retention;
 use crate::data_model;
-use crate::documents::Reshape;
+use crate::documents::{Reshape, Side};
 use crate::kinds::documents::SchemaVersions;
 use crate::metadata::{Command, Index, Keyspace, KeyspaceSchema, Kind, Metadata, Migration, MigrationStep};
 use crate::outcome::Level;
@@ -31,7 +31,7 @@ pub(super) struct Definition {
     pub(super) indexes: Vec<(String, Index)>,
     pub(super) schema: Option<KeyspaceSchema>,
     pub(super) migration: Option<Migration>,
-    /// Set while a migration is open.
+    /// Set if it has ever had a migration.
     pub(super) versions: Option<SchemaVersions>,
 }
 
@@ -55,7 +55,7 @@ impl Definition {
             schema: keyspaces.schema(name).cloned(),
             migration: keyspaces.migration(name).cloned(),
             versions: keyspaces
-                .migration(name)
+                .last_migration(name)
                 .map(|_| SchemaVersions::of(data_model::Definition { name, catalog: keyspaces })),
         })
     }
@@ -170,6 +170,8 @@ pub(super) struct Plan {
     pub(super) settings: Keyspace,
     pub(super) record: Record,
     pub(super) notices: Vec<String>,
+    /// The old and new version, if the keyspace has or gets the backup's open migration.
+    pub(super) schema_versions: Option<(u32, u32)>,
 }
 
 impl Plan {
@@ -214,8 +216,20 @@ impl Plan {
         } else if let Some(Err(error)) = source.migration.as_ref().map(|open| Reshape::check_new(&open.changes)) {
             notices.push(format!("gets migrated documents, but its migration cannot be reopened: {error}"));
         }
+        let last = source.migration.as_ref().map_or(0, |_| 1);
+        if record.creates && source.versions.as_ref().is_some_and(|it| it.number(Side::New) != last) {
+            notices.push("starts again at schema version 0; update the writers that state a version".into());
+        }
+        let schema_versions = source.migration.as_ref().and_then(|open| {
+            let own = found
+                .keyspace
+                .as_ref()
+                .filter(|it| it.migration.as_ref().is_some_and(|own| own.changes == open.changes));
+            let own = own.and_then(|own| own.versions.as_ref()).map(|it| (it.number(Side::Old), it.number(Side::New)));
+            own.or((record.creates && Reshape::check_new(&open.changes).is_ok()).then_some((0, 1)))
+        });
         let notices = notices.iter().map(|notice| format!("{described} {notice}")).collect();
-        Ok(Self { name, source, settings, record, notices })
+        Ok(Self { name, source, settings, record, notices, schema_versions })
     }
 
     /// The next change that the keyspace needs before it is loaded. The schema comes after the rows, which may predate it.
@@ -243,12 +257,6 @@ impl Plan {
             Some(_) => return None,
         };
         Some(Command::Migrate { keyspace, step })
-    }
-
-    /// Whether the keyspace gets the backup's open migration, as its first.
-    pub(super) fn reopens_migration(&self) -> bool {
-        self.record.creates
-            && self.source.migration.as_ref().is_some_and(|open| Reshape::check_new(&open.changes).is_ok())
     }
 
     /// A quorum, or the keyspace's write level if that is higher: its readers may rely on it.

@@ -133,13 +133,10 @@ impl<'a, W: World> PartitionRows<'a, W> {
         let (values, side) = match (siblings, self.versions) {
             (Some(siblings), _) => (siblings.values(), None),
             (None, None) => (vec![stored.value], None),
-            (None, Some(versions)) => match versions.migrate(&stored) {
-                Ok(converted) => (
-                    vec![converted.unwrap_or(stored).value],
-                    (!versions.is_self_describing()).then_some(versions.target),
-                ),
-                Err(_) => (vec![stored.value], Some(versions.target.other())),
-            },
+            (None, Some(versions)) => {
+                let (value, side) = versions.serve_with_side(stored);
+                (vec![value], side)
+            }
         };
         Some(LiveRow { key, values, side })
     }

@@ -168,7 +168,9 @@ impl<'a, W: ClusterWorld> Target<'a, W> {
     async fn metadata(&mut self, name: &str) -> Result<Metadata, Failure> {
         let mut documents = BTreeMap::new();
         if !name.is_empty() {
-            for document in ["keyspace", "kind", "model", "migration"].map(|prefix| format!("{prefix}/{name}")) {
+            for document in
+                ["keyspace", "kind", "model", "migration", "origin"].map(|prefix| format!("{prefix}/{name}"))
+            {
                 documents.extend(self.page(&document, "").await?.remove_entry(&document));
             }
         }

@@ -50,9 +50,15 @@ impl SchemaVersions {
         if side == Side::Old { self.numbers.0 } else { self.numbers.1 }
     }
 
-    /// Whether the version of every valid document can be inferred.
-    pub(crate) fn is_self_describing(&self) -> bool {
-        self.conversion.as_ref().is_none_or(Conversion::is_self_describing)
+    /// The document that clients see, and its version if that would not be inferred when it is written again.
+    pub(crate) fn serve_with_side(&self, stored: Tagged) -> (Bytes, Option<Side>) {
+        let Some(conversion) = &self.conversion else { return (stored.value, None) };
+        let (side, value) = match self.migrate(&stored) {
+            Ok(converted) => (self.target, converted.unwrap_or(stored).value),
+            Err(_) => (self.side_of(conversion, &stored).unwrap_or(self.target), stored.value),
+        };
+        let is_evident = [Inferred::Either, Inferred::Is(side)].contains(&conversion.infer(&value));
+        (value, (!is_evident).then_some(side))
     }
 
     /// Converts a stored document to the served version; `None` if it needs no conversion. The error says why it must stay as it is.

@@ -100,3 +100,13 @@ fn a_document_that_cannot_be_converted_is_served_and_patched_as_stored_until_it_
     );
     assert_eq!(versions.write(both.into(), Stated::Version(1)).unwrap().warnings.len(), 1);
 }
+
+#[test]
+fn a_restore_states_the_version_wherever_the_content_would_mislead() {
+    let undone = SchemaVersions::of_migration(&Migration { is_undone: true, ..migration(MOVE) }, ORIGIN);
+    assert_eq!(undone.serve_with_side(old(r#"{"phone":"1"}"#)).1, None);
+    assert_eq!(undone.serve_with_side(old(r#"{"contact":{"phone":"1"}}"#)).1, Some(Side::Old));
+    assert_eq!(open(MOVE).serve_with_side(old(r#"{"phone":"1","contact":{"phone":"2"}}"#)).1, Some(Side::Old));
+    let untagged = SchemaVersions::of_migration(&migration(SWAP), None);
+    assert_eq!(untagged.serve_with_side(old(r#"{"a":1}"#)), (r#"{"a":1}"#.into(), Some(Side::New)));
+}
