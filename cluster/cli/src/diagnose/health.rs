@@ -18,7 +18,7 @@ use crate::output::{print, say};
     after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot, and the reason is printed (its engine \
     stopped after an I/O error, its disk is full, or it cannot reach a quorum); 3 it does not respond.\n\n\
     Examples:\n  \
-    stormglass health --node 10.0.0.7:7101 || page-somebody\n  \
+    stormglass health --node 10.0.0.7:7101 || send-alert\n  \
     stormglass health --json    # {\"can_write\": false, \"reason\": \"...\", ...}"
 )]
 pub(crate) struct Health {

@@ -91,7 +91,7 @@ pub(super) async fn run(arguments: &Repair, json: bool) -> Result<ExitCode, Fail
         let took = processor_time(nodes.process(*node))?.saturating_sub(before);
         core = core.max(took.as_secs_f64() / quiet.as_secs_f64());
     }
-    tell(&table, "nobody asks", quiet, None, Some(core));
+    tell(&table, "idle", quiet, None, Some(core));
 
     nodes.kill(NodeId(3));
     let missed: Vec<u64> = (0..arguments.keys).step_by(arguments.missed_one_in as usize).collect();
