@@ -54,6 +54,11 @@ pub(crate) trait DataModel: Any + Send + Sync {
         stored.value
     }
 
+    /// How a client's value would be served after it was written; `None` if that is unclear. The value need not be valid.
+    fn as_served(&self, _keyspace: Definition<'_>, value: Bytes, _stated: Stated) -> Option<Bytes> {
+        Some(value)
+    }
+
     /// Validates a client's value for a linearizable keyspace, and converts it to what is stored.
     fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Failure> {
         if matches!(stated, Stated::Version(_)) {
@@ -161,6 +166,11 @@ impl Rules {
             Some((model, keyspace)) => model.serve(keyspace, stored),
             None => stored.value,
         }
+    }
+
+    /// See [`DataModel::as_served`].
+    pub(crate) fn as_served(&self, value: Bytes, stated: Stated) -> Option<Bytes> {
+        self.parts().and_then(|(model, keyspace)| model.as_served(keyspace, value, stated))
     }
 
     /// See [`DataModel::accept`].

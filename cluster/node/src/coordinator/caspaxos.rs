@@ -97,7 +97,7 @@ impl Agreement {
 
     /// Marks a failure as unknown if any proposal may have been accepted.
     pub(crate) fn failed(&self, failure: Failure) -> Failure {
-        Failure { unknown: failure.unknown || self.pending.state().proposer.may_have_applied(), ..failure }
+        Failure { unknown: failure.unknown || self.pending.may_have_applied(), ..failure }
     }
 
     fn looks_first(&self) -> bool {
@@ -194,6 +194,10 @@ impl<W: ClusterWorld> Coordinator<W> {
             return Round::Ended(ended, None);
         }
         let Some(mut turn) = turn else { return Round::Failed(not_its_turn()) };
+        if turn.newer_epoch > self.placement.epoch() {
+            drop(place);
+            return Round::NewerEpoch(turn.newer_epoch);
+        }
         loop {
             match self.propose(agreement, asking, report, (&place, &mut turn)).await {
                 Round::Beaten => {
@@ -203,6 +207,9 @@ impl<W: ClusterWorld> Coordinator<W> {
                 }
                 Round::Silence => agreement.silence *= 2,
                 round => {
+                    if let Round::NewerEpoch(epoch) = round {
+                        turn.newer_epoch = epoch;
+                    }
                     // Leave before the next request gets the turn.
                     drop(place);
                     return round;
@@ -427,11 +434,11 @@ fn decide<'w>(
     newest: Option<&ReadRow>,
     is_chosen: bool,
 ) -> (Vec<&'w Pending>, Decision) {
-    let states = waiting.iter().map(|pending| (&**pending, pending.state()));
-    let (batch, mut states): (Vec<_>, Vec<_>) =
-        states.filter(|(_, state)| state.terms == Some((ballot.epoch, level))).unzip();
-    let mut proposers: Vec<&mut Proposer> = states.iter_mut().map(|state| &mut state.proposer).collect();
-    (batch, register::decide(&mut proposers, ballot, newest, is_chosen))
+    let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend((ballot.epoch, level))?)));
+    let (batch, mut proposers): (Vec<&Pending>, Vec<Proposer>) = lent.unzip();
+    let decision = register::decide(&mut Vec::from_iter(&mut proposers), ballot, newest, is_chosen);
+    batch.iter().zip(proposers).for_each(|(pending, proposer)| pending.give_back(proposer));
+    (batch, decision)
 }
 
 /// Returns the result of the batch's first request, and delivers the others.

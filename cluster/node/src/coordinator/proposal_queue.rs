@@ -50,6 +50,8 @@ pub(super) struct Queue {
 pub(super) struct Last {
     at: Option<Instant>,
     promised: Option<(ReadRow, Stamp)>,
+    /// The newest epoch that a replica has reported. The waiting requests of older ones need not find that out one by one.
+    pub(super) newer_epoch: u64,
 }
 
 /// The right to propose.
@@ -69,7 +71,9 @@ pub(super) struct Pending {
 pub(super) struct PendingState {
     pub(super) proposer: Proposer,
     /// Set while it is in a queue.
-    pub(super) terms: Option<Terms>,
+    terms: Option<Terms>,
+    /// Set while a copy of the proposer is being evaluated for a ballot.
+    is_lent: bool,
     answer: Option<(Option<Ended>, ConsistencyReport)>,
 }
 
@@ -150,13 +154,31 @@ impl Drop for Place {
 impl Pending {
     pub(super) fn new(proposer: Proposer) -> Arc<Self> {
         Arc::new(Self {
-            state: Mutex::new(PendingState { proposer, terms: None, answer: None }),
+            state: Mutex::new(PendingState { proposer, terms: None, is_lent: false, answer: None }),
             answered: Notify::new(),
         })
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, PendingState> {
         lock(&self.state)
+    }
+
+    /// A copy of the proposer, if the request still waits under these terms. A patch can be slow, so it is evaluated without the lock.
+    pub(super) fn lend(&self, terms: Terms) -> Option<Proposer> {
+        let mut state = self.state();
+        state.is_lent = state.terms == Some(terms);
+        state.is_lent.then(|| state.proposer.clone())
+    }
+
+    pub(super) fn give_back(&self, proposer: Proposer) {
+        let mut state = self.state();
+        (state.proposer, state.is_lent) = (proposer, false);
+    }
+
+    /// Whether a replica may have accepted the request, or be about to.
+    pub(super) fn may_have_applied(&self) -> bool {
+        let state = self.state();
+        state.is_lent || state.proposer.may_have_applied()
     }
 
     /// Delivers the result of another request's ballot.
@@ -190,7 +212,7 @@ impl Last {
 
     /// Records an accepted row and the promise for the next ballot, if any, requested at time `at`.
     pub(super) fn note(&mut self, row: ReadRow, next: Option<Stamp>, at: Instant) {
-        *self = Self { at: Some(at), promised: next.map(|next| (row, next)) };
+        (self.at, self.promised) = (Some(at), next.map(|next| (row, next)));
     }
 
     fn is_soon(&self, now: Instant) -> bool {

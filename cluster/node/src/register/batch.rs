@@ -8,7 +8,8 @@
 //! Each write gets its own version, counting down from the ballot. Only the last one enters the row's history, so a request that may have
 //! been accepted remembers the ballot of its batch, together with its own result.
 
-use super::{Ballot, Current, Effect, Ended, Proposer, Wanted, Written};
+use super::{Ballot, Current, Effect, Ended, Proposer, Rejection, Wanted, Written};
+use crate::documents::DocumentError;
 use crate::versioning::{Agreed, ReadRow, Row, Stamp};
 
 /// The most requests in one ballot.
@@ -100,9 +101,12 @@ fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Option<&ReadRow
             // No client can know a version from this batch yet, so any of them fails a condition.
             state = Current { value: written.value.clone(), version: Some(ballot.stamp) };
         }
+        // An update that exhausts its limits may have taken a second.
+        let is_costly =
+            matches!(&step, Step::Settled(Some(Ended::Rejected(Rejection::Inapplicable(DocumentError::TooLarge(_))))));
         steps.push(step);
         bytes += state.value.as_ref().map_or(0, |value| value.value.len());
-        if bytes >= BATCH_BYTES {
+        if bytes >= BATCH_BYTES || is_costly {
             break;
         }
     }

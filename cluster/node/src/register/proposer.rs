@@ -75,7 +75,7 @@ impl<'c> Tally<'c> {
 }
 
 /// One request for a key, over all its ballots.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Proposer {
     pub(crate) wanted: Wanted,
     /// The stamps of proposed rows that a replica may have accepted, each with the result that it gives this request.

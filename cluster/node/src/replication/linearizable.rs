@@ -122,7 +122,7 @@ fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Failure> {
 /// Whether a stored value is the expected one, which may be in the schema version that is not served.
 fn is_served_as(rules: &Rules, stored: &Tagged, expected: &Bytes, stated: Stated) -> bool {
     let served = rules.serve(stored.clone());
-    let converted = || rules.accept(expected.clone(), stated).ok()?.value.map(|value| rules.serve(value));
+    let converted = || rules.as_served(expected.clone(), stated);
     match stated {
         _ if rules.revision() == 0 => served == expected,
         Stated::Version(_) => converted() == Some(served),

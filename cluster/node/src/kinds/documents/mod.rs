@@ -101,6 +101,12 @@ impl DataModel for Documents {
         SchemaVersions::of(keyspace).serve(stored)
     }
 
+    fn as_served(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Option<Bytes> {
+        check(&value).ok()?;
+        let versions = SchemaVersions::of(keyspace);
+        versions.write(value, stated).ok()?.value.map(|stored| versions.serve(stored))
+    }
+
     fn accept(&self, keyspace: Definition<'_>, value: Bytes, stated: Stated) -> Result<Written, Failure> {
         check(&value).map_err(invalid)?;
         let versions = SchemaVersions::of(keyspace);

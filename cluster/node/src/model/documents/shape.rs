@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::DocumentError;
 use super::json::{self, DEPTH_MAX, Json, Name, Work};
 use super::pointer::{self, Pointer};
+use crate::limits::MAX_VALUE_BYTES;
 
 /// Maximum number of transformations in one migration step.
 const CHANGES_MAX: usize = 16;
@@ -268,8 +269,14 @@ impl Reshape {
         let mut root = Json::of(text);
         let Some(there) = found(array.find(&mut root, work))? else { return Ok(None) };
         let Json::Array(elements) = there.open(work)? else { return Ok(None) };
+        let mut bytes = 0;
         for element in elements.iter() {
-            changed.push(self.apply_within(&element.to_text(work)?, inner, paths, work)?);
+            let new = self.apply_within(&element.to_text(work)?, inner, paths, work)?;
+            bytes += new.as_ref().map_or(0, String::len);
+            if bytes > MAX_VALUE_BYTES {
+                return Err(DocumentError::TooLarge(format!("the document would exceed {MAX_VALUE_BYTES} bytes")));
+            }
+            changed.push(new);
         }
         if changed.iter().all(Option::is_none) {
             return Ok(None);
