@@ -1,4 +1,5 @@
 //! `stormglass increment`: atomically adds to an integer in a linearizable keyspace.
+//! An unknown outcome is not retried, because that could add twice.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,5 @@
 //! `stormglass keyspace migration begin --dry-run`: converts every document here, and changes nothing.
+//! It reads through an ordinary scan, so it does not see later writes.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

@@ -1,4 +1,5 @@
 //! The request for a keyspace's schema versions and unconverted documents.
+//! The progress of the backfill is in the released `MigrationState`, which cannot gain fields.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,5 @@
 //! When each node last replied to this one. It notices a silent node long before the failure detector does.
+//! It only chooses where to forward a request, and never affects a quorum.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

@@ -1,4 +1,5 @@
 //! `POST /v1/counters/KEYSPACE/KEY` atomically adds to an integer in a linearizable keyspace.
+//! The integer is the whole value, or a member of a JSON document.
 
 use axum::http::Method;
 use axum::http::header::ETAG;
