@@ -187,7 +187,7 @@ impl<W: ClusterWorld> Worker for Backfill<W> {
 }
 
 impl<W: ClusterWorld> Backfill<W> {
-    /// Scans a page and rewrites its old documents. Returns whether there is more to do.
+    /// Scans a page and rewrites its old documents. Returns whether to continue at once.
     async fn reshape_page(&self, name: &str, keyspaces: &Keyspaces) -> Result<bool, Failure> {
         let Some(migration) = keyspaces.migration(name).filter(|migration| !migration.is_paused) else {
             return Ok(false);
@@ -234,10 +234,12 @@ impl<W: ClusterWorld> Backfill<W> {
                 progress.rewritten += 1;
             }
         }
+        // After a pass that rewrote nothing, only time is missing.
+        let is_busy = next.is_some() || progress.rewritten > progress.rewritten_before;
         progress.advance(next, self.context.world.clock().now());
         let mut all = self.migrations.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.insert(name.to_string(), progress);
-        Ok(true)
+        Ok(is_busy)
     }
 }
 
