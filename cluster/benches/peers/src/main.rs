@@ -2,8 +2,10 @@
 //! same clients, in turns.
 //!
 //! ```text
-//!   for 1, 16, 64 clients:   stormglass put ─ etcd put ─ stormglass get ─ etcd get    × rounds; the medians are printed
+//!   for 1, 16, 64 clients:   stormglass ─ etcd    × rounds; the medians are printed
 //! ```
+//!
+//! `put` and `get` give each client a setting of its own in the metadata group. With `hot-key`, all put one key of a linearizable keyspace.
 //!
 //! All six processes are on loopback, each of a group with a folder on the same disk; both sync before they acknowledge. Each
 //! client has a connection and one request in flight, to the leader's group through one of the three nodes. Only one of the two
@@ -18,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use clap::Parser;
+use clap::{Parser, ValueEnum};
 use cluster::client::Client;
 use cluster::metadata::{Command as Change, Request};
 use cluster::world::ClientId;
@@ -29,7 +31,17 @@ use hdrhistogram::Histogram;
 
 type Failure = Box<dyn Error + Send + Sync>;
 
-/// Puts and linearizable gets on Stormglass' metadata group and on etcd.
+/// The name of the linearizable keyspace, and of its only key.
+const HOT: &str = "hot";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Load {
+    Put,
+    Get,
+    HotKey,
+}
+
+/// Puts and linearizable gets on Stormglass and on etcd.
 #[derive(Debug, Clone, Parser)]
 struct Arguments {
     /// The program to measure.
@@ -38,6 +50,9 @@ struct Arguments {
     /// The peer (on Debian: apt-get install etcd-server).
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     etcd: PathBuf,
+    /// What to measure.
+    #[arg(long, value_name = "LOAD,...", value_delimiter = ',', default_value = "put,get,hot-key")]
+    loads: Vec<Load>,
     /// Concurrent clients.
     #[arg(long, value_name = "N,...", value_delimiter = ',', default_value = "1,16,64")]
     clients: Vec<u64>,
@@ -87,8 +102,11 @@ fn start_stormglass(program: &Path, folder: &Path) -> Result<(Processes, Vec<Str
         init.push(format!("n{number}={address}"));
     }
     std::thread::sleep(Duration::from_secs(1));
-    if !Command::new(program).args(&init).stdout(Stdio::null()).stderr(Stdio::null()).status()?.success() {
-        return Err("cannot initialize the stormglass cluster".into());
+    let create = ["keyspace", "create", HOT, "--conflict", "linearizable", "--node", &addresses[0]];
+    for command in [init, create.map(String::from).to_vec()] {
+        if !Command::new(program).args(&command).stdout(Stdio::null()).stderr(Stdio::null()).status()?.success() {
+            return Err(format!("`stormglass {}` failed", command.join(" ")).into());
+        }
     }
     Ok((processes, addresses))
 }
@@ -130,7 +148,7 @@ impl Session {
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(identity, BTreeMap::new(), settings);
         let node = network.dial(address).await.map_err(|error| format!("{address}: {error}"))?;
-        Ok(Self::Stormglass(Box::new(Client::new(RealClusterWorld::new(world, network), node))))
+        Ok(Self::Stormglass(Box::new(Client::new(RealClusterWorld::new(world, network), node).in_keyspace(HOT))))
     }
 
     async fn etcd(address: &str) -> Result<Self, Failure> {
@@ -139,6 +157,10 @@ impl Session {
 
     async fn put(&mut self, key: &str, value: &str) -> Result<(), Failure> {
         match self {
+            Self::Stormglass(client) if key == HOT => {
+                let written = client.put(HOT.into(), value.to_string().into(), None, Duration::from_secs(5)).await;
+                written.result.map(drop).map_err(Into::into)
+            }
             Self::Stormglass(client) => {
                 let (name, value) = (key.to_string(), Some(value.to_string()));
                 let request = Request::Change(Change::Set { name, value, expected: None });
@@ -167,7 +189,7 @@ struct Measured {
     p99: u64,
 }
 
-async fn measure(addresses: &[String], is_etcd: bool, puts: bool, clients: u64, seconds: u64) -> Result<Measured, Failure> {
+async fn measure(addresses: &[String], is_etcd: bool, load: Load, clients: u64, seconds: u64) -> Result<Measured, Failure> {
     let mut tasks = Vec::new();
     for number in 0..clients {
         let address = addresses[number as usize % addresses.len()].clone();
@@ -175,12 +197,13 @@ async fn measure(addresses: &[String], is_etcd: bool, puts: bool, clients: u64, 
             if is_etcd { Session::etcd(&address).await? } else { Session::stormglass(&address).await? };
         tasks.push(tokio::spawn(async move {
             let mut latencies = Histogram::<u64>::new(3)?;
-            let (key, value) = (format!("key{number:08}"), "v".repeat(100));
+            let key = if load == Load::HotKey { HOT.to_string() } else { format!("key{number:08}") };
+            let value = "v".repeat(100);
             session.put(&key, &value).await?;
             let until = Instant::now() + Duration::from_secs(seconds);
             while Instant::now() < until {
                 let began = Instant::now();
-                if puts { session.put(&key, &value).await? } else { session.get(&key).await? }
+                if load == Load::Get { session.get(&key).await? } else { session.put(&key, &value).await? }
                 latencies.record(began.elapsed().as_micros() as u64)?;
             }
             Ok::<_, Failure>(latencies)
@@ -208,17 +231,17 @@ async fn main() -> Result<(), Failure> {
     let (_storm, storm_addresses) = start_stormglass(&arguments.stormglass.canonicalize()?, &folder)?;
     let (_etcd, etcd_addresses) = start_etcd(&arguments.etcd, &folder)?;
     println!("{:<8}{:>8}{:>14}{:>10}{:>10}{:>14}{:>10}{:>10}{:>8}", "", "clients", "stormglass/s", "p50 us", "p99 us", "etcd/s", "p50 us", "p99 us", "ratio");
-    for puts in [true, false] {
+    for load in arguments.loads {
         for clients in &arguments.clients {
             let (mut ours, mut theirs) = (Vec::new(), Vec::new());
             for _ in 0..arguments.rounds {
-                ours.push(measure(&storm_addresses, false, puts, *clients, arguments.seconds).await?);
-                theirs.push(measure(&etcd_addresses, true, puts, *clients, arguments.seconds).await?);
+                ours.push(measure(&storm_addresses, false, load, *clients, arguments.seconds).await?);
+                theirs.push(measure(&etcd_addresses, true, load, *clients, arguments.seconds).await?);
             }
             let (ours, theirs) = (middle(ours), middle(theirs));
             println!(
                 "{:<8}{clients:>8}{:>14.0}{:>10}{:>10}{:>14.0}{:>10}{:>10}{:>8.2}",
-                if puts { "put" } else { "get" },
+                load.to_possible_value().ok_or("every load has a name")?.get_name(),
                 ours.per_second,
                 ours.median,
                 ours.p99,
