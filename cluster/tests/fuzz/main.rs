@@ -12,10 +12,16 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "a campaign needs real time and threads")]
 
 mod documents;
+mod http;
 mod inputs;
 mod migrations;
 mod runner;
 mod schemas;
+#[expect(dead_code, reason = "the HTTP tests use the rest")]
+#[path = "../http/served.rs"]
+mod served;
+#[path = "../support/mod.rs"]
+mod support;
 mod wire;
 
 /// Declares each target with its number of cases in an ordinary test run.
@@ -35,5 +41,6 @@ targets! {
     paths: documents::paths, 4_000;
     migrations: migrations::migrations, 4_000;
     schemas: schemas::schemas, 1_000;
+    http_parameters: http::parameters, 1_000;
     wire_messages: wire::messages, 20_000;
 }
