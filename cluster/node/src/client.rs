@@ -12,18 +12,20 @@ mod batch;
 mod cells;
 mod changes;
 mod documents;
+mod expiry;
 mod maintenance;
 mod queries;
 mod session;
 mod system;
 mod topology;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Clock;
+use engine::world::{Clock, WallTime};
 
-use crate::api::{GetReply, NodeStatus, Rpc, ScanReply, WriteReply, completed, malformed};
+use crate::api::{GetReply, NodeStatus, Put, Rpc, ScanReply, WriteOptions, WriteReply, completed, malformed};
 use crate::coordinator::{Completed, Failure, FailureKind, Level, Page};
 use crate::limits;
 use crate::metadata::{Answer, Request};
@@ -34,6 +36,7 @@ use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 use session::Session;
 
 pub use crate::api::{MigrationReport, Unconverted};
+pub use crate::versioning::Expiry;
 pub use backups::{ClusterBackup, back_up_cluster};
 pub use batch::{BatchPut, Written};
 pub use cells::{Cell, CellPage};
@@ -78,8 +81,10 @@ pub struct Client<W: ClusterWorld> {
     warnings: Vec<String>,
     /// The revision in which the last document was served.
     revision: u64,
-    /// The schema version that writes state.
-    schema_version: Option<u32>,
+    /// What writes state.
+    options: WriteOptions,
+    /// The expiry times of the values in the last reply.
+    expiries: BTreeMap<Bytes, WallTime>,
 }
 
 impl<W: ClusterWorld> Client<W> {
@@ -87,7 +92,7 @@ impl<W: ClusterWorld> Client<W> {
     pub fn new(world: W, node: NodeId) -> Self {
         let (keyspace, session) = (String::new(), Some(Session::default()));
         let patience = Duration::from_millis(500);
-        let (within, warnings, schema_version) = (None, Vec::new(), None);
+        let (within, warnings, options, expiries) = Default::default();
         Self {
             world,
             node,
@@ -98,7 +103,8 @@ impl<W: ClusterWorld> Client<W> {
             patience,
             warnings,
             revision: 0,
-            schema_version,
+            options,
+            expiries,
         }
     }
 
@@ -157,7 +163,8 @@ impl<W: ClusterWorld> Client<W> {
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let token = self.token(&key);
         let get = wire::ClientGet { key: key.clone(), level, timeout_micros, keyspace, token };
-        let read = self.call(get, timeout).await.map(|GetReply { value, version, siblings, revision }| {
+        let read = self.call(get, timeout).await.map(|GetReply { value, version, siblings, revision, expires }| {
+            self.note_expiry(&key, expires);
             self.revision = revision;
             let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
             let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
@@ -190,18 +197,10 @@ impl<W: ClusterWorld> Client<W> {
         if let Err(error) = limits::check_key(&key).and_then(|()| limits::check_value(&value)) {
             return Completed { result: Err(error.into()), report: None };
         }
-        // A node refuses a causal context wherever there are schema versions.
-        if self.schema_version.is_some() && context.is_empty() {
-            let changed = Box::pin(self.change((key, Some(value)), None, None, level.into(), timeout)).await;
-            return changed.and_then(|changed| match changed {
-                Changed::Made(version) => Ok(version),
-                Changed::Differs(_) => Err(malformed()),
-            });
-        }
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let (token, known) = (self.token(&key), key.clone());
-        let put = wire::ClientPut { key, value, level, timeout_micros, token, keyspace, context };
-        self.call(put, timeout).await.map(|written| self.note_write(&known, written))
+        let message = wire::ClientPut { key, value, level, timeout_micros, token, keyspace, context };
+        self.call(Put { message, options: self.options }, timeout).await.map(|written| self.note_write(&known, written))
     }
 
     /// Deletes a key and returns the tombstone's version. It sends no causal context, so it removes no siblings.
@@ -238,7 +237,7 @@ impl<W: ClusterWorld> Client<W> {
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
         let (level, timeout_micros, keyspace) = self.common(level, timeout);
         let scan = wire::ClientScan { from, until, limit, level, timeout_micros, keyspace, query: None };
-        self.call(scan, timeout).await.map(|ScanReply { rows, next, .. }| Page { rows, next })
+        self.call(scan, timeout).await.map(|ScanReply { rows, next, .. }| Page { rows: self.note_page(rows), next })
     }
 
     /// Returns the node's status as name-value pairs, in the order the node reports them.
@@ -308,6 +307,7 @@ impl<W: ClusterWorld> Client<W> {
     async fn call<R: Rpc>(&mut self, request: R, timeout: Duration) -> Completed<R::Reply> {
         self.last_request += 1;
         self.warnings.clear();
+        self.expiries.clear();
         let clock = self.world.clock();
         let deadline = clock.sleep_until(clock.now() + timeout + self.patience);
         tokio::pin!(deadline);

@@ -6,12 +6,15 @@ use std::time::{Duration, SystemTime};
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};
 use bytes::Bytes;
+use engine::world::WallTime;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value, json};
 use stormglass_node::cells::{Address, Resume};
+use stormglass_node::client::Written;
 use stormglass_node::client::{Cell, MigrationReport, Values};
 use stormglass_node::coordinator::{ConsistencyReport, Said};
 use stormglass_node::documents::Patch;
+use stormglass_node::outcome::Failure;
 use stormglass_node::wire::{CellsCost, IndexState, MigrationState, QueryCost};
 use stormglass_node::world::NodeId;
 
@@ -67,6 +70,38 @@ pub fn read_fields(key: &[u8], read: &Values, report: Option<&ConsistencyReport>
     }
     add_value(&mut fields, read.values.first().map(|value| &value[..]));
     fields
+}
+
+/// Adds the field `expires` to a value that has a TTL.
+pub fn with_expiry(mut fields: Map<String, Value>, expires: Option<WallTime>) -> Map<String, Value> {
+    fields.extend(expires.map(|time| ("expires".to_string(), time_text(time.micros).into())));
+    fields
+}
+
+/// The outcome of one read of a batch.
+pub fn batch_read_json(key: &[u8], read: &Result<Values, Failure>, expires: Option<WallTime>) -> Value {
+    let mut fields = read.as_ref().map_or_else(|_| object_of_key(key), |read| read_fields(key, read, None));
+    fields.remove("report");
+    with_outcome(with_expiry(fields, expires), read.as_ref().err().map(|failure| ("not_read", failure)))
+}
+
+/// The outcome of one write of a batch, added to the fields that identify it.
+pub fn batch_write_json(mut fields: Map<String, Value>, written: &Result<Written, Failure>) -> Value {
+    if let Ok(written) = written {
+        fields.insert("version".to_string(), written.version.to_string().into());
+        fields.insert("warnings".to_string(), written.warnings.clone().into());
+    }
+    let failure = written.as_ref().err();
+    with_outcome(fields, failure.map(|failure| (if failure.unknown { "unknown" } else { "not_applied" }, failure)))
+}
+
+fn with_outcome(mut fields: Map<String, Value>, failed: Option<(&str, &Failure)>) -> Value {
+    if let Some((_, failure)) = failed {
+        fields.insert("code".to_string(), failure.code().as_str().into());
+        fields.insert("error".to_string(), failure.message().into());
+    }
+    fields.insert("outcome".to_string(), failed.map_or("ok", |(outcome, _)| outcome).into());
+    Value::Object(fields)
 }
 
 /// Adds the field `value`, which is null if there is none.
@@ -183,8 +218,8 @@ pub fn unconverted_json(key: &[u8], reason: &str) -> Value {
 }
 
 /// The key and document as a JSON object, preserving the document's number formatting and field order.
-pub fn document_json(key: &[u8], document: &[u8]) -> String {
-    let fields = Value::Object(object_of_key(key)).to_string();
+pub fn document_json(key: &[u8], document: &[u8], expires: Option<WallTime>) -> String {
+    let fields = Value::Object(with_expiry(object_of_key(key), expires)).to_string();
     let text = std::str::from_utf8(document).ok().map(|text| text.trim_start_matches('\u{feff}'));
     let document = text.and_then(|text| serde_json::from_str::<Box<RawValue>>(text).ok());
     let document = document.or_else(|| to_raw_value(&Value::Null).ok()).map(|document| document.to_string());
@@ -236,7 +271,7 @@ mod tests {
 
     #[test]
     fn a_document_is_shown_on_one_line_as_it_was_written() {
-        assert_eq!(document_json(b"a", b"{\n \"n\": 1.0}"), "{\"key\":\"a\",\"document\":{  \"n\": 1.0}}");
+        assert_eq!(document_json(b"a", b"{\n \"n\": 1.0}", None), "{\"key\":\"a\",\"document\":{  \"n\": 1.0}}");
     }
 
     #[test]

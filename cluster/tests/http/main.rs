@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
 mod administration;
+mod expiry;
 mod input;
 mod served;
 #[path = "../support/mod.rs"]

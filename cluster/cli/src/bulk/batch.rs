@@ -15,10 +15,10 @@ use stormglass_node::cells::Address;
 use stormglass_node::client::BatchPut;
 use stormglass_node::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
 use stormglass_node::outcome::Failure;
-use stormglass_server::render::{add_bytes, object_of_key, read_fields};
+use stormglass_server::render::{add_bytes, batch_read_json, batch_write_json, object_of_key};
 
 use super::format::{InputArguments, Model, Reader, open_input};
-use super::keyspace::KeyspaceArguments;
+use super::keyspace::{KeyspaceArguments, WriteArguments};
 use crate::connection::connect;
 use crate::error::Failed;
 use crate::output::{print, say};
@@ -68,6 +68,8 @@ pub(crate) struct PutBatch {
     #[command(flatten)]
     target: KeyspaceArguments,
     #[command(flatten)]
+    write: WriteArguments,
+    #[command(flatten)]
     input: InputArguments,
 }
 
@@ -85,14 +87,9 @@ async fn get_keys(get: &GetBatch, json: bool) -> Result<ExitCode, Failed> {
     let reads = client.get_batch(&keys, *consistency, asked.timeout).await?;
     for (key, read) in keys.iter().zip(&reads) {
         match read {
-            Ok(read) if json => {
-                let mut fields = read_fields(key, read, None);
-                fields.remove("report");
-                print_json(fields, "ok");
-            }
+            read if json => print(&batch_read_json(key, read, client.expiry_of(key)).to_string()),
             Ok(read) if read.values.is_empty() => print_text(key, "no value", b""),
             Ok(read) => read.values.iter().for_each(|value| print_text(key, "ok", value)),
-            Err(failure) if json => print_json(with_failure(object_of_key(key), failure), "not_read"),
             Err(failure) => print_text(key, "not read", failure_text(failure).as_bytes()),
         }
     }
@@ -108,21 +105,15 @@ async fn put_items(put: &PutBatch, json: bool) -> Result<ExitCode, Failed> {
         model = put.target.look_up().await?.model;
         items = read_items(file, &put.input, model, client.timestamp())?;
     }
+    put.write.apply_to(&mut client);
     let results = client.put_batch(&items, *consistency, asked.timeout).await?;
     for (item, result) in items.iter().zip(&results) {
-        let (name, mut fields) = describe(&item.key, model);
+        let (name, fields) = describe(&item.key, model);
         match result {
-            Ok(written) if json => {
-                fields.insert("version".to_string(), written.version.to_string().into());
-                fields.insert("warnings".to_string(), written.warnings.clone().into());
-                print_json(fields, "ok");
-            }
+            written if json => print(&batch_write_json(fields, written).to_string()),
             Ok(written) => {
                 print_text(&name, "ok", written.version.to_string().as_bytes());
                 written.warnings.iter().for_each(|warning| say(&format!("stormglass: warning: {warning}")));
-            }
-            Err(failure) if json => {
-                print_json(with_failure(fields, failure), if failure.unknown { "unknown" } else { "not_applied" });
             }
             Err(failure) => {
                 let outcome = if failure.unknown { "unknown" } else { "not applied" };
@@ -173,19 +164,8 @@ fn describe(key: &Bytes, model: Model) -> (Bytes, Map<String, Value>) {
     (address.to_string().into(), fields)
 }
 
-fn with_failure(mut fields: Map<String, Value>, failure: &Failure) -> Map<String, Value> {
-    fields.insert("code".to_string(), failure.code().as_str().into());
-    fields.insert("error".to_string(), failure.message().into());
-    fields
-}
-
 fn failure_text(failure: &Failure) -> String {
     format!("{} [{}]", failure.message(), failure.code())
-}
-
-fn print_json(mut fields: Map<String, Value>, outcome: &str) {
-    fields.insert("outcome".to_string(), outcome.into());
-    print(&Value::Object(fields).to_string());
 }
 
 fn print_text(key: &[u8], outcome: &str, detail: &[u8]) {

@@ -3,8 +3,10 @@
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
+use stormglass_node::client::{Client, Expiry};
 use stormglass_node::metadata::{self, Conflict, Kind};
 use stormglass_node::outcome::{ErrorCode, Level};
+use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::members::status_of;
 
 use super::format::Model;
@@ -65,5 +67,23 @@ impl KeyspaceArguments {
             [settings.read, settings.write].iter().any(|level| level.parse() == Ok(Level::LocalQuorum));
         let is_local = is_local || (consistency.is_none() && has_local_default);
         Ok(Keyspace { model, identity: KeyspaceIdentity { cluster, id: settings.id }, is_local })
+    }
+}
+
+/// The options of every write of an import or a batch.
+#[derive(Debug, Clone, Copy, Args)]
+pub(super) struct WriteArguments {
+    /// Expire each value after this time, unless its row has the field `expires`.
+    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
+    ttl: Option<Expiry>,
+    /// The schema version that the documents are written for. During a migration it is inferred by default.
+    #[arg(long, value_name = "N")]
+    schema_version: Option<u32>,
+}
+
+impl WriteArguments {
+    pub(super) fn apply_to(self, client: &mut Client<RealClusterWorld>) {
+        client.set_expiry(self.ttl);
+        client.set_schema_version(self.schema_version);
     }
 }

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use stormglass_node::cells::{Resume, Rows, Selection};
-use stormglass_node::coordinator::Page;
+use stormglass_node::client::{BatchPut, Expiry};
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::outcome::Failure;
 
@@ -13,6 +13,12 @@ use crate::error::{Failed, not_read};
 
 /// A scan limits the size of a page, but counts only the newest sibling of each key. The others may add a MiB.
 const SIBLING_KEYS_PER_PAGE: usize = 128;
+
+/// The writes that would restore some rows, and where the next page begins.
+pub(super) struct Page {
+    pub(super) rows: Vec<BatchPut>,
+    pub(super) next: Option<Bytes>,
+}
 
 pub(super) struct Pages {
     connection: Connection,
@@ -40,14 +46,19 @@ impl Pages {
         let (level, timeout) = (nodes.target.consistency, nodes.target.asked.timeout);
         match self.model {
             Model::Values | Model::Documents => {
-                client.scan(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result
+                let page = client.scan(from, Bytes::new(), MAX_SCAN_ROWS, level, timeout).await.result?;
+                let row = |(key, value): (Bytes, Bytes)| {
+                    let expiry = client.expiry_of(&key).map(Expiry::At);
+                    BatchPut::new(key, value).with_expiry(expiry)
+                };
+                Ok(Page { rows: page.rows.into_iter().map(row).collect(), next: page.next })
             }
             Model::Siblings => {
                 let page = client.scan(from, Bytes::new(), SIBLING_KEYS_PER_PAGE, level, timeout).await.result?;
                 let (keys, mut rows): (Vec<Bytes>, _) =
                     (page.rows.into_iter().map(|(key, _)| key).collect(), Vec::new());
                 for (key, read) in keys.iter().zip(client.get_batch(&keys, level, timeout).await?) {
-                    rows.extend(read?.values.into_iter().rev().map(|value| (key.clone(), value)));
+                    rows.extend(read?.values.into_iter().rev().map(|value| BatchPut::new(key.clone(), value)));
                 }
                 Ok(Page { rows, next: page.next })
             }
@@ -56,7 +67,7 @@ impl Pages {
                     Resume::of_bytes(&from).ok_or_else(|| Failure::bad_request("the checkpoint is malformed"))?;
                 let selection = Selection::of(&Rows::Between(Bytes::new(), Bytes::new()), &[]).after(resume);
                 let page = client.cells(&selection, level, timeout).await.result?;
-                let rows = page.cells.into_iter().map(|cell| (cell.address.key(), cell.value)).collect();
+                let rows = page.cells.into_iter().map(|cell| BatchPut::cell(&cell.address, cell.value)).collect();
                 Ok(Page { rows, next: page.next.map(|resume| resume.to_bytes()) })
             }
         }

@@ -2,11 +2,10 @@
 //! The `document` commands reuse them.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use bytes::Bytes;
 use clap::Args;
-use stormglass_node::config::parse_duration;
+use stormglass_node::client::Expiry;
 
 use crate::arguments::Target;
 
@@ -28,7 +27,7 @@ pub(crate) struct Get {
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  stormglass put user1 '{\"name\": \"Ada\"}'\n  stormglass put user1 --file portrait.png \
-    --node 10.0.0.7:7101\n  stormglass put session7 token --ttl 30m --data ./data\n  stormglass put ada '{}' --keyspace users\n  stormglass put leader n1 --keyspace locks --if-absent\n  stormglass put temperature -5\n  stormglass put \
+    --node 10.0.0.7:7101\n  stormglass put session7 token --ttl 30m\n  stormglass put ada '{}' --keyspace users\n  stormglass put leader n1 --keyspace locks --if-absent\n  stormglass put temperature -5\n  stormglass put \
     note -- --json            # after -- nothing is a flag"
 )]
 pub(crate) struct Put {
@@ -50,9 +49,9 @@ pub(crate) struct Put {
     /// The schema version that a document is written for. During a migration it is inferred by default.
     #[arg(long, value_name = "N", conflicts_with_all = ["data", "context"])]
     pub(crate) schema_version: Option<u32>,
-    /// Expire the value after this time, such as 10s or 1h (with --data).
-    #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "data")]
-    pub(crate) ttl: Option<Duration>,
+    /// Expire the value after this time, such as 10s or 1h [default: never].
+    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
+    pub(crate) ttl: Option<Expiry>,
     #[command(flatten)]
     pub(crate) target: Target,
 }

@@ -64,6 +64,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     stormglass_node::limits::check_value(&value)?;
     let (mut client, target) = (connect_to(&put.target).await?, &put.target);
     client.set_schema_version(put.schema_version);
+    client.set_expiry(put.ttl);
     let condition = put.condition.condition();
     let completed = client.put_if(key.clone(), value, condition, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);

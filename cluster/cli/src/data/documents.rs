@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use bytes::Bytes;
 use clap::{Args, Subcommand};
 use serde_json::Value;
-use stormglass_node::client::{Patched, Versioned};
+use stormglass_node::client::{Expiry, Patched, Versioned};
 use stormglass_node::coordinator::Completed;
 use stormglass_node::documents::{DocumentError, Patch, check};
 use stormglass_node::outcome::ErrorCode;
@@ -71,6 +71,9 @@ pub(crate) struct PatchDocument {
     /// The schema version that the patch is written for. During a migration it is inferred by default.
     #[arg(long, value_name = "N")]
     schema_version: Option<u32>,
+    /// Expire the key this long from now, or `none` for never [default: keep its expiry].
+    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
+    ttl: Option<Expiry>,
     #[command(flatten)]
     target: Target,
 }
@@ -136,6 +139,7 @@ async fn patch(wanted: &PatchDocument, json: bool) -> Result<ExitCode, Failed> {
     patch.check()?;
     let (mut client, _) = connect_checked(target, Description::check_documents).await?;
     client.set_schema_version(wanted.schema_version);
+    client.set_expiry(wanted.ttl);
     let completed = client.patch(key.clone(), &patch, wanted.if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
     show_report(&completed, target, json);

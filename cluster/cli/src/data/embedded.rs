@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use engine::world::real::RealWorld;
 use engine::world::{Clock, WallTime, World};
 use serde_json::Value;
+use stormglass_node::client::Expiry;
 use stormglass_node::embedded::Embedded;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_server::render::object_of_key;
@@ -41,12 +42,12 @@ pub(crate) async fn put(data: &Path, put: &Put, json: bool) -> Result<ExitCode, 
     stormglass_node::limits::check_value(&value)?;
     let database = open(data, &put.target.engine, true).await?;
     match put.ttl {
-        None => database.put(&key, value).await?,
-        Some(ttl) => {
+        Some(Expiry::After(ttl)) => {
             let now = RealWorld::new().clock().wall().micros;
             let micros = now.saturating_add(u64::try_from(ttl.as_micros()).unwrap_or(u64::MAX));
             database.put_until(&key, value, WallTime { micros }).await?;
         }
+        _ => database.put(&key, value).await?,
     }
     database.close().await?;
     written(&key, json)

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use serde_json::Value;
-use stormglass_node::client::{Patched, Versioned};
+use stormglass_node::client::{Expiry, Patched, Versioned};
 use stormglass_node::documents::DocumentError;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
@@ -40,18 +40,22 @@ pub(crate) struct Increment {
     /// The schema version that the path belongs to, during a migration.
     #[arg(long, value_name = "N")]
     schema_version: Option<u32>,
+    /// Expire the key this long from now, or `none` for never [default: keep its expiry].
+    #[arg(long, value_name = "TIME", value_parser = stormglass_server::parse::ttl)]
+    ttl: Option<Expiry>,
     #[command(flatten)]
     target: Target,
 }
 
 pub(crate) async fn increment(arguments: &Increment, json: bool) -> Result<ExitCode, Failed> {
-    let Increment { key, by, path, if_version, schema_version, target } = arguments;
+    let Increment { key, by, path, if_version, schema_version, ttl, target } = arguments;
     if target.data.is_some() {
         return Err(Failed::new(ErrorCode::UnsupportedOperation, "increment needs a running node, not --data"));
     }
     let (key, path) = (typed_key(key, target.key_base64)?, path.as_deref().unwrap_or_default());
     let mut client = connect_to(target).await?;
     client.set_schema_version(*schema_version);
+    client.set_expiry(*ttl);
     let completed = client.increment(key.clone(), (path, *by), *if_version, target.consistency, target.timeout).await;
     tell_warnings(&mut client, json);
     show_report(&completed, target, json);

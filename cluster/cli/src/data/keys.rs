@@ -12,7 +12,7 @@ use stormglass_node::outcome::ErrorCode;
 use stormglass_node::versioning::Stamp;
 use stormglass_node::world::real::RealClusterWorld;
 use stormglass_server::admin::Description;
-use stormglass_server::render::{add_value, context_text, object_of_key, read_fields, report_json};
+use stormglass_server::render::{add_value, context_text, object_of_key, read_fields, report_json, with_expiry};
 
 use super::arguments::{Delete, Get, Put};
 use crate::arguments::Target;
@@ -29,7 +29,8 @@ pub(crate) async fn get(get: &Get, json: bool) -> Result<ExitCode, Failed> {
     show_report(&completed, target, json);
     let read = completed.result.map_err(not_read)?;
     if json {
-        print(&Value::Object(read_fields(&key, &read, completed.report.as_ref())).to_string());
+        let fields = with_expiry(read_fields(&key, &read, completed.report.as_ref()), client.expiry_of(&key));
+        print(&Value::Object(fields).to_string());
         return Ok(if read.values.is_empty() { ExitCode::from(1) } else { ExitCode::SUCCESS });
     }
     if read.values.is_empty() {
@@ -65,6 +66,7 @@ pub(crate) async fn put(put: &Put, json: bool) -> Result<ExitCode, Failed> {
     stormglass_node::limits::check_value(&value)?;
     let mut client = connect_to(&put.target).await?;
     client.set_schema_version(put.schema_version);
+    client.set_expiry(put.ttl);
     let context = put.context.clone().unwrap_or_default();
     let completed = client.put_knowing(key.clone(), value, context, put.target.consistency, put.target.timeout).await;
     tell_warnings(&mut client, json);

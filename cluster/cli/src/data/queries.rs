@@ -13,10 +13,10 @@ use clap::Args;
 use indicatif::ProgressBar;
 use serde_json::json;
 use stormglass_node::client::{Found, Wanted};
-use stormglass_node::documents::{Comparison, DocumentError, Refinement};
+use stormglass_node::documents::Comparison;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_node::wire::QueryCost;
-use stormglass_server::parse::{context, typed_value};
+use stormglass_server::parse::{condition, context, refinement, typed_value};
 use stormglass_server::render::{context_text, document_json, query_cost_json};
 
 use crate::arguments::Target;
@@ -71,40 +71,13 @@ pub(crate) struct QueryDocuments {
     pub(crate) target: Target,
 }
 
-/// Splits a condition at its first operator.
-fn condition(text: &str) -> Result<(String, Comparison, String), String> {
-    let expected = || "expected a path, one of = != < <= > >=, and a value, such as 'age>=18'".to_string();
-    let operators = [
-        ("!=", Comparison::NotEqual),
-        ("<=", Comparison::AtMost),
-        (">=", Comparison::AtLeast),
-        ("=", Comparison::Equal),
-        ("<", Comparison::Less),
-        (">", Comparison::Greater),
-    ];
-    let found = operators.into_iter().filter_map(|(sign, comparison)| Some((text.split_once(sign)?, comparison)));
-    let ((path, value), comparison) = found.min_by_key(|((path, _), _)| path.len()).ok_or_else(expected)?;
-    let (path, value) = (path.trim(), value.trim());
-    // `==`, `=>` and `<>` would otherwise compare with a string that begins with the second character.
-    if path.is_empty() || value.is_empty() || value.starts_with(['=', '<', '>']) {
-        return Err(expected());
-    }
-    Ok((path.to_string(), comparison, typed_value(value)))
-}
-
-fn refinement(wanted: &QueryDocuments) -> Result<Refinement, DocumentError> {
-    let filter =
-        |all: Refinement, (path, comparison, value): &(String, _, String)| all.filter(path, *comparison, value);
-    let filtered = wanted.conditions.iter().try_fold(Refinement::default(), filter)?;
-    wanted.fields.iter().try_fold(filtered, |all, path| all.field(path))
-}
-
 pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCode, Failed> {
     let target = &wanted.target;
     let [equals, from, until] =
         [&wanted.equals, &wanted.from, &wanted.until].map(|value| value.as_deref().map(typed_value));
     let sought = Wanted { on: wanted.on.clone(), equals, from, until };
-    let refinement = refinement(wanted).map_err(|error| Failed::usage(error.to_string()))?;
+    let refinement =
+        refinement(&wanted.conditions, &wanted.fields).map_err(|error| Failed::usage(error.to_string()))?;
     let is_watched = wanted.count && !json && std::io::stderr().is_terminal();
     let progress = if is_watched { ProgressBar::new_spinner() } else { ProgressBar::hidden() };
     let mut client = connect_to(target).await?;
@@ -119,7 +92,7 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
         let page = client.query_refined((&sought, &refinement), after, limit, target.consistency, target.timeout).await;
         let Found { documents, next: behind, cost: of_page } = page.result.map_err(not_read)?;
         for (key, document) in documents.iter().filter(|_| !wanted.count) {
-            print(&row(key, document, json));
+            print(&if json { document_json(key, document, client.expiry_of(key)) } else { row_text(key, document) });
         }
         (left, shown, pages, next) = (left.saturating_sub(documents.len()), shown + documents.len(), pages + 1, behind);
         let (sent, read_again) = (cost.sent + of_page.sent, cost.read_again + of_page.read_again);
@@ -147,8 +120,4 @@ pub(crate) async fn query(wanted: &QueryDocuments, json: bool) -> Result<ExitCod
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-fn row(key: &[u8], document: &[u8], json: bool) -> String {
-    if json { document_json(key, document) } else { row_text(key, document) }
 }

@@ -12,13 +12,14 @@ use std::process::ExitCode;
 
 use bytes::Bytes;
 use clap::Args;
+use engine::world::WallTime;
 use engine::world::real::RealWorld;
 use serde_json::{Map, Value};
 use stormglass_node::coordinator::Page;
 use stormglass_node::embedded::Embedded;
 use stormglass_node::limits::MAX_SCAN_ROWS;
 use stormglass_server::parse::narrowed;
-use stormglass_server::render::{add_bytes, base64_unless_text, object_of_key};
+use stormglass_server::render::{add_bytes, base64_unless_text, object_of_key, with_expiry};
 
 use crate::arguments::Target;
 use crate::connection::connect_to;
@@ -59,6 +60,9 @@ pub(crate) struct Scan {
     pub(crate) target: Target,
 }
 
+/// The expiry, key and value of a row.
+type Row = (Option<WallTime>, Bytes, Bytes);
+
 /// The flag and key that resume a truncated scan.
 struct Cut {
     flag: &'static str,
@@ -73,7 +77,9 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
     }
     let mut client = connect_to(target).await?;
     let page = async |start, limit| {
-        client.scan(start, until.clone(), limit, target.consistency, target.timeout).await.result.map_err(not_read)
+        let page = client.scan(start, until.clone(), limit, target.consistency, target.timeout).await;
+        let Page { rows, next } = page.result.map_err(not_read)?;
+        Ok((rows.into_iter().map(|(key, value)| (client.expiry_of(&key), key, value)).collect(), next))
     };
     let cut = forwards(from, most(scan), page, json).await?;
     tell(cut, json);
@@ -88,7 +94,7 @@ pub(crate) async fn on_directory(data: &Path, scan: &Scan, json: bool) -> Result
     } else {
         let page = async |start: Bytes, limit| {
             let (rows, next) = database.scan(&start, &until, limit).await?;
-            Ok(Page { rows, next })
+            Ok((rows.into_iter().map(|(key, value)| (None, key, value)).collect(), next))
         };
         forwards(from, most(scan), page, json).await?
     };
@@ -112,21 +118,21 @@ fn range_of(scan: &Scan) -> Result<(Bytes, Bytes), Failed> {
 async fn forwards(
     from: Bytes,
     mut left: usize,
-    mut page: impl AsyncFnMut(Bytes, usize) -> Result<Page, Failed>,
+    mut page: impl AsyncFnMut(Bytes, usize) -> Result<(Vec<Row>, Option<Bytes>), Failed>,
     json: bool,
 ) -> Result<Option<Cut>, Failed> {
     let mut next = Some(from);
     while let Some(start) = next.filter(|_| !is_unread()) {
         // At the limit, fetch one more row without printing it.
-        let found = page(start, left.clamp(1, MAX_SCAN_ROWS)).await?;
-        for (key, value) in found.rows {
+        let (rows, behind) = page(start, left.clamp(1, MAX_SCAN_ROWS)).await?;
+        for (expires, key, value) in rows {
             if left == 0 {
                 return Ok(Some(Cut { flag: "from", key }));
             }
-            print_row(&key, &value, json);
+            print_row(&key, &value, expires, json);
             left -= 1;
         }
-        next = found.next;
+        next = behind;
     }
     Ok(None)
 }
@@ -147,7 +153,7 @@ async fn backwards(
             return Ok(Some(Cut { flag: "until", key: until }));
         }
         for (key, value) in rows {
-            print_row(&key, &value, json);
+            print_row(&key, &value, None, json);
             left -= 1;
             until = key;
         }
@@ -155,13 +161,13 @@ async fn backwards(
     Ok(None)
 }
 
-fn print_row(key: &[u8], value: &[u8], json: bool) {
+fn print_row(key: &[u8], value: &[u8], expires: Option<WallTime>, json: bool) {
     if !json {
         return print(&row_text(key, value));
     }
     let mut row = object_of_key(key);
     add_bytes(&mut row, "value", value);
-    print(&Value::Object(row).to_string());
+    print(&Value::Object(with_expiry(row, expires)).to_string());
 }
 
 /// Prints how to resume a truncated scan.

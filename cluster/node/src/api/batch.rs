@@ -16,7 +16,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::JsonRpc;
 use crate::limits::{MAX_BATCH_BYTES, MAX_BATCH_ITEMS};
 use crate::outcome::{ErrorCode, Failure};
-use crate::versioning::Stamp;
+use crate::versioning::{EncodedExpiry, Expires, Stamp};
 use crate::wire;
 use crate::world::NodeId;
 
@@ -26,6 +26,7 @@ use crate::world::NodeId;
 pub(crate) struct PutBatch {
     #[serde(rename = "batch_put", deserialize_with = "bounded")]
     pub(crate) items: Vec<PutItem>,
+    pub(crate) schema_version: Option<u32>,
     pub(crate) keyspace: String,
     pub(crate) level: u32,
 }
@@ -37,6 +38,8 @@ pub(crate) struct PutItem {
     pub(crate) value: Base64,
     pub(crate) context: Base64,
     pub(crate) token: Option<ItemVersion>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) expiry: Option<EncodedExpiry>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -70,6 +73,7 @@ pub(crate) struct GetItem {
 pub(crate) struct GetItemReply {
     pub(crate) values: Vec<Base64>,
     pub(crate) version: Option<ItemVersion>,
+    pub(crate) expires: Expires,
     pub(crate) context: Base64,
 }
 

@@ -5,10 +5,10 @@ use bytes::Bytes;
 
 use super::{RegisterReply, Rpc, malformed};
 use crate::outcome::Failure;
-use crate::versioning::Stamp;
+use crate::versioning::{Expires, Stamp};
 use crate::wire::{
     Body, CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientReply, ClientScan,
-    DocumentReply, KeyValue, QueryCost, SiblingValues, Version,
+    DocumentReply, Fact, KeyValue, QueryCost, SiblingValues, Version,
 };
 
 /// The state of one key.
@@ -19,6 +19,7 @@ pub(crate) struct GetReply {
     pub(crate) siblings: Option<Box<SiblingValues>>,
     /// Changes whenever values are served in another form; 0 if they are served as stored.
     pub(crate) revision: u64,
+    pub(crate) expires: Expires,
 }
 
 impl GetReply {
@@ -36,14 +37,17 @@ impl Rpc for ClientGet {
         Body::ClientGet(self)
     }
 
-    fn encode(GetReply { value, version, siblings, revision }: GetReply) -> ClientReply {
+    fn encode(GetReply { value, version, siblings, revision, expires }: GetReply) -> ClientReply {
         let documents = DocumentReply { shape: revision, ..Default::default() }.boxed();
-        ClientReply { value, version: version.map(Into::into), siblings, documents, ..Default::default() }
+        let facts = expiry_facts([expires]);
+        ClientReply { value, version: version.map(Into::into), siblings, documents, facts, ..Default::default() }
     }
 
-    fn decode(ClientReply { value, version, siblings, documents, .. }: ClientReply) -> Result<GetReply, Failure> {
+    fn decode(
+        ClientReply { value, version, siblings, documents, facts, .. }: ClientReply,
+    ) -> Result<GetReply, Failure> {
         let revision = documents.map_or(0, |documents| documents.shape);
-        Ok(GetReply { value, version: stamp(version)?, siblings, revision })
+        Ok(GetReply { value, version: stamp(version)?, siblings, revision, expires: expiries(&facts, 1)?[0] })
     }
 }
 
@@ -130,7 +134,7 @@ impl Rpc for Box<ClientChange> {
 
 /// One page of a scan or an index query.
 pub(crate) struct ScanReply {
-    pub(crate) rows: Vec<(Bytes, Bytes)>,
+    pub(crate) rows: Vec<(Bytes, Bytes, Expires)>,
     /// Where the next page begins; `None` after the last page.
     pub(crate) next: Option<Bytes>,
     /// Set for an index query.
@@ -145,13 +149,15 @@ impl Rpc for ClientScan {
     }
 
     fn encode(ScanReply { rows, next, cost }: ScanReply) -> ClientReply {
-        let rows = rows.into_iter().map(|(key, value)| KeyValue { key, value }).collect();
+        let facts = expiry_facts(rows.iter().map(|(.., expires)| *expires));
+        let rows = rows.into_iter().map(|(key, value, _)| KeyValue { key, value }).collect();
         let documents = DocumentReply { query_cost: cost, ..Default::default() }.boxed();
-        ClientReply { rows, next: next.unwrap_or_default(), documents, ..Default::default() }
+        ClientReply { rows, next: next.unwrap_or_default(), documents, facts, ..Default::default() }
     }
 
-    fn decode(ClientReply { rows, next, documents, .. }: ClientReply) -> Result<ScanReply, Failure> {
-        let rows = rows.into_iter().map(|row| (row.key, row.value)).collect();
+    fn decode(ClientReply { rows, next, documents, facts, .. }: ClientReply) -> Result<ScanReply, Failure> {
+        let expiries = expiries(&facts, rows.len())?;
+        let rows = rows.into_iter().zip(expiries).map(|(row, expires)| (row.key, row.value, expires)).collect();
         let cost = documents.and_then(|documents| documents.query_cost);
         Ok(ScanReply { rows, next: (!next.is_empty()).then_some(next), cost })
     }
@@ -171,6 +177,23 @@ impl Rpc for Box<ClientCells> {
     fn decode(reply: ClientReply) -> Result<Self::Reply, Failure> {
         reply.cells.ok_or_else(malformed)
     }
+}
+
+/// The released reply has no field for expiry times, so each travels as a fact that is named after the position of its value.
+fn expiry_facts(expiries: impl IntoIterator<Item = Expires>) -> Vec<Fact> {
+    let fact = |(position, expires): (usize, Expires)| {
+        expires.map(|micros| Fact { name: position.to_string(), value: micros.to_string() })
+    };
+    expiries.into_iter().enumerate().filter_map(fact).collect()
+}
+
+fn expiries(facts: &[Fact], values: usize) -> Result<Vec<Expires>, Failure> {
+    let mut expiries = vec![None; values];
+    for Fact { name, value } in facts {
+        let slot = name.parse().ok().and_then(|position: usize| expiries.get_mut(position)).ok_or_else(malformed)?;
+        *slot = Some(value.parse().map_err(|_| malformed())?);
+    }
+    Ok(expiries)
 }
 
 fn stamp(version: Option<Version>) -> Result<Option<Stamp>, Failure> {

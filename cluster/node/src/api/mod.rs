@@ -11,6 +11,7 @@ mod admin;
 mod batch;
 mod data;
 mod migrations;
+mod put;
 mod register;
 
 use serde::Serialize;
@@ -21,6 +22,7 @@ pub(crate) use self::batch::*;
 pub(crate) use self::data::*;
 pub(crate) use self::migrations::MigrationReportRequest;
 pub use self::migrations::{MigrationReport, Unconverted};
+pub(crate) use self::put::*;
 pub(crate) use self::register::*;
 use crate::outcome::{Completed, ConsistencyReport, Failure, FailureKind};
 use crate::wire::{Body, ClientMetadata, ClientReply};

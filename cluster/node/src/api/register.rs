@@ -7,11 +7,12 @@
 use bytes::Bytes;
 use prost::Message;
 
-use super::{ChangeReply, GetReply, Rpc, WriteReply};
+use super::{ChangeReply, GetReply, Rpc, WriteOptions, WriteReply};
 use crate::data_model::Stated;
 use crate::documents::{DocumentError, Modification, Patch};
 use crate::outcome::Failure;
 use crate::register::Condition;
+use crate::versioning::EncodedExpiry;
 use crate::wire::{Body, ChangeCondition, ClientChange, ClientMetadata, ClientReply};
 
 const MARKER: &[u8] = b"\0register";
@@ -31,20 +32,19 @@ pub(crate) struct RegisterCommand {
     pub(crate) key: Bytes,
     pub(crate) operation: RegisterOperation,
     pub(crate) condition: Option<Condition>,
-    /// The schema version in which the client wrote the value or the patch.
-    pub(crate) schema_version: Option<u32>,
+    pub(crate) options: WriteOptions,
     /// The revision in which an older client read the document that it has patched. The condition fails in any other.
     pub(crate) revision: Option<u64>,
 }
 
 impl RegisterCommand {
     pub(crate) fn new(key: Bytes, operation: RegisterOperation) -> Self {
-        Self { key, operation, condition: None, schema_version: None, revision: None }
+        Self { key, operation, condition: None, options: WriteOptions::default(), revision: None }
     }
 
     pub(crate) fn stated(&self) -> Stated {
         let otherwise = if self.revision.is_some() { Stated::AsServed } else { Stated::Nothing };
-        self.schema_version.map_or(otherwise, Stated::Version)
+        self.options.schema_version.map_or(otherwise, Stated::Version)
     }
 }
 
@@ -85,6 +85,8 @@ struct Encoded {
     /// The path of an increment.
     #[prost(string, tag = "13")]
     path: String,
+    #[prost(message, optional, tag = "14")]
+    expiry: Option<EncodedExpiry>,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -111,7 +113,8 @@ impl RegisterRequest {
     }
 
     fn of(encoded: Encoded) -> Option<Self> {
-        let Encoded { keyspace, level, key, condition, schema_version, revision, operation, path } = encoded;
+        let Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry } = encoded;
+        let options = WriteOptions { schema_version, expiry: expiry.map(Into::into) };
         let patch = |patch| RegisterOperation::Modify(Modification::Patch(patch));
         let operation = match operation? {
             EncodedOperation::Read(_) => RegisterOperation::Read,
@@ -125,7 +128,7 @@ impl RegisterRequest {
             Some(condition) => Some(Condition::from_wire(condition)?),
             None => None,
         };
-        Some(Self { keyspace, level, command: RegisterCommand { key, operation, condition, schema_version, revision } })
+        Some(Self { keyspace, level, command: RegisterCommand { key, operation, condition, options, revision } })
     }
 }
 
@@ -134,7 +137,8 @@ impl Rpc for Box<RegisterRequest> {
 
     fn into_body(self, timeout_micros: u64) -> Body {
         let RegisterRequest { keyspace, level, command } = *self;
-        let RegisterCommand { key, operation, condition, schema_version, revision } = command;
+        let RegisterCommand { key, operation, condition, options, revision } = command;
+        let (schema_version, expiry) = (options.schema_version, options.expiry.map(Into::into));
         let mut path = String::new();
         let operation = Some(match operation {
             RegisterOperation::Read => EncodedOperation::Read(true),
@@ -149,7 +153,7 @@ impl Rpc for Box<RegisterRequest> {
             }
         });
         let condition = condition.as_ref().map(Condition::to_wire);
-        let encoded = Encoded { keyspace, level, key, condition, schema_version, revision, operation, path };
+        let encoded = Encoded { keyspace, level, key, condition, schema_version, revision, operation, path, expiry };
         let mut request = MARKER.to_vec();
         encoded.encode(&mut request).expect("a vector grows");
         Body::ClientMetadata(ClientMetadata { request: request.into(), timeout_micros })

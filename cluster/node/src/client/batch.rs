@@ -6,6 +6,7 @@
 //!
 //! A node that predates batches rejects the request as malformed. The client then sends the items one by one, within the same timeout.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,7 +17,7 @@ use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, Put
 use crate::cells::Address;
 use crate::limits::{check_key, check_value};
 use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
-use crate::versioning::Stamp;
+use crate::versioning::{Expiry, Stamp};
 use crate::world::ClusterWorld;
 
 /// One write of a batch.
@@ -29,12 +30,14 @@ pub struct BatchPut {
     pub value: Bytes,
     /// The causal context, as in [`Client::put_knowing`]; empty for none.
     pub context: Bytes,
+    /// Takes precedence over [`Client::set_expiry`].
+    pub expiry: Option<Expiry>,
 }
 
 impl BatchPut {
     /// Writes a value or a document.
     pub fn new(key: impl Into<Bytes>, value: impl Into<Bytes>) -> Self {
-        Self { key: key.into(), value: value.into(), context: Bytes::new() }
+        Self { key: key.into(), value: value.into(), context: Bytes::new(), expiry: None }
     }
 
     /// Writes a cell of a wide keyspace.
@@ -46,6 +49,12 @@ impl BatchPut {
     #[must_use]
     pub fn with_context(self, context: Bytes) -> Self {
         Self { context, ..self }
+    }
+
+    /// Sets when the value expires.
+    #[must_use]
+    pub fn with_expiry(self, expiry: Option<Expiry>) -> Self {
+        Self { expiry, ..self }
     }
 
     /// The bytes that count towards [`MAX_BATCH_BYTES`](crate::limits::MAX_BATCH_BYTES).
@@ -95,17 +104,18 @@ impl<W: ClusterWorld> Client<W> {
         timeout: Duration,
     ) -> Vec<Result<Written, Failure>> {
         let deadline = self.deadline(timeout);
-        let mut batch = PutBatch { items: Vec::new(), keyspace: self.keyspace.clone(), level: wire_level(level) };
+        let (keyspace, schema_version) = (self.keyspace.clone(), self.options.schema_version);
+        let mut batch = PutBatch { items: Vec::new(), schema_version, keyspace, level: wire_level(level) };
         for item in items {
             let (key, value, context) = (item.key.clone(), item.value.clone(), item.context.clone());
             let token = self.session.as_ref().and_then(|session| session.token(&key)).map(Into::into);
-            batch.items.push(PutItem { key: Base64(key), value: Base64(value), context: Base64(context), token });
+            let (key, value, context) = (Base64(key), Base64(value), Base64(context));
+            let expiry = item.expiry.or(self.options.expiry).map(Into::into);
+            batch.items.push(PutItem { key, value, context, token, expiry });
         }
         let mut results = Vec::new();
-        // A batch cannot state a schema version.
-        let replies = if self.schema_version.is_none() { Some(self.call(batch, timeout).await.result) } else { None };
-        match replies.filter(|replies| !replies.as_ref().is_err_and(lacks_batches)) {
-            Some(Ok(replies)) => {
+        match self.call(batch, timeout).await.result {
+            Ok(replies) => {
                 for (item, reply) in items.iter().zip(replies) {
                     results.push(reply.map_err(Failure::from).map(|PutItemReply { version, warnings }| {
                         self.note(&item.key, Some(version.into()));
@@ -113,12 +123,12 @@ impl<W: ClusterWorld> Client<W> {
                     }));
                 }
             }
-            None => {
+            Err(failure) if lacks_batches(&failure) => {
                 for item in items {
                     results.push(self.put_alone(item, level, (deadline, timeout)).await);
                 }
             }
-            Some(Err(failure)) => results.resize(items.len(), Err(failure)),
+            Err(failure) => results.resize(items.len(), Err(failure)),
         }
         results
     }
@@ -129,9 +139,12 @@ impl<W: ClusterWorld> Client<W> {
         level: Option<Level>,
         time: (Instant, Duration),
     ) -> Result<Written, Failure> {
-        let (BatchPut { key, value, context }, left) = (item.clone(), self.time_left(time)?);
-        let version = self.put_knowing(key, value, context, level, left).await.result?;
-        Ok(Written { version, warnings: self.take_warnings() })
+        let (BatchPut { key, value, context, expiry }, left) = (item.clone(), self.time_left(time)?);
+        let own = self.options.expiry;
+        self.set_expiry(expiry.or(own));
+        let written = self.put_knowing(key, value, context, level, left).await;
+        self.set_expiry(own);
+        Ok(Written { version: written.result?, warnings: self.take_warnings() })
     }
 
     /// Reads several keys as [`Client::get_all`] does, and returns an outcome for each, in order. The reads are not a snapshot.
@@ -150,9 +163,11 @@ impl<W: ClusterWorld> Client<W> {
         check_batch(keys.len(), keys.iter().filter(|key| check_key(key).is_ok()).map(Bytes::len).sum())?;
         let (level, time) = (level.into(), (self.deadline(timeout), timeout));
         let mut results: Vec<_> = keys.iter().map(|key| check_key(key).err().map(|error| Err(error.into()))).collect();
+        let mut expiries = BTreeMap::new();
         loop {
             let open: Vec<usize> = (0..keys.len()).filter(|position| results[*position].is_none()).collect();
             if open.is_empty() {
+                self.expiries = expiries;
                 return Ok(results.into_iter().flatten().collect());
             }
             let wanted: Vec<Bytes> = open.iter().map(|position| keys[*position].clone()).collect();
@@ -160,6 +175,7 @@ impl<W: ClusterWorld> Client<W> {
                 Ok(read) => open.into_iter().zip(read).for_each(|(position, read)| results[position] = read),
                 Err(failure) => open.into_iter().for_each(|position| results[position] = Some(Err(failure.clone()))),
             }
+            expiries.append(&mut self.expiries);
         }
     }
 
@@ -183,7 +199,8 @@ impl<W: ClusterWorld> Client<W> {
             Ok(replies) => {
                 for (key, reply) in keys.iter().zip(replies) {
                     results.push(reply.map(|reply| {
-                        let GetItemReply { values, version, context } = reply?;
+                        let GetItemReply { values, version, context, expires } = reply?;
+                        self.note_expiry(key, expires);
                         let (values, version) = (values.into_iter().map(|value| value.0), version.map(Stamp::from));
                         self.note(key, version);
                         Ok(Values { values: values.collect(), version, context: context.0 })

@@ -11,7 +11,9 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::{Client, Versioned};
-use crate::api::{ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest};
+use crate::api::{
+    ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, WriteOptions,
+};
 use crate::coordinator::{Completed, Level};
 use crate::limits;
 pub use crate::register::Condition;
@@ -77,7 +79,7 @@ impl<W: ClusterWorld> Client<W> {
         if let Err(error) = checked {
             return Completed { result: Err(error.into()), report: None };
         }
-        let replied = if self.schema_version.is_some() {
+        let replied = if self.options != WriteOptions::default() {
             let command =
                 RegisterCommand { condition, ..RegisterCommand::new(key.clone(), RegisterOperation::Write(value)) };
             self.register(command, level, timeout).await.and_then(ChangeReply::of)
@@ -97,15 +99,16 @@ impl<W: ClusterWorld> Client<W> {
         })
     }
 
-    /// Sends a command with this client's schema version.
+    /// Sends a command with this client's schema version and expiry.
     pub(super) async fn register(
         &mut self,
         command: RegisterCommand,
         level: Option<Level>,
         timeout: Duration,
     ) -> Completed<RegisterReply> {
-        let ((level, _, keyspace), schema_version) = (self.common(level, timeout), self.schema_version);
-        let request = RegisterRequest { keyspace, level, command: RegisterCommand { schema_version, ..command } };
+        let (level, _, keyspace) = self.common(level, timeout);
+        let request =
+            RegisterRequest { keyspace, level, command: RegisterCommand { options: self.options, ..command } };
         self.call(Box::new(request), timeout).await
     }
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use engine::world::Clock;
 
 use super::{Changed, Client, Condition, Versioned};
-use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply};
+use crate::api::{GetReply, RegisterCommand, RegisterOperation, RegisterReply, WriteOptions};
 use crate::coordinator::{Completed, ConsistencyReport, Failure, FailureKind, Level};
 use crate::documents::{DocumentError, Modification, Patch};
 use crate::outcome::ErrorCode;
@@ -38,7 +38,7 @@ impl<W: ClusterWorld> Client<W> {
     /// States the schema version in which this client's later puts, patches and increments are written, or stops doing so. During a
     /// migration the node converts them; a version that the keyspace does not accept is refused.
     pub fn set_schema_version(&mut self, version: Option<u32>) {
-        self.schema_version = version;
+        self.options.schema_version = version;
     }
 
     /// Applies a patch atomically. If `version` is given, the document must have that version.
@@ -53,7 +53,7 @@ impl<W: ClusterWorld> Client<W> {
         let level = level.into();
         let patched = self.modify(key.clone(), Modification::Patch(patch.clone()), version, level, timeout).await;
         let is_unknown_request = patched.result.as_ref().is_err_and(|it| it.code() == ErrorCode::InvalidRequest);
-        if is_unknown_request && self.schema_version.is_none() {
+        if is_unknown_request && self.options == WriteOptions::default() {
             return Box::pin(self.patch_here(key, patch, version, level, timeout)).await;
         }
         patched

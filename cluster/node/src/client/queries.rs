@@ -57,7 +57,7 @@ impl<W: ClusterWorld> Client<W> {
         let limit = u32::try_from(limit).unwrap_or(u32::MAX);
         let scan = ClientScan { from: after, until: Bytes::new(), limit, level, timeout_micros, keyspace, query };
         self.call(scan, timeout).await.and_then(|ScanReply { rows, next, cost }| {
-            Ok(Found { documents: rows, next, cost: cost.ok_or_else(malformed)? })
+            Ok(Found { documents: self.note_page(rows), next, cost: cost.ok_or_else(malformed)? })
         })
     }
 

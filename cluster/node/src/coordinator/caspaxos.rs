@@ -25,7 +25,7 @@ use super::{
     Completed, ConsistencyReport, Coordinator, Counted, Failure, FailureKind, LateWrite, Level, Said, Tried, majority,
 };
 use crate::metrics::Metrics;
-use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Proposer, Standing, Tally, Vote, Wanted};
+use crate::register::{self, BATCH_MAX, Ballot, Decision, Ended, Newest, Proposer, Standing, Tally, Vote, Wanted};
 use crate::replica_set::Configuration;
 use crate::rpc::Exchange;
 use crate::versioning::{ReadRow, Stamp};
@@ -255,6 +255,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                     return Some(Round::Failed(refused(report)));
                 }
                 _ if heard == Standing::InVain => {}
+                Some((Some(row), true)) if self.has_expired(row.expires) => return None,
                 Some((row, true)) => {
                     let seen = agreement.pending.state().proposer.seen(row.as_ref());
                     return seen.map(|ended| Round::Ended(Some(ended), None));
@@ -302,7 +303,9 @@ impl<W: ClusterWorld> Coordinator<W> {
             Ok(prepared) => prepared,
             Err(round) => return round,
         };
-        let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest.as_ref(), is_chosen);
+        let has_expired = newest.as_ref().is_some_and(|row| self.has_expired(row.expires));
+        let newest = Newest { row: newest.as_ref(), is_chosen, has_expired };
+        let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest);
         let Some(row) = row else { return Round::Ended(answer(&batch, results, report), None) };
         let at = self.world.clock().now();
         // Leave space for the versions of the next batch.
@@ -431,12 +434,11 @@ fn decide<'w>(
     waiting: &'w [Arc<Pending>],
     level: Level,
     ballot: Ballot,
-    newest: Option<&ReadRow>,
-    is_chosen: bool,
+    newest: Newest<'_>,
 ) -> (Vec<&'w Pending>, Decision) {
     let lent = waiting.iter().filter_map(|pending| Some((&**pending, pending.lend((ballot.epoch, level))?)));
     let (batch, mut proposers): (Vec<&Pending>, Vec<Proposer>) = lent.unzip();
-    let decision = register::decide(&mut Vec::from_iter(&mut proposers), ballot, newest, is_chosen);
+    let decision = register::decide(&mut Vec::from_iter(&mut proposers), ballot, newest);
     batch.iter().zip(proposers).for_each(|(pending, proposer)| pending.give_back(proposer));
     (batch, decision)
 }

@@ -13,7 +13,7 @@ use engine::world::{Clock, Instant, WallTime};
 
 use super::{Coordinator, Failure, FailureKind};
 use crate::outcome::ErrorCode;
-use crate::versioning::{Stamp, Standing};
+use crate::versioning::{Expires, Stamp, Standing, has_expired};
 use crate::wire::{self, Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
@@ -88,6 +88,14 @@ impl<W: ClusterWorld> Coordinator<W> {
     pub(crate) fn time_of_most(&self) -> WallTime {
         let (now, wall) = (self.world.clock().now(), self.world.clock().wall());
         self.watch.lock().unwrap_or_else(PoisonError::into_inner).as_most_say(now, wall)
+    }
+
+    /// Whether a value has expired. That always holds below a GC watermark, where other replicas may have purged it.
+    pub(crate) fn has_expired(&self, expires: Expires) -> bool {
+        has_expired(expires, || {
+            let watermark = Stamp { time: self.replica.floors().highest(), node: self.node };
+            self.time_of_most().max(WallTime { micros: watermark.wall_micros() })
+        })
     }
 
     async fn probe_clocks(&self, deadline: Instant) -> Result<(), Failure> {

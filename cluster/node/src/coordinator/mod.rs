@@ -42,7 +42,7 @@ use crate::replica::{Replica, serve_replica};
 use crate::ring::{Placement, PlacementError};
 use crate::rpc::{Exchange, Exchanges};
 use crate::swim::DownNodes;
-use crate::versioning::{ClockWatch, HybridClock, Row, Stamp};
+use crate::versioning::{ClockWatch, Expires, HybridClock, Row, Stamp};
 use crate::wire::{self, Body};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
@@ -216,7 +216,7 @@ impl<W: ClusterWorld> Coordinator<W> {
     pub(crate) async fn begin_write(
         &self,
         key: Bytes,
-        value: Option<Bytes>,
+        (value, expires): (Option<Bytes>, Expires),
         level: Level,
         timeout: Duration,
         token: Option<Stamp>,
@@ -240,7 +240,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             known = known.max(Box::pin(self.known_deletion(&key, &replicas)).await);
         }
         let stamp = self.stamp(known.max(token))?;
-        let row = Row { stamp, value }.encode();
+        let row = Row { stamp, value }.encode_expiring(expires);
         Ok(NewWrite { key, row, stamp, level, started, timeout, merges: false })
     }
 

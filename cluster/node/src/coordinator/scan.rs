@@ -144,6 +144,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         let (mut rows, mut differing, mut read_again) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
         for row in merged {
             match row {
+                // In a linearizable keyspace, only a proposal can decide that a value has expired.
+                Merged::Agreed(at, Some(value)) if self.has_expired(value.expires) => {
+                    differing.extend(listing.is_agreed.then(|| listing.key(&at)));
+                }
                 Merged::Agreed(at, value) => rows.extend(value.map(|value| (at, value))),
                 Merged::Differs(at) => _ = differing.insert(listing.key(&at)),
             }
@@ -213,7 +217,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             let (read, late) = self.get(key, level, timeout, None).await;
             drop(late);
             *newer_epoch = read.newer_epoch;
-            read.completed.result?.and_then(|row| row.tagged())
+            read.completed.result?.filter(|row| !self.has_expired(row.expires)).and_then(|row| row.tagged())
         })
     }
 

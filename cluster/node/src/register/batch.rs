@@ -28,6 +28,15 @@ pub(crate) struct Decision {
     pub(crate) results: Vec<Option<Ended>>,
 }
 
+/// The newest row of the majority that promised a ballot.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Newest<'r> {
+    pub(crate) row: Option<&'r ReadRow>,
+    pub(crate) is_chosen: bool,
+    /// If so, the batch begins by deleting the value.
+    pub(crate) has_expired: bool,
+}
+
 /// A result whose version is not known yet.
 enum Step {
     Settled(Option<Ended>),
@@ -36,16 +45,16 @@ enum Step {
     Differs,
 }
 
-/// Decides what to propose under `ballot`, given the `newest` row of the majority that promised it.
-pub(crate) fn decide(
-    proposers: &mut [&mut Proposer],
-    ballot: Ballot,
-    newest: Option<&ReadRow>,
-    is_chosen: bool,
-) -> Decision {
+/// Decides what to propose under `ballot`.
+pub(crate) fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Decision {
     let steps = evaluate(proposers, ballot, newest);
+    let Newest { row: newest, is_chosen, has_expired } = newest;
     let mut writes_left = steps.iter().filter(|step| matches!(step, Step::Write(_))).count() as u64;
     let (mut state, mut last, mut results) = (Current::of(newest), None, Vec::with_capacity(steps.len()));
+    if has_expired {
+        let version = Stamp { time: ballot.stamp.time - writes_left, ..ballot.stamp };
+        (state, last) = (Current { value: None, version: Some(version) }, Some(None));
+    }
     for (step, proposer) in steps.into_iter().zip(proposers.iter_mut()) {
         results.push(match step {
             Step::Settled(ended) => ended,
@@ -67,7 +76,12 @@ pub(crate) fn decide(
         (Some(value), _) => {
             let agreed = Agreed::after(newest, ballot.epoch, ballot.stamp);
             let agreed = agreed.with_migration(value.as_ref().map_or(0, |value| value.migration));
-            Some(ReadRow::of_agreed(Row { stamp: ballot.stamp, value: value.map(|value| value.value) }, agreed))
+            let expires = value.as_ref().and_then(|value| value.expires);
+            Some(ReadRow::of_agreed(
+                Row { stamp: ballot.stamp, value: value.map(|value| value.value) },
+                agreed,
+                expires,
+            ))
         }
         (None, Some(row)) if !is_final && results.iter().any(Option::is_some) => Some(carry(row, ballot)),
         (None, Some(_)) => None,
@@ -82,11 +96,16 @@ pub(crate) fn decide(
 }
 
 /// Runs the requests in order, as many as fit.
-fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Option<&ReadRow>) -> Vec<Step> {
+fn evaluate(proposers: &[&mut Proposer], ballot: Ballot, newest: Newest<'_>) -> Vec<Step> {
+    let Newest { row: newest, has_expired, .. } = newest;
     // The versions must exceed that of the newest row.
     let versions = ballot.stamp.time.saturating_sub(newest.map_or(0, |row| row.row.stamp.time));
+    let versions = versions.saturating_sub(has_expired.into());
     let count = usize::try_from(versions).unwrap_or(usize::MAX).clamp(1, BATCH_MAX);
     let (mut state, mut bytes, mut steps) = (Current::of(newest), 0, Vec::new());
+    if has_expired {
+        state = Current { value: None, version: Some(ballot.stamp) };
+    }
     for proposer in proposers.iter().take(count) {
         let step = match (proposer.earlier_result(newest), &proposer.wanted) {
             (Some(ended), _) => Step::Settled(ended),
@@ -119,7 +138,7 @@ fn carry(row: &ReadRow, ballot: Ballot) -> ReadRow {
         Some(agreed) => agreed.carried_into(ballot.epoch),
         None => Agreed::after(None, ballot.epoch, row.row.stamp),
     };
-    ReadRow::of_agreed(Row { stamp: ballot.stamp, value: row.row.value.clone() }, agreed)
+    ReadRow::of_agreed(Row { stamp: ballot.stamp, value: row.row.value.clone() }, agreed, row.expires)
 }
 
 #[cfg(test)]
@@ -160,6 +179,10 @@ mod tests {
         decision.results.iter().map(describe).collect()
     }
 
+    fn decide(proposers: &mut [&mut Proposer], ballot: Ballot, row: Option<&ReadRow>, is_chosen: bool) -> Decision {
+        super::decide(proposers, ballot, Newest { row, is_chosen, has_expired: false })
+    }
+
     fn first_row() -> ReadRow {
         decide(&mut [&mut add(None)], ballot(100), None, true).row.unwrap()
     }
@@ -171,6 +194,17 @@ mod tests {
         assert_eq!(describe(&decision), ["made 899", "holds 2 at 899", "differs 2", "made 900"]);
         let row = Current::of(decision.row.as_ref());
         assert_eq!((number(&row), row.version), (3, Some(ballot(900).stamp)));
+    }
+
+    #[test]
+    fn an_expired_value_is_deleted_before_the_first_request_even_if_all_only_read() {
+        let (row, mut read) = (first_row(), Proposer::new(Wanted::Read));
+        let newest = Newest { row: Some(&row), is_chosen: true, has_expired: true };
+        let decision = super::decide(&mut [&mut read], ballot(900), newest);
+        assert_eq!(describe(&decision), ["holds 0 at 900"]);
+        assert_eq!(Current::of(decision.row.as_ref()), Current { value: None, version: Some(ballot(900).stamp) });
+        let decision = super::decide(&mut [&mut read, &mut add(Some(1)), &mut add(None)], ballot(900), newest);
+        assert_eq!(describe(&decision), ["holds 0 at 899", "differs 0", "made 900"]);
     }
 
     #[test]

@@ -27,7 +27,7 @@ mod update;
 use crate::versioning::{ReadRow, Stamp};
 
 pub(crate) use acceptor::{Acceptor, Promise, Refused};
-pub(crate) use batch::{BATCH_MAX, Decision, decide};
+pub(crate) use batch::{BATCH_MAX, Decision, Newest, decide};
 pub use condition::Condition;
 pub(crate) use proposer::{Ended, Proposer, Standing, Tally, Vote, Wanted};
 pub(crate) use update::{Current, Effect, Rejection, Update, Written};

@@ -135,7 +135,11 @@ impl World {
         (newest, is_chosen): (Option<ReadRow>, bool),
     ) -> bool {
         request.votes = BTreeMap::new();
-        let Decision { row, mut results } = decide(&mut [&mut request.proposer], ballot, newest.as_ref(), is_chosen);
+        let Decision { row, mut results } = decide(
+            &mut [&mut request.proposer],
+            ballot,
+            Newest { row: newest.as_ref(), is_chosen, has_expired: false },
+        );
         self.rows.extend(row.iter().chain(&newest).map(|row| (row.version(), row.clone())));
         match (row, results.remove(0)) {
             (Some(row), Some(ended)) => {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::documents::DocumentError;
 use crate::outcome::Failure;
-use crate::versioning::{ReadRow, Stamp, Tagged};
+use crate::versioning::{Expires, ReadRow, Stamp, Tagged};
 
 /// The state of a register.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -28,6 +28,12 @@ pub(crate) struct Written {
     pub(crate) value: Option<Tagged>,
     /// For the client.
     pub(crate) warnings: Vec<String>,
+}
+
+impl Written {
+    pub(crate) fn expiring(self, expires: Expires) -> Self {
+        Self { value: self.value.map(|value| Tagged { expires, ..value }), ..self }
+    }
 }
 
 /// Why a change cannot be made to the current value.

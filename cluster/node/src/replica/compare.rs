@@ -135,17 +135,16 @@ impl<W: World> Replica<W> {
             if read.agreed.is_some() {
                 ballots.insert(key.slice(PREFIX_BYTES..), Ballot::of(&read));
             }
+            let deleted_at = read.deleted_at();
+            let is_deleted_before = |time: u64| deleted_at.is_some_and(|deleted_at| deleted_at < time);
             let ReadRow { row, stored, siblings, .. } = read;
             // A recently written row may hold an old sibling, which the watermark must not pass before all replicas have it.
             let has_old_sibling =
                 siblings.is_some_and(|siblings| siblings.has_value_within(range.closed..floor.promised));
-            let is_deletion = row.value.is_none();
-            if is_deletion && row.stamp.time < purged {
+            if is_deleted_before(purged) {
                 gone.push((key, entry.sequence));
-            } else if (row.stamp.time < range.before || has_old_sibling)
-                && !(is_deletion && row.stamp.time < range.closed)
-            {
-                old_deletions += u64::from(is_deletion && row.stamp.time < old);
+            } else if (row.stamp.time < range.before || has_old_sibling) && !is_deleted_before(range.closed) {
+                old_deletions += u64::from(is_deleted_before(old));
                 rows.push((key.slice(PREFIX_BYTES..), stored));
             }
         }

@@ -348,7 +348,7 @@ impl<W: World> Replica<W> {
                 }
                 if expected == Expected::Absent && stamp.time < floor.closed {
                     // The row was deleted, and its tombstone has been purged.
-                    let is_deletion = incoming.row.value.is_none();
+                    let is_deletion = incoming.deleted_at().is_some_and(|time| time < floor.closed);
                     return if is_deletion { Ok(stamp) } else { Err(Refusal::definite(DELETED)) };
                 }
             }

@@ -9,7 +9,7 @@ use crate::api::{GetReply, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, NewWrite, Tried};
 use crate::outcome::Level;
-use crate::versioning::{ReadRow, Stamp};
+use crate::versioning::{Expiry, ReadRow, Stamp};
 use crate::world::ClusterWorld;
 
 pub(super) struct LastWriteWins;
@@ -17,7 +17,10 @@ pub(super) struct LastWriteWins;
 impl Replication for LastWriteWins {
     async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
         let key = read.key.clone();
-        context.across_epochs(target, read).await.map(|row| get_reply(row, &target.keyspace, &key))
+        context.across_epochs(target, read).await.map(|row| match get_reply(row, &target.keyspace, &key) {
+            reply if target.coordinator.has_expired(reply.expires) => GetReply { value: None, expires: None, ..reply },
+            reply => reply,
+        })
     }
 
     async fn write<W: ClusterWorld>(
@@ -67,8 +70,9 @@ impl<W: ClusterWorld> Operation<W> for TimestampedWrite {
         let stamped = match &mut self.stamped {
             Some(stamped) => stamped,
             none => {
-                let Write { key, value, token, .. } = &mut self.write;
-                match coordinator.begin_write(std::mem::take(key), value.take(), level, timeout, *token).await {
+                let Write { key, value, token, options, .. } = &mut self.write;
+                let value = (value.take(), options.expiry.and_then(Expiry::time));
+                match coordinator.begin_write(std::mem::take(key), value, level, timeout, *token).await {
                     Ok(stamped) => none.insert(stamped),
                     Err(failure) => return (Tried::refused(failure), None),
                 }

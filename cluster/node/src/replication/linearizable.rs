@@ -16,7 +16,7 @@ use crate::data_model::{Rules, Stated};
 use crate::limits;
 use crate::outcome::{Completed, Failure, FailureKind, Level};
 use crate::register::{Condition, Current, Effect, Ended, Rejection, Update, Wanted, Written};
-use crate::versioning::Tagged;
+use crate::versioning::{Expiry, Tagged};
 use crate::world::ClusterWorld;
 
 pub(super) struct Linearizable;
@@ -36,6 +36,7 @@ impl Replication for Linearizable {
         write: Write,
     ) -> Outcome<WriteReply, W> {
         let command = RegisterCommand::new(write.key, RegisterOperation::Write(write.value));
+        let command = RegisterCommand { options: write.options, ..command };
         execute(context, target, command).await.and_then(|reply| match reply {
             RegisterReply::Applied(written, _) => Ok(written),
             _ => Err(unexpected()),
@@ -78,8 +79,9 @@ pub(crate) async fn execute_here<W: ClusterWorld>(
     let rules = target.rules(context);
     outcome.and_then(|ended| match ended {
         Ended::Holds(Current { value, version }) | Ended::Differs(Current { value, version }) => {
+            let expires = value.as_ref().and_then(|value| value.expires);
             let (value, revision) = (value.map(|value| rules.serve(value)), rules.revision());
-            Ok(RegisterReply::Current(GetReply { value, version, siblings: None, revision }))
+            Ok(RegisterReply::Current(GetReply { value, version, siblings: None, revision, expires }))
         }
         Ended::Made(version, Written { value, warnings }) => {
             let computed = value.filter(|_| matches!(command.operation, RegisterOperation::Modify(_)));
@@ -92,18 +94,21 @@ pub(crate) async fn execute_here<W: ClusterWorld>(
 
 /// Turns a command into a function of the register's state. A whole value is validated at once.
 fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Failure> {
-    let stated = command.stated();
+    let (stated, expires) = (command.stated(), command.options.expiry.map(Expiry::time));
     let effect: Box<dyn Fn(&Current) -> Effect + Send + Sync> = match command.operation.clone() {
         RegisterOperation::Read => return Ok(Wanted::Read),
         RegisterOperation::Write(value) => {
             value.as_deref().map_or(Ok(()), limits::check_value)?;
             let written = value.map(|value| rules.accept(value, stated)).transpose()?.unwrap_or_default();
+            let written = written.expiring(expires.flatten());
             Box::new(move |_| Effect::Write(written.clone()))
         }
         RegisterOperation::Modify(modification) => {
             let rules = rules.clone();
             Box::new(move |current| {
-                rules.modify(current.value.as_ref(), &modification, stated).map_or_else(Effect::Reject, Effect::Write)
+                let expires = expires.unwrap_or(current.value.as_ref().and_then(|value| value.expires));
+                let modified = rules.modify(current.value.as_ref(), &modification, stated);
+                modified.map_or_else(Effect::Reject, |written| Effect::Write(written.expiring(expires)))
             })
         }
     };

@@ -21,7 +21,7 @@ use self::last_write_wins::LastWriteWins;
 use self::linearizable::Linearizable;
 pub(crate) use self::linearizable::{execute, execute_here, propose};
 use self::siblings::Siblings;
-use crate::api::{GetReply, WriteReply};
+use crate::api::{GetReply, WriteOptions, WriteReply};
 use crate::context::{NodeContext, Operation, Outcome, Target};
 use crate::coordinator::{Coordinator, Late, Listed, Listing, Tried};
 use crate::metadata::Conflict;
@@ -45,6 +45,8 @@ pub(crate) struct Write {
     pub(crate) token: Option<Stamp>,
     /// The causal context, in keyspaces that keep siblings.
     pub(crate) causal_context: Bytes,
+    /// A TTL is a time by now.
+    pub(crate) options: WriteOptions,
 }
 
 /// A way to keep the replicas of a key consistent.
@@ -91,7 +93,7 @@ fn get_reply(row: Option<ReadRow>, keyspace: &str, key: &[u8]) -> GetReply {
     let siblings = (row.siblings).map(|siblings| {
         Box::new(SiblingValues { values: siblings.values(), context: context_of_key(siblings.seen(), keyspace, key) })
     });
-    GetReply { value: row.row.value, version, siblings, revision: 0 }
+    GetReply { value: row.row.value, version, siblings, revision: 0, expires: row.expires }
 }
 
 /// A scan reads one page in every conflict mode.

@@ -4,6 +4,7 @@
 //!   read the key ─▶ decide ─▶ write         a retry starts with the read, so it does not add a sibling that is already there
 //! ```
 
+use std::num::NonZeroU64;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
@@ -20,6 +21,7 @@ use crate::metadata::{Conflict, Kind};
 use crate::outcome::{Failure, FailureKind, Level};
 use crate::rpc::together;
 use crate::versioning::SIBLING_BYTES_MAX;
+use crate::versioning::{Expiry, has_expired};
 use crate::world::ClusterWorld;
 
 /// How many siblings a replica accepts from clients (`versioning/siblings.rs`).
@@ -130,8 +132,9 @@ impl<'a, C: Clock> Loader<'a, C> {
         let (began, values) = (self.retry.clock.now(), writable(&row.values));
         let version = |(side, (old, new))| if side == Side::Old { old } else { new };
         client.set_schema_version(row.side.zip(self.schema_versions).map(version));
+        client.set_expiry(row.expires.map(|_| Expiry::of_stored(row.expires)));
         loop {
-            match self.attempt(client, &row.key, values).await {
+            match self.attempt(client, row, values).await {
                 Ok(Outcome::Written | Outcome::Unchanged) if values.len() < row.values.len() => {
                     return rejected(format!("only the newest {} of {} siblings fit", values.len(), row.values.len()));
                 }
@@ -147,20 +150,24 @@ impl<'a, C: Clock> Loader<'a, C> {
     async fn attempt<W: ClusterWorld>(
         &self,
         client: &mut Client<W>,
-        key: &Bytes,
+        LiveRow { key, expires, .. }: &LiveRow,
         wanted: &[Bytes],
     ) -> Result<Outcome, Failure> {
         let (level, timeout) = (self.level, self.retry.timeout);
         let current = self.read(client, key).await?;
-        let (values, mut context) = match decide(wanted, &current.values, self.overwrites) {
+        // An expired row replaces nothing, like a deleted one. Where the key is absent, the cluster's clock decides.
+        let overwrites = self.overwrites && !has_expired(*expires, || self.retry.clock.wall());
+        let is_same_expiry = client.expiry_of(key).map(|time| time.micros) == expires.map(NonZeroU64::get);
+        let (values, mut context) = match decide(wanted, &current.values, overwrites) {
             Action::Keep => return Ok(Outcome::Kept),
+            Action::Add(_) if overwrites && !is_same_expiry => (wanted.to_vec(), current.context),
             Action::Add(missing) if missing.is_empty() => return Ok(Outcome::Unchanged),
             Action::Add(missing) => (missing, Bytes::new()),
             Action::Replace => (wanted.to_vec(), current.context),
         };
         // The oldest sibling goes first, which preserves their order.
         for value in values.into_iter().rev() {
-            if self.is_linearizable && !self.overwrites {
+            if self.is_linearizable && !overwrites {
                 let changed = client.put_if(key.clone(), value, Condition::Absent, level, timeout).await.result?;
                 if matches!(changed, Changed::Differs(_)) {
                     return Ok(Outcome::Kept);

@@ -19,7 +19,7 @@ use crate::documents::Side;
 use crate::kinds::documents::SchemaVersions;
 use crate::replica::{Floors, PREFIX_BYTES, keys_of, readable_key};
 use crate::ring::PartitionId;
-use crate::versioning::{Merged, ReadRow, merge};
+use crate::versioning::{Expires, Merged, ReadRow, merge};
 
 const PAGE: ScanLimits = ScanLimits { entries: 1_024, bytes: 256 << 10 };
 const BATCH_ROWS: usize = 1_024;
@@ -46,6 +46,7 @@ pub(super) struct LiveRow {
     pub(super) values: Vec<Bytes>,
     /// The schema version of a document, if its content does not tell.
     pub(super) side: Option<Side>,
+    pub(super) expires: Expires,
 }
 
 pub(super) fn all_cells() -> Selection {
@@ -130,6 +131,7 @@ impl<'a, W: World> PartitionRows<'a, W> {
             return None;
         }
         let stored = stored?;
+        let expires = stored.expires;
         let (values, side) = match (siblings, self.versions) {
             (Some(siblings), _) => (siblings.values(), None),
             (None, None) => (vec![stored.value], None),
@@ -138,7 +140,7 @@ impl<'a, W: World> PartitionRows<'a, W> {
                 (vec![value], side)
             }
         };
-        Some(LiveRow { key, values, side })
+        Some(LiveRow { key, values, side, expires })
     }
 }
 
@@ -212,7 +214,7 @@ mod tests {
     #[test]
     fn a_ballot_of_a_later_epoch_wins_over_a_later_stamp() {
         let ballot =
-            |epoch, ReadRow { row, .. }| ReadRow::of_agreed(row.clone(), Agreed::after(None, epoch, row.stamp));
+            |epoch, ReadRow { row, .. }| ReadRow::of_agreed(row.clone(), Agreed::after(None, epoch, row.stamp), None);
         assert_eq!(values(&[(0, ballot(1, row(9, Some("a")))), (0, ballot(2, row(3, Some("b"))))], 0), ["b"]);
     }
 }

@@ -17,8 +17,8 @@ use super::data::DataService;
 use super::follow_up::FollowUps;
 use super::{Admission, Call, Handler};
 use crate::api::{
-    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemFailure, ItemVersion, PutBatch, PutItem, PutItemReply, Rpc,
-    WriteReply, check_batch,
+    Base64, GetBatch, GetItem, GetItemReply, GetReply, ItemFailure, ItemVersion, Put, PutBatch, PutItem, PutItemReply,
+    Rpc, WriteOptions, WriteReply, check_batch,
 };
 use crate::context::{Access, NodeContext, Outcome, Route};
 use crate::limits::MAX_BATCH_BYTES;
@@ -74,9 +74,9 @@ trait Item: Rpc + 'static {
     fn reply_bytes(reply: &Self::Reply) -> usize;
 }
 
-impl Item for ClientPut {
+impl Item for Put {
     fn key(&self) -> &Bytes {
-        &self.key
+        &self.message.key
     }
 
     fn reply_bytes(_: &WriteReply) -> usize {
@@ -219,20 +219,23 @@ impl<R> Run<R> {
 
 impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
     async fn handle(&self, call: Call, batch: PutBatch) -> Result<Outcome<<PutBatch as Rpc>::Reply, W>, Failure> {
-        let PutBatch { items, keyspace, level } = batch;
+        let PutBatch { items, schema_version, keyspace, level } = batch;
         let bytes = items.iter().map(|item| item.key.0.len() + item.value.0.len() + item.context.0.len()).sum();
         check_batch(items.len(), bytes)?;
         let (_memory, deadline) = self.admit(call, (keyspace.clone(), level, Access::Write), bytes).await?;
-        let put = |PutItem { key, value, context, token }| ClientPut {
-            key: key.0,
-            value: value.0,
-            context: context.0,
-            token: token.map(wire_version),
-            keyspace: keyspace.clone(),
-            level,
-            timeout_micros: 0,
+        let put = |PutItem { key, value, context, token, expiry }| Put {
+            options: WriteOptions { schema_version, expiry: expiry.map(Into::into) },
+            message: ClientPut {
+                key: key.0,
+                value: value.0,
+                context: context.0,
+                token: token.map(wire_version),
+                keyspace: keyspace.clone(),
+                level,
+                timeout_micros: 0,
+            },
         };
-        let puts: Vec<ClientPut> = items.into_iter().map(put).collect();
+        let puts: Vec<Put> = items.into_iter().map(put).collect();
         let results = self.run(call, deadline, puts).await?.into_iter().flatten();
         Ok(Outcome::of(Ok(results.map(|result| result.map(put_reply).map_err(item_failure)).collect())))
     }
@@ -278,11 +281,11 @@ fn put_reply(WriteReply { version, warnings }: WriteReply) -> PutItemReply {
     PutItemReply { version: version.into(), warnings }
 }
 
-fn get_reply(GetReply { value, version, siblings, .. }: GetReply) -> GetItemReply {
+fn get_reply(GetReply { value, version, siblings, expires, .. }: GetReply) -> GetItemReply {
     let one = || SiblingValues { values: value.into_iter().collect(), context: Bytes::new() };
     let SiblingValues { values, context } = siblings.map_or_else(one, |siblings| *siblings);
     let values = values.into_iter().map(Base64).collect();
-    GetItemReply { values, version: version.map(Into::into), context: Base64(context) }
+    GetItemReply { values, version: version.map(Into::into), context: Base64(context), expires }
 }
 
 fn item_failure(failure: Failure) -> ItemFailure {

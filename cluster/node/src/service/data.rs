@@ -7,12 +7,14 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use engine::world::Clock;
 use tokio::sync::SemaphorePermit;
 
 use super::statistics::RequestStatistics;
 use super::{Call, Handler};
 use crate::api::{
-    ChangeReply, GetReply, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, ScanReply, WriteReply,
+    ChangeReply, GetReply, Put, RegisterCommand, RegisterOperation, RegisterReply, RegisterRequest, ScanReply,
+    WriteOptions, WriteReply,
 };
 use crate::context::{Access, NodeContext, Outcome, Route, Target};
 use crate::coordinator::{Listing, ScanOrder};
@@ -25,7 +27,7 @@ use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::register::Condition;
 use crate::replication::{self, Read, Write};
 use crate::rpc::MemoryBudget;
-use crate::versioning::{Stamp, is_context_of_other_key};
+use crate::versioning::{Expiry, Stamp, Tagged, is_context_of_other_key};
 use crate::wire::{
     CellsPage, ClientCells, ClientChange, ClientDelete, ClientGet, ClientPut, ClientScan, KeyValue, Version,
 };
@@ -64,9 +66,31 @@ impl<W: ClusterWorld> DataService<W> {
         Ok(permit)
     }
 
-    async fn write(&self, route: Route, write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
+    /// Checks that the keyspace supports a write's options, and turns a TTL into a time, which retries and forwarding then keep.
+    async fn settle_options(&self, target: &Target<W>, options: WriteOptions) -> Result<WriteOptions, Failure> {
+        if options.schema_version.is_some() && target.conflict != Conflict::Linearizable {
+            return Err(not_linearizable());
+        }
+        let Some(expiry) = options.expiry.filter(|expiry| *expiry != Expiry::Never) else { return Ok(options) };
+        let coordinator = &target.coordinator;
+        if target.conflict == Conflict::Siblings || coordinator.replica().model().has_covering_tombstones() {
+            let reason =
+                "a TTL needs a key-value or document keyspace without siblings; cells expire by their family's `age`";
+            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+        }
+        if coordinator.placement().handover().is_none() {
+            let reason = "a TTL needs a metadata group at cluster version 3; run `stormglass cluster upgrade`";
+            return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
+        }
+        Box::pin(coordinator.refresh_clocks(self.context.world.clock().now() + target.timeout)).await;
+        let expires = expiry.stored(coordinator.time_of_most()).map_err(Failure::bad_request)?;
+        Ok(WriteOptions { expiry: Some(Expiry::of_stored(expires)), ..options })
+    }
+
+    async fn write(&self, route: Route, mut write: Write) -> Result<Outcome<WriteReply, W>, Failure> {
         let target = self.context.resolve(route).await?;
         check_causal_context(&target, &write)?;
+        write.options = self.settle_options(&target, write.options).await?;
         let key = write.key.clone();
         self.statistics.record_access(&target, &key, Access::Write);
         let outcome = replication::write(&self.context, &target, write).await;
@@ -76,7 +100,7 @@ impl<W: ClusterWorld> DataService<W> {
 
     /// Executes a command on a linearizable key.
     async fn register(&self, call: Call, request: RegisterRequest) -> Result<Outcome<RegisterReply, W>, Failure> {
-        let RegisterRequest { keyspace, level, command } = request;
+        let RegisterRequest { keyspace, level, mut command } = request;
         limits::check_key(&command.key)?;
         if let RegisterOperation::Modify(modification) = &command.operation
             && let Err(error) = modification.check()
@@ -86,10 +110,9 @@ impl<W: ClusterWorld> DataService<W> {
         let access = if matches!(command.operation, RegisterOperation::Read) { Access::Read } else { Access::Write };
         let target = self.context.resolve(route(call, keyspace, level, access)).await?;
         if target.conflict != Conflict::Linearizable {
-            let reason = "conditional writes, patches, increments and schema versions need a keyspace created with \
-                          `--conflict linearizable`";
-            return Err(Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation));
+            return Err(not_linearizable());
         }
+        command.options = self.settle_options(&target, command.options).await?;
         if call.is_forwarded {
             return Ok(replication::execute_here(&self.context, &target, command).await);
         }
@@ -115,10 +138,10 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
     }
 }
 
-impl<W: ClusterWorld> Handler<ClientPut, W> for DataService<W> {
-    async fn handle(&self, call: Call, put: ClientPut) -> Result<Outcome<WriteReply, W>, Failure> {
-        let ClientPut { key, value, level, token, keyspace, context, .. } = put;
-        let write = Write { key, value: Some(value), token: session_token(token)?, causal_context: context };
+impl<W: ClusterWorld> Handler<Put, W> for DataService<W> {
+    async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply, W>, Failure> {
+        let Put { message: ClientPut { key, value, level, token, keyspace, context, .. }, options } = put;
+        let write = Write { key, value: Some(value), token: session_token(token)?, causal_context: context, options };
         self.write(route(call, keyspace, level, Access::Write), write).await
     }
 }
@@ -126,7 +149,13 @@ impl<W: ClusterWorld> Handler<ClientPut, W> for DataService<W> {
 impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
     async fn handle(&self, call: Call, delete: ClientDelete) -> Result<Outcome<WriteReply, W>, Failure> {
         let ClientDelete { key, level, token, keyspace, context, .. } = delete;
-        let write = Write { key, value: None, token: session_token(token)?, causal_context: context };
+        let write = Write {
+            key,
+            value: None,
+            token: session_token(token)?,
+            causal_context: context,
+            options: WriteOptions::default(),
+        };
         self.write(route(call, keyspace, level, Access::Write), write).await
     }
 }
@@ -165,8 +194,9 @@ impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
         Ok(self.context.across_epochs(&target, &listing).await.map(|page| {
             let rules = target.rules(&self.context);
             let cost = index.map(|index| index.cost(&page));
-            let rows: Vec<_> = page.rows.into_iter().map(|(key, value)| (key, rules.serve(value))).collect();
-            self.pages.note(page_bytes(&rows));
+            let serve = |(key, value @ Tagged { expires, .. })| (key, rules.serve(value), expires);
+            let rows: Vec<(Bytes, _, _)> = page.rows.into_iter().map(serve).collect();
+            self.pages.note(rows.iter().map(|(key, value, _)| key.len() + value.len()).sum());
             ScanReply { rows, next: page.next, cost }
         }))
     }
@@ -179,11 +209,11 @@ impl<W: ClusterWorld> Handler<Box<ClientCells>, W> for DataService<W> {
         let mut target = self.context.resolve(route(call, keyspace, level, Access::Read)).await?;
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
-        if !selection.from.is_empty() {
+        if selection.starts_at_a_row() {
             self.statistics.record_access(&target, &selection.from, Access::Read);
         }
         Ok(read_cells(&self.context, &target, &selection).await.map(|CellsFound { cells, next, costs }| {
-            self.pages.note(page_bytes(&cells));
+            self.pages.note(cells.iter().map(|(key, value)| key.len() + value.len()).sum());
             let cells = cells.into_iter().map(|(key, value)| KeyValue { key, value }).collect();
             Box::new(CellsPage { cells, next, costs: costs.into_values().collect() })
         }))
@@ -213,6 +243,8 @@ fn check_causal_context<W: ClusterWorld>(target: &Target<W>, write: &Write) -> R
     Ok(())
 }
 
-fn page_bytes(rows: &[(Bytes, Bytes)]) -> usize {
-    rows.iter().map(|(key, value)| key.len() + value.len()).sum()
+fn not_linearizable() -> Failure {
+    let reason = "conditional writes, patches, increments and schema versions need a keyspace created with \
+                  `--conflict linearizable`";
+    Failure::bad_request(reason).with_code(ErrorCode::UnsupportedOperation)
 }

@@ -16,7 +16,8 @@ use super::monitor::Monitor;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler, Response, failed};
 use crate::api::{
-    GetBatch, IndexStatus, MigrationReportRequest, NodeStatus, PutBatch, RegisterRequest, Rpc, SystemTable,
+    GetBatch, IndexStatus, MigrationReportRequest, NodeStatus, Put, PutBatch, RegisterRequest, Rpc, SystemTable,
+    WriteOptions,
 };
 use crate::backup::BackupRequest;
 use crate::context::{NodeContext, Outcome};
@@ -25,8 +26,8 @@ use crate::maintenance::MaintenanceRequest;
 use crate::metadata;
 use crate::outcome::{Completed, Failure};
 use crate::wire::{
-    Body, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot, ClientPut, ClientRepair,
-    ClientScan, ClientStatus,
+    Body, ClientBackup, ClientCells, ClientChange, ClientDelete, ClientGet, ClientHot, ClientRepair, ClientScan,
+    ClientStatus,
 };
 use crate::workers::WorkerStatus;
 use crate::world::ClusterWorld;
@@ -34,7 +35,7 @@ use crate::world::ClusterWorld;
 /// A decoded client request.
 pub(super) enum Request {
     Get(ClientGet),
-    Put(ClientPut),
+    Put(Put),
     Delete(ClientDelete),
     Change(Box<ClientChange>),
     Register(Box<RegisterRequest>),
@@ -59,7 +60,9 @@ impl Request {
     pub(super) fn decode(body: Body) -> Result<(Self, u64), Failure> {
         let (timeout_micros, request) = match body {
             Body::ClientGet(get) => (get.timeout_micros, Self::Get(get)),
-            Body::ClientPut(put) => (put.timeout_micros, Self::Put(put)),
+            Body::ClientPut(put) => {
+                (put.timeout_micros, Self::Put(Put { message: put, options: WriteOptions::default() }))
+            }
             Body::ClientDelete(delete) => (delete.timeout_micros, Self::Delete(delete)),
             Body::ClientChange(change) => (change.timeout_micros, Self::Change(change)),
             Body::ClientScan(scan) => (scan.timeout_micros, Self::Scan(scan)),
@@ -77,6 +80,9 @@ impl Request {
     fn decode_json(json: &Bytes) -> Result<Self, Failure> {
         if let Some(request) = RegisterRequest::decode_request(json) {
             return request.map(|request| Self::Register(Box::new(request)));
+        }
+        if let Some(put) = Put::decode_request(json) {
+            return put.map(Self::Put);
         }
         (serde_json::from_slice(json).map(Self::PutBatch))
             .or_else(|_| serde_json::from_slice(json).map(Self::GetBatch))

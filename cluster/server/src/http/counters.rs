@@ -11,7 +11,7 @@ use super::documents::refused;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::Input;
 use super::keys::differs;
-use super::parameters::{COMMON, IN_KEYSPACE, KEY, Parameter, SCHEMA_VERSION, Shape};
+use super::parameters::{COMMON, IN_KEYSPACE, KEY, Parameter, SCHEMA_VERSION, Shape, TTL};
 use super::problem::Problem;
 use super::response::{Reply, etag, json, written};
 use super::{Shared, schemas};
@@ -27,7 +27,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.tag = "counters";
     let summary = "Add to an integer atomically; a missing one counts as 0";
     let endpoint = Endpoint::new(Method::POST, "/v1/counters/{keyspace}/{*key}", "increment", summary);
-    let endpoint = endpoint.takes(&[IN_KEYSPACE, KEY, SCHEMA_VERSION]).takes(AMOUNT).takes(COMMON);
+    let endpoint = endpoint.takes(&[IN_KEYSPACE, KEY, SCHEMA_VERSION, TTL]).takes(AMOUNT).takes(COMMON);
     api.add(endpoint.returns(200, "Applied.", [Media::json::<schemas::Written>()]), increment);
 }
 

@@ -1,12 +1,11 @@
 //! The document API: `/v1/documents/KEYSPACE/KEY` is a JSON document, and `PATCH` changes part of it.
-//! `/v1/documents/KEYSPACE` queries an index, or stores a document under a generated key.
+//! `POST /v1/documents/KEYSPACE` stores a document under a generated key. `queries.rs` has the index queries.
 
-use axum::http::header::{CONTENT_TYPE, ETAG, LOCATION};
+use axum::http::header::{ETAG, LOCATION};
 use axum::http::{HeaderName, Method, StatusCode};
 use axum::response::IntoResponse;
 use bytes::Bytes;
-use serde_json::Value;
-use stormglass_node::client::{Changed, Client, Condition, Found, Patched, Wanted};
+use stormglass_node::client::{Changed, Client, Condition, Patched};
 use stormglass_node::coordinator::{Completed, Failure};
 use stormglass_node::documents::{DocumentError, Patch, check};
 use tokio::time::Instant;
@@ -16,27 +15,17 @@ use super::endpoint::{Api, Endpoint, Media};
 use super::headers::media_type;
 use super::input::Input;
 use super::keys::{change, differs, overtaken, read};
-use super::parameters::{COMMON, CONDITIONS, IF_MATCH, IN_KEYSPACE, KEY, LIMIT, Parameter, SCHEMA_VERSION};
+use super::parameters::{COMMON, CONDITIONS, IF_MATCH, IN_KEYSPACE, KEY, SCHEMA_VERSION, TTL};
 use super::problem::Problem;
-use super::response::{JSON, Reply, etag, header, json, link, segment, written};
+use super::response::{JSON, Reply, etag, header, json, segment, written};
 use super::{Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
-use crate::parse::{context, typed_value};
-use crate::render::{context_text, document_json, patch_cost_json, query_cost_json};
+use crate::render::patch_cost_json;
 
 const OPERATIONS: &str = "application/json-patch+json";
 
 const MERGE: &str = "application/merge-patch+json";
-
-const QUERY: &[Parameter] = &[
-    Parameter::query("on", "The path of a field, such as `address.city`, or the name of an index.").required(),
-    Parameter::query("equals", "The value to match. What is not valid JSON is a string."),
-    Parameter::query("from", "The lower bound, inclusive. It needs a range index."),
-    Parameter::query("until", "The upper bound, exclusive. It needs a range index."),
-    Parameter::query("after", "The position in the previous page's `next`."),
-    LIMIT,
-];
 
 pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.tag = "documents";
@@ -57,7 +46,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(
         write(Method::PUT, "put_document", "Write a document")
             .takes(CONDITIONS)
-            .takes(&[SCHEMA_VERSION])
+            .takes(&[SCHEMA_VERSION, TTL])
             .body(Media::any_json()),
         put,
     );
@@ -68,7 +57,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
             "patch_document",
             "Change part of a document atomically; a merge patch creates a missing one",
         )
-        .takes(&[IF_MATCH, SCHEMA_VERSION])
+        .takes(&[IF_MATCH, SCHEMA_VERSION, TTL])
         .body(Media::json::<schemas::JsonPatch>().named(OPERATIONS))
         .body(Media::json::<schemas::MergePatch>().named(MERGE)),
         patch,
@@ -76,37 +65,16 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(
         of_all(Method::POST, "post_document", "Store a document under a generated key")
             .takes(COMMON)
-            .takes(&[SCHEMA_VERSION])
+            .takes(&[SCHEMA_VERSION, TTL])
             .body(Media::any_json())
             .returns(201, "Stored, at the path in `Location`.", applied()),
         post,
     );
-    let page = [Media::json::<schemas::DocumentPage>()];
-    let queries = of_all(Method::GET, "query_documents", "Find documents through an index");
-    api.add(queries.takes(QUERY).takes(COMMON).returns(200, "One page.", page), query);
 }
 
 async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     served.checked_keyspace(&input, Description::check_documents).await?;
     read(&served, &input, Some(JSON)).await
-}
-
-async fn query<W: Dial>(served: Shared<W>, input: Input) -> Reply {
-    let parameters = &input.parameters;
-    let value = |name: &str| parameters.parsed(name, |text| Ok(typed_value(text)));
-    let on = parameters.text("on")?.unwrap_or_default();
-    let wanted = Wanted { on, equals: value("equals")?, from: value("from")?, until: value("until")? };
-    if wanted.equals.is_some() && (wanted.from.is_some() || wanted.until.is_some()) {
-        return Err(Problem::bad_request("`equals` cannot be combined with `from` or `until`"));
-    }
-    let (after, limit) = (parameters.parsed("after", context)?.unwrap_or_default(), parameters.page_size()?);
-    let found = input.client(&served).query(&wanted, after, limit, input.level, input.timeout).await;
-    let Found { documents, next, cost } = found.result.map_err(|failure| Problem::of_read(failure, None))?;
-    let documents: Vec<String> = documents.iter().map(|(key, document)| document_json(key, document)).collect();
-    let next = Value::from(next.map(|next| link(&input.uri, "after", context_text(&next).as_bytes())));
-    let cost = if input.wants_report { format!(",\"cost\":{}", query_cost_json(&cost, 1)) } else { String::new() };
-    let text = format!("{{\"documents\":[{}],\"next\":{next}{cost}}}\n", documents.join(","));
-    Ok(([(CONTENT_TYPE, JSON)], text).into_response())
 }
 
 async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {

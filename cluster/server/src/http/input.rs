@@ -14,7 +14,7 @@ use axum::http::{HeaderMap, StatusCode, Uri};
 use bytes::Bytes;
 use percent_encoding::percent_decode_str;
 use serde::de::DeserializeOwned;
-use stormglass_node::client::Client;
+use stormglass_node::client::{Client, Expiry};
 use stormglass_node::coordinator::Level;
 use stormglass_node::limits::{MAX_SCAN_ROWS, MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
 use stormglass_node::outcome::ErrorCode;
@@ -47,6 +47,7 @@ pub(super) struct Input {
     /// Whether the response includes the consistency report.
     pub(super) wants_report: bool,
     schema_version: Option<u32>,
+    expiry: Option<Expiry>,
     pub(super) body: Bytes,
     /// The body's share of the memory budget, held until the request ends.
     _memory: Option<OwnedSemaphorePermit>,
@@ -63,6 +64,7 @@ impl Input {
         let timeout = timeout.min(Duration::from_micros(MAX_TIMEOUT_MICROS));
         let version = |text: &str| text.parse().map_err(|_| format!("expected a schema version, not `{text}`"));
         let schema_version = parameters.parsed("schema_version", version)?;
+        let expiry = parameters.parsed("ttl", parse::ttl)?;
         let (keyspace, wants_report) = (parameters.text("keyspace")?.unwrap_or_default(), parameters.switch("report")?);
         let (body, _memory) = read_body(body, budget, timeout).await?;
         if endpoint.bodies.is_empty() && !body.is_empty() {
@@ -77,6 +79,7 @@ impl Input {
             timeout,
             wants_report,
             schema_version,
+            expiry,
             body,
             _memory,
         })
@@ -86,6 +89,7 @@ impl Input {
     pub(super) fn client<W: Dial>(&self, served: &Served<W>) -> Client<W> {
         let mut client = Client::within(&served.node).in_keyspace(&self.keyspace).without_session();
         client.set_schema_version(self.schema_version);
+        client.set_expiry(self.expiry);
         client
     }
 
@@ -140,7 +144,7 @@ impl Parameters {
         }
     }
 
-    fn has(&self, name: &str) -> bool {
+    pub(super) fn has(&self, name: &str) -> bool {
         self.encoded(name).next().is_some()
     }
 
@@ -166,6 +170,12 @@ impl Parameters {
     ) -> Result<Option<T>, Problem> {
         let parsed = self.encoded(name).next().map(|value| parse(&decoded(value)?));
         parsed.transpose().map_err(|reason| Problem::bad_request(format!("parameter `{name}`: {reason}")))
+    }
+
+    /// Parses every value of a parameter that can be repeated.
+    pub(super) fn all<T>(&self, name: &str, parse: impl Fn(&str) -> Result<T, String>) -> Result<Vec<T>, Problem> {
+        let parsed = self.encoded(name).map(|value| parse(&decoded(value)?)).collect::<Result<_, _>>();
+        parsed.map_err(|reason| Problem::bad_request(format!("parameter `{name}`: {reason}")))
     }
 
     pub(super) fn switch(&self, name: &str) -> Result<bool, Problem> {

@@ -18,20 +18,23 @@ use super::conditions::Preconditions;
 use super::endpoint::{Api, Endpoint, Media};
 use super::headers::{prefers_json, single};
 use super::input::Input;
-use super::parameters::{COMMON, CONDITIONS, CONSISTENCY, CONTEXT, KEY, KEYSPACE, LIMIT, RANGE, TIMEOUT};
+use super::parameters::{COMMON, CONDITIONS, CONSISTENCY, CONTEXT, KEY, KEYSPACE, LIMIT, RANGE, TIMEOUT, TTL};
 use super::problem::Problem;
 use super::response::{OCTETS, Reply, etag, header, in_ascii, json, link, written};
 use super::{Served, Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
 use crate::parse::context;
-use crate::render::{add_bytes, context_text, object_of_key, read_fields, report_json};
+use crate::render::{add_bytes, context_text, object_of_key, read_fields, report_json, time_text, with_expiry};
 
 /// Carries the requested consistency report when the body is the raw value.
 const REPORT_HEADER: HeaderName = HeaderName::from_static("stormglass-report");
 
 /// Carries the causal context of a key with siblings.
 const CONTEXT_HEADER: HeaderName = HeaderName::from_static("stormglass-context");
+
+/// Carries the time at which a value with a TTL expires.
+const EXPIRES_HEADER: HeaderName = HeaderName::from_static("stormglass-expires");
 
 pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.tag = "keys";
@@ -49,7 +52,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
             .returns(304, "The version in `If-None-Match` is current.", []),
         get,
     );
-    api.add(write(Method::PUT, "put_key", "Write a key").body(Media::bytes()), put);
+    api.add(write(Method::PUT, "put_key", "Write a key").takes(&[TTL]).body(Media::bytes()), put);
     api.add(write(Method::DELETE, "delete_key", "Delete a key"), delete);
     api.add(
         Endpoint::new(Method::GET, "/v1/keys", "scan_keys", "List keys and values in key order")
@@ -68,7 +71,8 @@ async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 /// Reads a key and returns its value with this media type, or without one as the fields of `get --json`.
 pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type: Option<&'static str>) -> Reply {
     let (key, preconditions) = (input.parameters.bytes("key"), Preconditions::of(&input.headers)?);
-    let Completed { result, report } = input.client(served).get_all(key.clone(), input.level, input.timeout).await;
+    let mut client = input.client(served);
+    let Completed { result, report } = client.get_all(key.clone(), input.level, input.timeout).await;
     let read = result.map_err(|failure| Problem::of_read(failure, report.as_ref()))?;
     let report = report.filter(|_| input.wants_report);
     let mut headers = HeaderMap::from_iter([(ACCEPT_RANGES, HeaderValue::from_static("none"))]);
@@ -76,7 +80,9 @@ pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type:
     if !read.context.is_empty() {
         headers.insert(CONTEXT_HEADER, header(&context_text(&read.context)));
     }
-    let fields = || json(read_fields(&key, &read, report.as_ref()));
+    let expires = client.expiry_of(&key);
+    headers.extend(expires.map(|time| (EXPIRES_HEADER, header(&time_text(time.micros)))));
+    let fields = || json(with_expiry(read_fields(&key, &read, report.as_ref()), expires));
     // Preconditions apply only to what would be a 200 (RFC 9110, section 13.2.1).
     let value = match &read.values[..] {
         [] => {
@@ -114,12 +120,13 @@ async fn delete<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn scan<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let ((from, until), limit) = (input.parameters.range(), input.parameters.page_size()?);
-    let page = input.client(&served).scan(from, until, limit, input.level, input.timeout).await;
+    let mut client = input.client(&served);
+    let page = client.scan(from, until, limit, input.level, input.timeout).await;
     let page = page.result.map_err(|failure| Problem::of_read(failure, None))?;
     let row = |(key, value): &(Bytes, Bytes)| {
         let mut row = object_of_key(key);
         add_bytes(&mut row, "value", value);
-        Value::Object(row)
+        Value::Object(with_expiry(row, client.expiry_of(key)))
     };
     let next = page.next.map(|next| link(&input.uri, "from", &next));
     Ok(json(json!({ "rows": page.rows.iter().map(row).collect::<Value>(), "next": next })))

@@ -7,6 +7,7 @@
 //!
 //! This layer only translates requests. Connections may idle for 30 seconds. At most 1,024 are open at once; the rest wait.
 
+mod batch;
 mod cells;
 mod conditions;
 mod counters;
@@ -21,6 +22,7 @@ mod keyspaces;
 mod origin;
 mod parameters;
 mod problem;
+mod queries;
 mod response;
 mod schemas;
 
@@ -189,7 +191,9 @@ fn router<W: Dial>(served: Shared<W>, origins: Vec<Origin>) -> Router {
     for routes in [
         keys::routes,
         documents::routes,
+        queries::routes,
         counters::routes,
+        batch::routes,
         cells::routes,
         keyspaces::routes,
         definitions::routes,

@@ -100,6 +100,11 @@ pub(super) const SCHEMA_VERSION: Parameter =
     Parameter::query("schema_version", "The schema version that the write is made for. By default it is inferred.")
         .of(Shape::Pattern("^[0-9]{1,9}$"));
 
+pub(super) const TTL: Parameter = Parameter::query(
+    "ttl",
+    "How long the value lives, such as `30m`, or `none`. By default a patch or an increment keeps the expiry, and a put removes it.",
+);
+
 /// The parameters of most data requests.
 pub(super) const COMMON: &[Parameter] = &[CONSISTENCY, TIMEOUT, REPORT];
 

@@ -91,7 +91,35 @@ pub(super) struct KeyValues {
     /// The causal context for `Stormglass-Context`.
     context: Option<String>,
     siblings: Option<Vec<Sibling>>,
+    /// When the value expires (RFC 3339), if it has a TTL.
+    expires: Option<String>,
     report: Option<Report>,
+}
+
+#[derive(ToSchema)]
+pub(super) struct BatchOutcomes {
+    items: Vec<BatchOutcome>,
+}
+
+/// The outcome of one item of a batch.
+#[derive(ToSchema)]
+struct BatchOutcome {
+    key: String,
+    key_base64: Option<String>,
+    /// `ok`, `not_read`, `not_applied` or `unknown`.
+    outcome: String,
+    /// The value read; null if the key has none.
+    value: Option<String>,
+    value_base64: Option<String>,
+    version: Option<String>,
+    context: Option<String>,
+    siblings: Option<Vec<Sibling>>,
+    /// When the value expires (RFC 3339), if it has a TTL.
+    expires: Option<String>,
+    warnings: Option<Vec<String>>,
+    /// The stable error code of a failed item.
+    code: Option<String>,
+    error: Option<String>,
 }
 
 #[derive(ToSchema)]
@@ -114,11 +142,15 @@ struct KeyRow {
     key_base64: Option<String>,
     value: String,
     value_base64: Option<String>,
+    /// When the value expires (RFC 3339), if it has a TTL.
+    expires: Option<String>,
 }
 
 #[derive(ToSchema)]
 pub(super) struct DocumentPage {
     documents: Vec<FoundDocument>,
+    /// The number of matching documents, if the request asked for it.
+    count: Option<u64>,
     /// The path and query of the next page; null on the last.
     #[schema(required)]
     next: Option<String>,
@@ -130,6 +162,8 @@ struct FoundDocument {
     key: String,
     key_base64: Option<String>,
     document: Value,
+    /// When the value expires (RFC 3339), if it has a TTL.
+    expires: Option<String>,
 }
 
 /// A JSON Patch (RFC 6902).

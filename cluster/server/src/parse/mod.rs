@@ -2,6 +2,7 @@
 //! Errors are messages for the user.
 
 mod cells;
+mod query;
 mod time;
 
 use std::str::FromStr;
@@ -14,7 +15,8 @@ use stormglass_node::cells::{Family, check_family_name};
 use stormglass_node::config::parse_duration;
 
 pub use self::cells::{CellFilter, column, column_of_cell, deletion, place};
-pub use self::time::{moment, timeout, timestamp};
+pub use self::query::{condition, refinement};
+pub use self::time::{moment, timeout, timestamp, ttl};
 use crate::render::BASE64;
 
 /// Parses a switch. One that is given without a value is on.

@@ -15,6 +15,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
+use stormglass_node::client::Expiry;
 use stormglass_node::config::parse_duration;
 
 /// The longest timeout. Deadlines are computed from it, so it must not overflow a clock.
@@ -38,6 +39,11 @@ pub fn timestamp(text: &str) -> Result<u64, String> {
     let micros = u64::try_from(micros_since_1970(text, Timestamp::now())?).ok();
     // The highest timestamp marks the deletion of a whole column.
     micros.filter(|micros| *micros < u64::MAX).ok_or_else(|| out_of_range(text))
+}
+
+/// Parses how long a value lives: a duration, or `none` for ever.
+pub fn ttl(text: &str) -> Result<Expiry, String> {
+    if text == "none" { Ok(Expiry::Never) } else { parse_duration(text).map(Expiry::After) }
 }
 
 /// Parses the timeout of a request.

@@ -7,9 +7,10 @@
 //! ```
 
 use bytes::Bytes;
+use engine::world::WallTime;
 use serde_json::Value;
 use stormglass_node::cells::{Address, check_family_name};
-use stormglass_node::client::BatchPut;
+use stormglass_node::client::{BatchPut, Expiry};
 use stormglass_node::limits::{check_key, check_value};
 use stormglass_node::text::without_mark;
 use stormglass_server::parse::{base64, moment};
@@ -30,8 +31,9 @@ pub(super) enum Mapping {
 /// The fields that an export writes.
 pub(super) fn exported_fields(model: Model) -> &'static [&'static str] {
     match model {
-        Model::Values | Model::Siblings => &["key", "value"],
-        Model::Documents => &["key", "document"],
+        Model::Values => &["key", "value", "expires"],
+        Model::Siblings => &["key", "value"],
+        Model::Documents => &["key", "document", "expires"],
         Model::Cells => &["row", "family", "qualifier", "timestamp_micros", "value"],
     }
 }
@@ -39,8 +41,8 @@ pub(super) fn exported_fields(model: Model) -> &'static [&'static str] {
 /// The fields that an import reads. They include those of `scan --json` and `cell scan --json`.
 fn accepted_fields(model: Model) -> &'static [&'static str] {
     match model {
-        Model::Values | Model::Siblings => &["key", "value"],
-        Model::Documents => &["key", "document", "original", "value"],
+        Model::Values | Model::Siblings => &["key", "value", "expires"],
+        Model::Documents => &["key", "document", "original", "value", "expires"],
         Model::Cells => &["row", "family", "qualifier", "timestamp_micros", "timestamp", "time", "value"],
     }
 }
@@ -122,6 +124,8 @@ fn exported(mut record: Record, model: Model, now_micros: u64) -> Result<BatchPu
         return Err(unknown_field(name, model).into());
     }
     decode_base64(&mut record)?;
+    let expires = optional(&mut record, "expires")?.filter(|time| !time.is_empty());
+    let expiry = expires.map(|time| timestamp(&time)).transpose()?.map(|micros| Expiry::At(WallTime { micros }));
     let put = match model {
         Model::Values | Model::Siblings => BatchPut::new(key_of(&mut record, "key")?, required(&mut record, "value")?),
         Model::Documents => BatchPut::new(key_of(&mut record, "key")?, document(&mut record)?),
@@ -129,7 +133,7 @@ fn exported(mut record: Record, model: Model, now_micros: u64) -> Result<BatchPu
     };
     match record.fields.first() {
         Some((name, _)) => Err(format!("the field {} conflicts with another field of the row", quoted(name)).into()),
-        None => Ok(put),
+        None => Ok(put.with_expiry(expiry)),
     }
 }
 

@@ -4,11 +4,13 @@ use std::io::Cursor;
 
 use bytes::Bytes;
 use clap::Parser;
+use engine::world::WallTime;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::Value;
 use stormglass_node::cells::Address;
+use stormglass_node::client::Expiry;
 
 use super::*;
 
@@ -191,9 +193,15 @@ fn row(model: Model) -> impl Strategy<Value = (Bytes, Bytes)> {
     })
 }
 
-fn keyspace() -> impl Strategy<Value = (Model, Vec<(Bytes, Bytes)>)> {
+fn keyspace() -> impl Strategy<Value = (Model, Vec<BatchPut>)> {
+    let put = |model| {
+        (row(model), proptest::option::of(1..1_u64 << 52)).prop_map(move |((key, value), micros)| {
+            let expiry = micros.filter(|_| model != Model::Cells).map(|micros| Expiry::At(WallTime { micros }));
+            BatchPut::new(key, value).with_expiry(expiry)
+        })
+    };
     select(vec![Model::Values, Model::Documents, Model::Cells])
-        .prop_flat_map(|model| (Just(model), vec(row(model), 0..6)))
+        .prop_flat_map(move |model| (Just(model), vec(put(model), 0..6)))
 }
 
 proptest! {
@@ -207,7 +215,7 @@ proptest! {
             let file = [encoder.start().as_bytes(), &first, &second, encoder.end().as_bytes()].concat();
             let (read, failed) = read(&file, "-", model);
             prop_assert!(failed.is_none(), "{failed:?}");
-            let read: Vec<_> = read.into_iter().flat_map(|row| row.puts.unwrap()).map(|put| (put.key, put.value)).collect();
+            let read: Vec<_> = read.into_iter().flat_map(|row| row.puts.unwrap()).collect();
             prop_assert_eq!(&read, &rows);
             prop_assert!(format != Format::Json || serde_json::from_slice::<Value>(&file).is_ok());
         }

@@ -8,10 +8,11 @@
 use bytes::Bytes;
 use serde_json::Value;
 use stormglass_node::cells::Address;
+use stormglass_node::client::{BatchPut, Expiry};
 use stormglass_node::documents::check;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::text::without_mark;
-use stormglass_server::render::context_text;
+use stormglass_server::render::{context_text, time_text};
 
 use super::escape::{ESCAPED, escape};
 use super::mapping::exported_fields;
@@ -44,12 +45,12 @@ impl Encoder {
     }
 
     /// Encodes keys and values. `is_first` says that no row precedes them.
-    pub(crate) fn rows(self, rows: &[(Bytes, Bytes)], is_first: bool) -> Result<Vec<u8>, Failed> {
+    pub(crate) fn rows(self, rows: &[BatchPut], is_first: bool) -> Result<Vec<u8>, Failed> {
         let names = exported_fields(self.model);
         let mut table = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
         let mut json = String::new();
-        for (key, value) in rows {
-            let fields = names.iter().copied().zip(self.fields(key, value)?);
+        for row in rows {
+            let fields = names.iter().copied().zip(self.fields(row)?);
             match self.format {
                 Format::Csv => table.write_record(csv_record(fields)).expect("every record has the same fields"),
                 Format::Jsonl => json += &format!("{}\n", json_object(fields)),
@@ -65,9 +66,10 @@ impl Encoder {
     }
 
     /// In the order of [`exported_fields`].
-    fn fields(self, key: &Bytes, value: &Bytes) -> Result<Vec<Bytes>, Failed> {
+    fn fields(self, BatchPut { key, value, expiry, .. }: &BatchPut) -> Result<Vec<Bytes>, Failed> {
         if self.model != Model::Cells {
-            return Ok(vec![key.clone(), value.clone()]);
+            let expires = if let Some(Expiry::At(time)) = expiry { time_text(time.micros) } else { String::new() };
+            return Ok(vec![key.clone(), value.clone(), expires.into()]);
         }
         let Address { row, family, qualifier, timestamp } =
             Address::of_key(key).map_err(|error| Failed::new(ErrorCode::Internal, error.to_string()))?;
@@ -87,6 +89,7 @@ fn csv_record(fields: impl Iterator<Item = (&'static str, Bytes)>) -> Vec<String
 }
 
 fn json_object(fields: impl Iterator<Item = (&'static str, Bytes)>) -> String {
+    let fields = fields.filter(|(name, field)| *name != "expires" || !field.is_empty());
     let members: Vec<String> = fields.map(|(name, field)| json_member(name, &field)).collect();
     format!("{{{}}}", members.join(","))
 }

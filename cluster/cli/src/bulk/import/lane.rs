@@ -18,6 +18,7 @@ use tokio::sync::mpsc;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::bulk::format::{BadRow, Model};
+use crate::bulk::keyspace::WriteArguments;
 use crate::bulk::nodes::{Backoff, Connection, Nodes};
 use crate::error::Failed;
 
@@ -54,7 +55,7 @@ pub(super) struct Lanes {
 impl Lanes {
     pub(super) async fn open(
         nodes: &Arc<Nodes>,
-        model: Model,
+        (model, write): (Model, WriteArguments),
         count: usize,
         batch_size: usize,
     ) -> Result<Self, Failed> {
@@ -63,6 +64,7 @@ impl Lanes {
             let lane = Lane {
                 connection: Connection::open(nodes.clone(), position).await?,
                 model,
+                write,
                 batch_size,
                 size_now: batch_size,
             };
@@ -116,6 +118,7 @@ impl Submitted {
 struct Lane {
     connection: Connection,
     model: Model,
+    write: WriteArguments,
     batch_size: usize,
     /// Shrinks after a failure. A node runs a small batch with less concurrency, so overloaded replicas shed fewer writes.
     size_now: usize,
@@ -153,6 +156,7 @@ impl Lane {
     async fn attempt(&mut self, batch: &[Item]) -> Result<Vec<Result<Vec<String>, Failure>>, Failure> {
         let Connection { client, nodes, .. } = &mut self.connection;
         let (level, timeout) = (nodes.target.consistency, nodes.target.asked.timeout);
+        self.write.apply_to(client);
         let mut outcomes = vec![None; batch.len()];
         if self.model == Model::Siblings {
             let keys: Vec<Bytes> = batch.iter().map(|item| item.put.key.clone()).collect();

@@ -26,7 +26,7 @@ use self::chunks::{Chunk, Chunks, Position, Source};
 use self::lane::{Lanes, Remark, Submitted};
 use super::checkpoint::{Checkpoint, with_suffix};
 use super::format::InputArguments;
-use super::keyspace::{KeyspaceArguments, KeyspaceIdentity};
+use super::keyspace::{KeyspaceArguments, KeyspaceIdentity, WriteArguments};
 use super::nodes::{NodeArguments, Nodes};
 use super::progress::{Progress, interruptible, notice};
 use crate::error::Failed;
@@ -66,6 +66,8 @@ pub(crate) struct Import {
     #[arg(long, value_name = "N", default_value_t = 6, value_parser = clap::value_parser!(u16).range(1..=64))]
     concurrency: u16,
     #[command(flatten)]
+    write: WriteArguments,
+    #[command(flatten)]
     nodes: NodeArguments,
     #[command(flatten)]
     input: InputArguments,
@@ -90,7 +92,9 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
     let keyspace = import.target.look_up().await?;
     let nodes = Nodes::find(&import.target, &import.nodes, &keyspace).await?;
     let state = first_state(import, checkpoint.as_ref(), keyspace.identity, json)?;
-    let lanes = Lanes::open(&nodes, keyspace.model, import.concurrency.into(), import.batch_size.into()).await?;
+    let lanes =
+        Lanes::open(&nodes, (keyspace.model, import.write), import.concurrency.into(), import.batch_size.into())
+            .await?;
     let (progress, resumed_rows) = (Progress::new(source.bytes, json), state.position.rows);
     let chunks = Chunks::read(source, (import.input.clone(), keyspace.model), &state, lanes.capacity())?;
     let mut run = Run { import, state, checkpoint, progress, json };

@@ -66,7 +66,10 @@ impl SchemaVersions {
         let Some(conversion) = &self.conversion else { return Ok(None) };
         match self.side_of(conversion, stored) {
             Some(side) if side == self.target => Ok(None),
-            Some(_) => Ok(conversion.convert(&stored.value, self.target)?.map(|value| self.tagged(value, self.target))),
+            Some(_) => {
+                let converted = conversion.convert(&stored.value, self.target)?;
+                Ok(converted.map(|value| Tagged { expires: stored.expires, ..self.tagged(value, self.target) }))
+            }
             None => Err("its content fits both schema versions, or neither".to_string()),
         }
     }
@@ -166,7 +169,7 @@ impl SchemaVersions {
     }
 
     fn tagged(&self, value: Bytes, side: Side) -> Tagged {
-        Tagged { value, migration: self.tag.filter(|_| side == Side::New).unwrap_or(0) }
+        Tagged { migration: self.tag.filter(|_| side == Side::New).unwrap_or(0), ..Tagged::plain(value) }
     }
 
     /// Converts a document if that loses nothing, and otherwise keeps it with a warning.

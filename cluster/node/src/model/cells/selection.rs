@@ -161,6 +161,11 @@ impl Selection {
         Self { newer, taken, ..self }
     }
 
+    /// Whether the first key names a row. A paging token may point between two rows.
+    pub(crate) fn starts_at_a_row(&self) -> bool {
+        Scopes::of(&self.from).row > 0
+    }
+
     /// Whether all selected keys are in one row. Such a selection is read forwards.
     pub(crate) fn is_single_row(&self) -> bool {
         let row = Scopes::of(&self.from).row;

@@ -17,6 +17,7 @@
 
 mod clock_watch;
 mod context;
+mod expiry;
 mod hybrid_clock;
 mod merge;
 mod register;
@@ -26,6 +27,8 @@ mod stamp;
 
 pub(crate) use clock_watch::{ClockWatch, Standing};
 pub(crate) use context::{context_of_key, is_context_of_other_key};
+pub use expiry::Expiry;
+pub(crate) use expiry::{EncodedExpiry, Expires, has_expired};
 pub use hybrid_clock::{HybridClock, TooFarAhead};
 pub(crate) use merge::{Merged, covers, merge, without_purged};
 pub(crate) use register::{Agreed, Tagged};

@@ -13,7 +13,7 @@
 use bytes::Bytes;
 use prost::Message;
 
-use super::{MalformedRow, ReadRow, Stamp};
+use super::{Expires, MalformedRow, ReadRow, Stamp};
 use crate::world::NodeId;
 
 /// Limits on the predecessors that a row records: their number, and their age in hybrid time (ten seconds).
@@ -34,17 +34,18 @@ pub(crate) struct Agreed {
     pub(super) migration: u64,
 }
 
-/// A value with its schema version.
+/// A value with its schema version and expiry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Tagged {
     pub(crate) value: Bytes,
     /// Identifies the migration whose new structure the value has; 0 for none. Written only from cluster version 3 on.
     pub(crate) migration: u64,
+    pub(crate) expires: Expires,
 }
 
 impl Tagged {
     pub(crate) fn plain(value: Bytes) -> Self {
-        Self { value, migration: 0 }
+        Self { value, migration: 0, expires: None }
     }
 }
 
@@ -127,7 +128,7 @@ mod tests {
 
     fn write(before: Option<&ReadRow>, time: u64) -> ReadRow {
         let stamp = Stamp { time, node: NodeId(1) };
-        ReadRow::of_agreed(Row { stamp, value: None }, Agreed::after(before, 1, stamp))
+        ReadRow::of_agreed(Row { stamp, value: None }, Agreed::after(before, 1, stamp), None)
     }
 
     #[test]

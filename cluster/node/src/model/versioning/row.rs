@@ -3,12 +3,14 @@
 //! Rows are protobuf messages, so that later data models (documents, wide columns) add cells and fields without a new
 //! format. A plain value is a single cell with an empty name; a tombstone has a stamp and no cells.
 
+use std::num::NonZeroU64;
+
 use bytes::Bytes;
 use prost::Message;
 
-use super::Stamp;
 use super::register::{Agreed, StoredAgreed, Tagged};
 use super::siblings::{Siblings, StoredSiblings};
+use super::{Expires, Stamp};
 use crate::world::NodeId;
 
 /// A key's state at one version.
@@ -39,6 +41,9 @@ struct StoredRow {
     /// Set in linearizable keyspaces.
     #[prost(message, optional, tag = "5")]
     agreed: Option<StoredAgreed>,
+    /// 0 for never. Written only from cluster version 3 on.
+    #[prost(uint64, tag = "6")]
+    expires_micros: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -52,13 +57,24 @@ struct StoredCell {
 impl Row {
     /// The bytes that the engine stores and messages carry.
     pub fn encode(&self) -> Bytes {
-        Bytes::from(self.store().encode_to_vec())
+        self.encode_expiring(None)
     }
 
-    fn store(&self) -> StoredRow {
+    pub(crate) fn encode_expiring(&self, expires: Expires) -> Bytes {
+        Bytes::from(self.store(expires).encode_to_vec())
+    }
+
+    fn store(&self, expires: Expires) -> StoredRow {
         let cells = self.value.iter().map(|value| StoredCell { name: Bytes::new(), value: value.clone() }).collect();
         let (time, node) = (self.stamp.time, u32::from(self.stamp.node.0));
-        StoredRow { time, node, cells, siblings: None, agreed: None }
+        StoredRow {
+            time,
+            node,
+            cells,
+            siblings: None,
+            agreed: None,
+            expires_micros: expires.map_or(0, NonZeroU64::get),
+        }
     }
 
     /// Decodes the output of [`Row::encode`] without copying the value. If there are siblings, returns the newest.
@@ -94,20 +110,28 @@ pub(crate) struct ReadRow {
     pub(crate) siblings: Option<Box<Siblings>>,
     /// Set in linearizable keyspaces.
     pub(crate) agreed: Option<Box<Agreed>>,
+    pub(crate) expires: Expires,
 }
 
 impl ReadRow {
     pub(crate) fn decode(stored: Bytes) -> Result<Self, MalformedRow> {
         let read = StoredRow::decode(stored.clone()).map_err(|error| MalformedRow(error.to_string()))?;
         let agreed = read.agreed.as_ref().map(Agreed::read).transpose()?.map(Box::new);
+        let expires = NonZeroU64::new(read.expires_micros);
         let (row, siblings) = Row::read(read)?;
-        Ok(Self { row, stored, siblings, agreed })
+        Ok(Self { row, stored, siblings, agreed, expires })
     }
 
     /// A row whose stamp is that of a ballot.
-    pub(crate) fn of_agreed(row: Row, agreed: Agreed) -> Self {
-        let stored = StoredRow { agreed: Some(agreed.store()), ..row.store() };
-        Self { stored: Bytes::from(stored.encode_to_vec()), row, siblings: None, agreed: Some(Box::new(agreed)) }
+    pub(crate) fn of_agreed(row: Row, agreed: Agreed, expires: Expires) -> Self {
+        let stored = StoredRow { agreed: Some(agreed.store()), ..row.store(expires) }.encode_to_vec().into();
+        Self { stored, row, siblings: None, agreed: Some(Box::new(agreed)), expires }
+    }
+
+    /// The hybrid time from which the row is a tombstone: its stamp, or its expiry if that is later. `None` if it never is.
+    pub(crate) fn deleted_at(&self) -> Option<u64> {
+        let expires = self.expires.map(|micros| Stamp::time_of_wall(micros.get()));
+        self.row.value.as_ref().map_or(Some(0), |_| expires).map(|time| time.max(self.row.stamp.time))
     }
 
     /// The epoch of the row's ballot; 0 outside linearizable keyspaces.
@@ -118,7 +142,7 @@ impl ReadRow {
     /// The value and its schema version; `None` for a tombstone.
     pub(crate) fn tagged(&self) -> Option<Tagged> {
         let migration = self.agreed.as_ref().map_or(0, |agreed| agreed.migration);
-        self.row.value.clone().map(|value| Tagged { value, migration })
+        self.row.value.clone().map(|value| Tagged { value, migration, expires: self.expires })
     }
 
     /// The version visible to clients.
@@ -129,9 +153,9 @@ impl ReadRow {
     pub(crate) fn of_siblings(siblings: Siblings) -> Self {
         let row = Row { stamp: siblings.stamp(), value: siblings.values().into_iter().next() };
         let (time, node) = (row.stamp.time, u32::from(row.stamp.node.0));
-        let stored = StoredRow { time, node, cells: Vec::new(), siblings: Some(siblings.store()), agreed: None };
+        let stored = StoredRow { time, node, siblings: Some(siblings.store()), ..StoredRow::default() };
         let stored = Bytes::from(stored.encode_to_vec());
-        Self { row, stored, siblings: Some(Box::new(siblings)), agreed: None }
+        Self { row, stored, siblings: Some(Box::new(siblings)), agreed: None, expires: None }
     }
 }
 
@@ -158,6 +182,17 @@ mod tests {
             format!("{:02x?}", &row.encode()[..]),
             "[09, ef, cd, ab, 89, 67, 45, 23, 01, 10, 03, 1a, 03, 12, 01, 76]"
         );
+    }
+
+    #[test]
+    fn a_row_counts_as_deleted_from_its_expiry_but_not_before_it_was_written() {
+        let deleted_at = |value, expires| {
+            let row = Row { stamp: Stamp { time: Stamp::time_of_wall(50), ..stamp() }, value };
+            ReadRow::decode(row.encode_expiring(NonZeroU64::new(expires))).unwrap().deleted_at()
+        };
+        let (value, at) = (Some(Bytes::new()), |micros| Some(Stamp::time_of_wall(micros)));
+        assert_eq!([0, 40, 60].map(|expires| deleted_at(value.clone(), expires)), [None, at(50), at(60)]);
+        assert_eq!(deleted_at(None, 0), at(50));
     }
 
     #[test]

@@ -1,0 +1,115 @@
+//! `POST /v1/batch/get` and `/v1/batch/put` read or write many keys or documents of one keyspace.
+//! The status is 200 whenever the batch ran, and each item has its own outcome.
+
+use axum::http::Method;
+use bytes::Bytes;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use stormglass_node::client::BatchPut;
+use utoipa::ToSchema;
+
+use super::endpoint::{Api, Endpoint, Media};
+use super::input::Input;
+use super::parameters::{CONSISTENCY, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
+use super::problem::Problem;
+use super::response::{Reply, json};
+use super::{Shared, schemas};
+use crate::members::Dial;
+use crate::parse;
+use crate::render::{batch_read_json, batch_write_json, object_of_key};
+
+/// Up to 1,000 keys.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BatchGet {
+    items: Vec<BatchKey>,
+}
+
+/// A key, in one of the two fields.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BatchKey {
+    key: Option<String>,
+    key_base64: Option<String>,
+}
+
+/// Up to 1,000 writes. Those of one key run in order.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BatchWrites {
+    items: Vec<BatchWrite>,
+}
+
+/// A key, and one of `value`, `value_base64` and `document`.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BatchWrite {
+    key: Option<String>,
+    key_base64: Option<String>,
+    value: Option<String>,
+    value_base64: Option<String>,
+    /// Stored as it is written here.
+    #[schema(value_type = Option<Value>)]
+    document: Option<Box<RawValue>>,
+    /// Takes precedence over the parameter `ttl`.
+    ttl: Option<String>,
+    /// The causal context of a read of this key.
+    context: Option<String>,
+}
+
+pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
+    api.tag = "batches";
+    let endpoint = |path, name, summary| {
+        let endpoint = Endpoint::new(Method::POST, path, name, summary).takes(&[KEYSPACE, CONSISTENCY, TIMEOUT]);
+        endpoint.returns(200, "An outcome for each item, in order.", [Media::json::<schemas::BatchOutcomes>()])
+    };
+    api.add(endpoint("/v1/batch/get", "get_batch", "Read many keys").body(Media::json::<BatchGet>()), get);
+    let writes = endpoint("/v1/batch/put", "put_batch", "Write many keys, not atomically");
+    api.add(writes.takes(&[TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
+}
+
+async fn get<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let keys = each(input.json::<BatchGet>()?.items, |item| one_of("key", item.key, item.key_base64))?;
+    served.checked_keyspace(&input, |_| Ok(())).await?;
+    let mut client = input.client(&served);
+    let reads = client.get_batch(&keys, input.level, input.timeout).await.map_err(|it| Problem::of_read(it, None))?;
+    let items = keys.iter().zip(&reads).map(|(key, read)| batch_read_json(key, read, client.expiry_of(key)));
+    Ok(json(json!({ "items": items.collect::<Value>() })))
+}
+
+async fn put<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let puts = each(input.json::<BatchWrites>()?.items, BatchWrite::into_put)?;
+    served.checked_keyspace(&input, |_| Ok(())).await?;
+    let written = input.client(&served).put_batch(&puts, input.level, input.timeout).await;
+    let written = written.map_err(|failure| Problem::of(failure, None))?;
+    let items = puts.iter().zip(&written).map(|(put, written)| batch_write_json(object_of_key(&put.key), written));
+    Ok(json(json!({ "items": items.collect::<Value>() })))
+}
+
+impl BatchWrite {
+    fn into_put(self) -> Result<BatchPut, String> {
+        let value = match (self.document, self.value, self.value_base64) {
+            (Some(document), None, None) => document.get().to_string().into(),
+            (Some(_), ..) => return Err("expected `document` or `value`, not both".to_string()),
+            (None, text, encoded) => one_of("value", text, encoded)?,
+        };
+        let context = self.context.as_deref().map(parse::context).transpose()?.unwrap_or_default();
+        let put = BatchPut::new(one_of("key", self.key, self.key_base64)?, value).with_context(context);
+        Ok(put.with_expiry(self.ttl.as_deref().map(parse::ttl).transpose()?))
+    }
+}
+
+/// Converts all items, or names the first malformed one. Nothing runs in that case.
+fn each<I, T>(items: Vec<I>, convert: impl Fn(I) -> Result<T, String>) -> Result<Vec<T>, Problem> {
+    let convert = |(position, item)| convert(item).map_err(|reason| format!("items[{position}]: {reason}"));
+    items.into_iter().enumerate().map(convert).collect::<Result<_, _>>().map_err(Problem::bad_request)
+}
+
+fn one_of(name: &str, text: Option<String>, encoded: Option<String>) -> Result<Bytes, String> {
+    match (text, encoded) {
+        (Some(text), None) => Ok(text.into()),
+        (None, Some(encoded)) => parse::base64(&encoded).map_err(|error| format!("invalid `{name}_base64`: {error}")),
+        _ => Err(format!("expected exactly one of `{name}` and `{name}_base64`")),
+    }
+}
