@@ -15,8 +15,8 @@ use crate::yaml::{Latency, Member, TimeRange};
 const TAIL_MICROS_MAX: u64 = 100_000;
 
 /// Picks uniformly. Repeat a value to increase its weight.
-pub(crate) fn one_of<T: Copy>(rng: &mut Rng, values: &[T]) -> T {
-    *rng.pick(values).expect("the list of choices is not empty")
+pub(crate) fn one_of<T: Clone>(rng: &mut Rng, values: &[T]) -> T {
+    rng.pick(values).expect("the list of choices is not empty").clone()
 }
 
 /// A latency distribution with one of the given medians and a random tail.

@@ -54,9 +54,13 @@ pub(super) fn latest_of(key: &str) -> Selection {
 
 /// The placement of a key's row.
 pub(super) fn explain(placement: &Placement, key: &str) -> KeyPlacement {
+    explain_in(placement, &layout(placement.partitions()), key)
+}
+
+/// Likewise, in any wide keyspace.
+pub(super) fn explain_in(placement: &Placement, Layout { splits, .. }: &Layout, key: &str) -> KeyPlacement {
     let hashed = placement.explain(&Selection::of(&Rows::One(Bytes::from(key.to_string())), &[]).from);
     let partitions = placement.partitions();
-    let Layout { splits, .. } = layout(partitions);
     if splits.is_empty() {
         return hashed;
     }

@@ -60,11 +60,6 @@ pub(super) fn index_of(key: &[u8]) -> Option<usize> {
     std::str::from_utf8(key.strip_prefix(b"c")?.split(|byte| *byte == b'.').next()?).ok()?.parse().ok()
 }
 
-pub(super) fn wide_names(plan: &Plan) -> impl Iterator<Item = String> + use<> {
-    let keyspaces = plan.extras().keyspaces.into_iter().enumerate();
-    keyspaces.filter(|(_, keyspace)| keyspace.kind == KeyspaceKind::Wide).map(|(index, _)| name(index))
-}
-
 pub(super) fn create_keyspaces(plan: &Plan) -> Vec<Command> {
     let create = |(index, ColdKeyspace { kind, replication }): (usize, ColdKeyspace)| {
         let conflict = match kind {

@@ -29,6 +29,7 @@ mod lists;
 mod machine;
 mod members;
 mod memory;
+mod models;
 mod monitoring;
 mod nodes;
 mod operators;
@@ -154,6 +155,8 @@ struct Observed {
     disks: Vec<NodeAtRest>,
     /// The writes to cold keyspaces, and what was read back.
     cold: Vec<cold::Written>,
+    /// What the comparisons with reference models found.
+    models: models::Findings,
     /// Disk snapshots and clock errors, for the durability ledger.
     evidence: ledger::Evidence,
     /// Results of the monitoring queries, if any were made.
@@ -304,6 +307,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let asking = monitoring::begin(&laboratory, &cluster, &plan, (&scheduled, operators.are_at_work()), zero);
     let keeping = backups::begin(&laboratory, &cluster, &plan, zero);
     let writers = cold::begin(&laboratory, &cluster, &plan, zero);
+    let drivers = models::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
     let sessions::Seen { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
@@ -319,6 +323,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     progress.store(plan.workload.duration_micros, Ordering::Relaxed);
     let rests = rest.failures.is_empty() && rest.refusals.is_empty();
     let is_whole = rests && is_undamaged;
+    let models = drivers.finish(rests && !rest.keys.is_empty()).await;
     let answers = monitoring::finish(asking, is_whole).await;
     let mut observed = Observed {
         history,
@@ -333,6 +338,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         unhealed: rest.unhealed,
         refusals: rest.refusals,
         cold,
+        models,
         evidence: cluster.ledger.finish(&cluster, zero),
         counters: laboratory.counters(),
         node_counters: cluster.take_counters(),

@@ -10,9 +10,10 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use cluster::cells::Layout;
 use cluster::config::NodeConfig;
 use cluster::coordinator::Failure;
-use cluster::metadata::{Answer, Request};
+use cluster::metadata::{Answer, Command, Kind, Request};
 use cluster::ring::{KeyPlacement, Placement};
 use cluster::versioning::{MalformedRow, Row};
 use cluster::world::NodeId;
@@ -20,7 +21,7 @@ use cluster::world::NodeId;
 pub(super) use super::machine::EngineWrites;
 use super::machine::{Beginning, Machine, address};
 use super::setup::{CELLS, config, create_keyspace, gc_grace, replication_of_others, set_up_network, settings};
-use super::{cells, cold, documents, operators};
+use super::{cells, cold, documents, models, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
 use crate::scenario::{self, GC_GRACE_MICROS, Plan, Recoveries, Target};
@@ -53,7 +54,7 @@ pub(super) struct Cluster {
     /// The id of that keyspace, once its replication factor may change.
     resized: Arc<OnceLock<u32>>,
     /// The names of wide keyspaces.
-    wide: Arc<BTreeSet<String>>,
+    wide: Arc<BTreeMap<String, Layout>>,
     survival: Survival,
     pub(super) is_buggified: bool,
     /// The minimum time for which nodes keep tombstones.
@@ -100,13 +101,15 @@ impl Cluster {
             scenario::Survival::Everything => Survival::Everything,
         };
         let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
+        let others = [cold::create_keyspaces(plan), models::create_keyspaces(laboratory, plan)].concat();
+        let keyspaces: Vec<Command> = create_keyspace(plan).into_iter().chain(others).collect();
         let cluster = Self {
             laboratory: laboratory.clone(),
             members: Arc::new(members),
             own: Arc::new(Mutex::new(first.clone())),
             first,
             resized: Arc::default(),
-            wide: Arc::new(cold::wide_names(plan).chain([CELLS.to_string()]).collect()),
+            wide: Arc::new(keyspaces.iter().filter_map(wide_layout).collect()),
             survival,
             is_buggified: plan.cluster.buggify,
             gc_grace,
@@ -122,7 +125,7 @@ impl Cluster {
         while plan.cluster.metadata && cluster.metadata_leader().is_none() && laboratory.now_micros() < deadline {
             laboratory.sleep_micros(LOOK_MICROS).await;
         }
-        for create in create_keyspace(plan).into_iter().chain(cold::create_keyspaces(plan)) {
+        for create in keyspaces {
             while laboratory.now_micros() < deadline {
                 if let Some(Ok(_)) = cluster.operate(Request::Change(create.clone()), Duration::from_secs(1)).await {
                     break;
@@ -183,9 +186,9 @@ impl Cluster {
 
     /// The placement of a key in a keyspace.
     pub(super) fn explain(&self, keyspace: &str, key: &str) -> KeyPlacement {
-        match keyspace {
-            _ if self.wide.contains(keyspace) => cells::explain(&self.placement(), key),
-            _ => self.placement().explain(key.as_bytes()),
+        match self.wide.get(keyspace) {
+            Some(layout) => cells::explain_in(&self.placement(), layout, key),
+            None => self.placement().explain(key.as_bytes()),
         }
     }
 
@@ -357,4 +360,10 @@ impl Cluster {
         }
         sums.into_iter().collect()
     }
+}
+
+/// The name and layout of the keyspace that a command creates, if it is wide.
+fn wide_layout(create: &Command) -> Option<(String, Layout)> {
+    let Command::CreateKeyspaceOfKind { name, kind: Kind::Wide(layout), .. } = create else { return None };
+    Some((name.clone(), layout.clone()))
 }

@@ -71,6 +71,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     expectations.push(patient(&found));
     expectations.extend(plan.cluster.metadata.then(|| agree(observed)));
     expectations.push(rest(observed));
+    expectations.extend(super::models::judge(plan, &observed.models));
     expectations.extend(monitoring::judge(&observed.answers));
     expectations.extend(backups::judge(plan, observed));
     expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));

@@ -1,4 +1,4 @@
-//! Scenario keys that have no field in [`Plan`]: GC grace period, buggify sites, cold keyspaces, and the operator.
+//! Scenario keys that have no field in [`Plan`]: GC grace period, buggify sites, cold keyspaces, data models, and the operator.
 //!
 //! `Plan` and all its parts are exhaustive public types, so they cannot gain a field, and campaigns and the shrinker pass plans by value.
 //! These keys therefore travel as a trailer of `Plan::about`. Only this file knows that. A scenario without them has no trailer.
@@ -25,6 +25,26 @@ pub(crate) struct Extras {
     pub(crate) buggify_sites: Option<BTreeSet<String>>,
     pub(crate) keyspaces: Vec<ColdKeyspace>,
     pub(crate) operator: OperatorPlan,
+    #[serde(default)]
+    pub(crate) models: BTreeSet<DataModel>,
+}
+
+/// A keyspace whose shapes and requests are drawn from the seed, and whose replies are compared with a reference model.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum DataModel {
+    Keys,
+    Documents,
+    Cells,
+}
+
+impl DataModel {
+    /// With their names in scenario files.
+    pub(crate) const ALL: [(&'static str, Self); 3] =
+        [("keys", Self::Keys), ("documents", Self::Documents), ("cells", Self::Cells)];
+
+    pub(crate) fn name(self) -> &'static str {
+        Self::ALL[self as usize].0
+    }
 }
 
 /// A keyspace in addition to the workload's, in which each key is written once.
@@ -75,6 +95,11 @@ impl Plan {
         self.about.split_once(SEPARATOR).map_or(&self.about, |(description, _)| description)
     }
 
+    /// The replication factor of the data models' keyspaces.
+    pub(crate) fn model_replication(&self) -> u16 {
+        self.cluster.node_count.min(3)
+    }
+
     pub(crate) fn extras(&self) -> Extras {
         self.about.split_once(SEPARATOR).and_then(|(_, json)| serde_json::from_str(json).ok()).unwrap_or_default()
     }
@@ -103,10 +128,12 @@ mod tests {
     fn the_keys_are_read_and_written_and_leave_other_plans_alone() {
         let mut full = plan(
             "cluster: { metadata: true, buggify: true, gc_grace: 5s }\nbuggify_sites: [a replica answers late]\n\
-             keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }",
+             keyspaces: [{ kind: wide }, { kind: lww, replication: 1 }]\noperator: { backups: true, accepts_loss: true }\n\
+             models: [cells, keys]",
         )
         .unwrap();
-        let Extras { gc_grace_micros, buggify_sites, keyspaces, operator } = full.extras();
+        let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models } = full.extras();
+        assert_eq!(models, [DataModel::Keys, DataModel::Cells].into());
         assert_eq!((gc_grace_micros, buggify_sites.unwrap().len()), (Some(5_000_000), 1));
         assert_eq!(keyspaces.iter().map(|keyspace| keyspace.replication).collect::<Vec<_>>(), [3, 1]);
         assert_eq!(operator, OperatorPlan { backups: Some(true), foreign_node: false, accepts_loss: true });
@@ -125,6 +152,7 @@ mod tests {
             ("cluster: { metadata: true }\nkeyspaces: [{ kind: lww, replication: 4 }]", "exceeds the node count"),
             ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
             ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
+            ("models: [keys]", "metadata group"),
             ("operator: { accepts_loss: true }", "metadata group"),
         ] {
             let error = plan(lines).unwrap_err();

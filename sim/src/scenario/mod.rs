@@ -36,7 +36,7 @@ pub use budget::Budget;
 pub(crate) use budget::{damage, note};
 pub use errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 pub use expectation::{Comparison, Expectation, Operator, Selection, Unit};
-pub(crate) use extras::{ColdKeyspace, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS};
+pub(crate) use extras::{ColdKeyspace, DataModel, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS};
 #[cfg(feature = "tools")]
 pub(crate) use extras::{Extras, OperatorPlan};
 pub use library::{LibraryEntry, find, library, library_at_hand};

@@ -16,6 +16,7 @@
 //!                gc_grace: 1h }                                            # with buggify, 4s for one seed in four
 //! buggify_sites: [a replica answers late]                                  # by default the seed picks one site in four
 //! keyspaces:   [{ kind: lww | siblings | linearizable | document | wide, replication: 3 }]     # additional cold keyspaces
+//! models:      [keys, documents, cells]                                                        # compared with reference models
 //! operator:    { backups: true, foreign_node: false, accepts_loss: false }                     # backups: by default one seed in four
 //! network:     { latency: 1ms | { median: 1ms, p99: 5ms }, loss: 0.1%, duplicate: 0.1%,
 //!                between_data_centres: 40ms | { median: 40ms, p99: 90ms },            # latency of links across data centres
@@ -62,6 +63,7 @@ pub(super) struct Scenario {
     pub(super) cluster: Option<Cluster>,
     pub(super) buggify_sites: Option<Vec<Text>>,
     pub(super) keyspaces: Option<Vec<Keyspace>>,
+    pub(super) models: Option<Vec<Text>>,
     pub(super) operator: Option<Operator>,
     pub(super) network: Option<Network>,
     pub(super) disk: Option<Disk>,

@@ -52,7 +52,7 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
         at_least: PerKind { read, write, delete },
         at_least_recoveries: Recoveries { torn_tails, interrupted },
     } = plan;
-    let Extras { gc_grace_micros, buggify_sites, keyspaces, operator } = plan.extras();
+    let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models } = plan.extras();
     let mut text = String::new();
     for line in comments.iter().flat_map(|comment| comment.lines()) {
         let line: String = line.chars().map(|letter| if is_plain(letter) { letter } else { '?' }).collect();
@@ -68,6 +68,9 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
     }
     if !keyspaces.is_empty() {
         let _ = writeln!(text, "keyspaces: {}", list(keyspaces.iter().map(cold_keyspace)));
+    }
+    if !models.is_empty() {
+        let _ = writeln!(text, "models: {}", list(models.iter().map(|model| model.name().to_string())));
     }
     if operator != OperatorPlan::default() {
         let _ = writeln!(text, "operator: {}", self::operator(operator));

@@ -45,6 +45,14 @@ fn budget(plan: &Plan) -> Budget {
     Budget::of(&equivalent)
 }
 
+/// Whether quorums of the data models' keyspaces stay fresh and lose nothing, wherever their partitions move.
+pub(super) fn keeps_models(plan: &Plan) -> bool {
+    let mut everywhere = plan.clone();
+    everywhere.cluster.replication = plan.cluster.node_count;
+    let Budget { damaged, forgetful, .. } = budget(&everywhere);
+    plan.cluster.metadata && forgetful == 0 && damaged * 2 < usize::from(plan.model_replication())
+}
+
 /// A plan's expectations, in scenario file order.
 pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     if plan.workload.target == Target::Settings {

@@ -1,11 +1,11 @@
-//! Generates background activity: tombstone GC, buggify sites, cold keyspaces, backups and accepted losses.
+//! Generates background activity: tombstone GC, buggify sites, cold keyspaces, data models, backups and accepted losses.
 //!
 //! Each choice is written into the plan, so a saved scenario means the same with every seed. What a theme has chosen stays.
 
 use engine::world::Rng;
 
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, ColdKeyspace, GC_GRACE_MICROS, KeyspaceKind, Plan, SHORT_GC_GRACE_MICROS};
+use crate::scenario::{Action, ColdKeyspace, DataModel, GC_GRACE_MICROS, KeyspaceKind, Plan, SHORT_GC_GRACE_MICROS};
 use crate::world::BUGGIFY_SITES;
 
 pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
@@ -16,6 +16,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
     plan.change_extras(|extras| {
         extras.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
         extras.keyspaces.extend(keyspaces);
+        extras.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, it)| it));
         let backs_up = *extras.operator.backups.get_or_insert(backups.chance(1, 3));
         extras.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
     });

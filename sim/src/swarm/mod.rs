@@ -6,7 +6,7 @@
 //!        ─▶ agreement the metadata Raft group, keyspace kind and metadata faults
 //!        ─▶ absence   occasionally, a node that misses deletes during a long outage
 //!        ─▶ themes    occasionally, timed combinations of faults that threaten durability
-//!        ─▶ extras    GC grace period, buggify sites, cold keyspaces, backups
+//!        ─▶ extras    GC grace period, buggify sites, cold keyspaces, data models, backups
 //!        ─▶ expectations: what levels, damage and clocks guarantee ─▶ a plan that can be saved as a file
 //!   corpus   coverage-guided mutation of scenarios that reached new states
 //! ```
@@ -56,6 +56,9 @@ pub fn draw(seed: u64) -> Plan {
 /// Derives a plan's expectations and removes conflicting faults.
 fn complete(mut plan: Plan) -> Plan {
     agreement::keep_to_what_a_group_bears(&mut plan);
+    if !expectations::keeps_models(&plan) {
+        plan.change_extras(|extras| extras.models.clear());
+    }
     plan.expect = expectations::of(&plan);
     if !scenario::is_valid(&plan) {
         plan.faults = scenario::possible_faults(&plan);
@@ -178,6 +181,14 @@ mod tests {
                 let has_kind = extras.keyspaces.iter().any(|cold| cold.kind == kind);
                 has_kind && extras.operator.backups == Some(true) && plan.faults.iter().any(moves)
             });
+        }
+    }
+
+    #[test]
+    fn every_data_model_meets_lost_disks_and_wrong_clocks() {
+        for (_, model) in scenario::DataModel::ALL {
+            assert_drawn(30, |plan| plan.extras().models.contains(&model) && count(plan, "wipe") > 0);
+            assert_drawn(30, |plan| plan.extras().models.contains(&model) && !plan.clocks_in_step());
         }
     }
 

@@ -208,6 +208,9 @@ fn extras(search: &mut Search<'_>) {
         search.change(SEEDS_FEW, &|plan| plan.change_extras(remove));
     };
     without(search, &|extras| extras.keyspaces.clear());
+    for model in search.plan().extras().models {
+        without(search, &|extras| _ = extras.models.remove(&model));
+    }
     without(search, &|extras| extras.operator.foreign_node = false);
     without(search, &|extras| extras.operator.accepts_loss = false);
     without(search, &|extras| extras.operator.backups = extras.operator.backups.map(|_| false));

@@ -1,10 +1,10 @@
-//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces` and `operator`.
+//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models` and `operator`.
 //!
 //! A key that could have no effect in its scenario is refused.
 
 use std::collections::BTreeSet;
 
-use super::super::extras::{ColdKeyspace, Extras, KeyspaceKind, OperatorPlan, SEPARATOR};
+use super::super::extras::{ColdKeyspace, DataModel, Extras, KeyspaceKind, OperatorPlan, SEPARATOR};
 use super::super::plan::ClusterPlan;
 use super::super::raw;
 use super::truth;
@@ -28,7 +28,15 @@ impl Checker {
             buggify_sites: raw.buggify_sites.as_ref().map(|sites| self.buggify_sites(sites, cluster)),
             keyspaces: self.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), cluster),
             operator: self.operator(&raw.operator.clone().unwrap_or_default(), cluster),
+            models: self.models(raw.models.as_deref().unwrap_or_default(), cluster),
         }
+    }
+
+    fn models(&mut self, names: &[Text], cluster: &ClusterPlan) -> BTreeSet<DataModel> {
+        if !names.is_empty() && !cluster.metadata {
+            self.refuse(FieldPath::root().key("models"), Contradiction::NoMetadataGroup);
+        }
+        names.iter().filter_map(|name| self.optional(&Some(name.clone()), |text| word(text, &DataModel::ALL))).collect()
     }
 
     fn gc_grace(&mut self, text: &Option<Text>, cluster: &ClusterPlan) -> Option<u64> {

@@ -1,0 +1,123 @@
+//! Data-model workloads: each draws its shapes from the seed, and compares every reply with a small reference model.
+//!
+//! | `models` | driver | reference |
+//! |---|---|---|
+//! | `keys`, `documents` | `documents.rs`, `migrations.rs`, `queries.rs` | `records.rs` (states and TTLs), `structure.rs` (JSON) |
+//! | `cells` | `cells.rs` | `columns.rs` (versions, deletes and retention) |
+//!
+//! One client for each model sends one request at a time, at quorum, beside the workload and its faults. The references share no code
+//! with the database.
+
+mod cells;
+mod columns;
+mod documents;
+mod migrations;
+mod queries;
+mod records;
+mod session;
+mod structure;
+
+use cluster::metadata::{Command, Keyspace};
+use engine::world::{Rng, TaskHandle as _};
+use reports::facts::{ExpectationFact, Held};
+
+use self::cells::Cells;
+use self::documents::Documents;
+use self::session::Session;
+use super::nodes::Cluster;
+use crate::scenario::{DataModel, Plan};
+use crate::world::{Laboratory, SimulatedTask};
+
+/// The longest pause between two requests.
+const PAUSE_MICROS: u64 = 60_000;
+
+/// What the comparisons of a run found.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Findings {
+    /// Keys and columns that were compared.
+    compared: u64,
+    wrong: Vec<String>,
+}
+
+enum Driver {
+    Documents(Box<Documents>),
+    Cells(Box<Cells>),
+}
+
+pub(super) fn keyspace_name(model: DataModel) -> String {
+    format!("model-{}", model.name())
+}
+
+impl Driver {
+    /// The same for every call in a run.
+    fn draw(laboratory: &Laboratory, plan: &Plan, model: DataModel) -> Self {
+        let rng: Rng = laboratory.rng(&keyspace_name(model));
+        match model {
+            DataModel::Cells => Self::Cells(Box::new(Cells::draw(rng, plan))),
+            _ => Self::Documents(Box::new(Documents::draw(rng, model == DataModel::Documents))),
+        }
+    }
+}
+
+pub(super) fn create_keyspaces(laboratory: &Laboratory, plan: &Plan) -> Vec<Command> {
+    let create = |model| {
+        let (kind, conflict) = match Driver::draw(laboratory, plan, model) {
+            Driver::Documents(documents) => documents.keyspace(),
+            Driver::Cells(cells) => cells.keyspace(),
+        };
+        let keyspace = Keyspace { replication: plan.model_replication().into(), conflict, ..Keyspace::default() };
+        Command::CreateKeyspaceOfKind { name: keyspace_name(model), keyspace, kind }
+    };
+    plan.extras().models.into_iter().map(create).collect()
+}
+
+/// One task for each model.
+pub(super) struct Drivers(Vec<SimulatedTask<(Driver, Session)>>);
+
+/// Sends requests until the workload ends.
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Drivers {
+    let spawn = |model| {
+        let mut driver = Driver::draw(laboratory, plan, model);
+        let mut session = Session::new(laboratory, cluster, plan, model, zero);
+        laboratory.spawn(async move {
+            while session.pause(PAUSE_MICROS).await {
+                match &mut driver {
+                    Driver::Documents(documents) => Box::pin(documents.step(&mut session)).await,
+                    Driver::Cells(cells) => Box::pin(cells.step(&mut session)).await,
+                }
+            }
+            (driver, session)
+        })
+    };
+    Drivers(plan.extras().models.into_iter().map(spawn).collect())
+}
+
+impl Drivers {
+    /// Waits for the last requests. If the cluster is healthy, also finishes open migrations and compares all data.
+    pub(super) async fn finish(self, is_healthy: bool) -> Findings {
+        let mut all = Findings::default();
+        for task in self.0 {
+            let (driver, mut session) = task.join().await.expect("drivers are not cancelled");
+            match driver {
+                _ if !is_healthy => {}
+                Driver::Documents(mut documents) => Box::pin(documents.finish(&mut session)).await,
+                Driver::Cells(mut cells) => Box::pin(cells.finish(&mut session)).await,
+            }
+            all.compared += session.findings.compared;
+            all.wrong.append(&mut session.findings.wrong);
+        }
+        all
+    }
+}
+
+/// The verdict row; `None` if the plan has no models.
+pub(super) fn judge(plan: &Plan, Findings { compared, wrong }: &Findings) -> Option<ExpectationFact> {
+    (!plan.extras().models.is_empty()).then(|| ExpectationFact {
+        name: "reference models".to_string(),
+        demanded: "equal".to_string(),
+        observed: if wrong.is_empty() { "equal".to_string() } else { "different".to_string() },
+        examined: *compared,
+        held: if wrong.is_empty() { Held::Yes } else { Held::No },
+        note: wrong.first().cloned().unwrap_or_default(),
+    })
+}
