@@ -160,10 +160,12 @@ async fn drive<W: World>(core: &Arc<Core<W>>, mut committer: Box<Committer<W>>) 
                 }
             }
         };
+        let timed = core.watchdog.commit.start(core.world.clock().now());
         match work {
             Work::Group(group) => committer.commit(core, group).await,
             Work::Other(request) => committer.serve(core, request).await,
         }
+        drop(timed);
         // The driving writer already has its reply. Yield so that it does not wait for other writers' syncs.
         if core.options.durability == Durability::Always && !core.queue().requests.is_empty() {
             give_way().await;

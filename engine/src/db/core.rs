@@ -26,6 +26,7 @@ use super::latency::Latency;
 use super::options::Options;
 use super::pressure::Pressure;
 use super::snapshot::{Registry, Snapshot};
+use super::watchdog::Watchdog;
 use crate::cache::BlockCache;
 use crate::error::Error;
 use crate::format::Sequence;
@@ -141,6 +142,7 @@ pub(super) struct Core<W: World> {
     pub(super) write_latency: Latency,
     pub(super) scan_latency: Latency,
     pub(super) pressure: Pressure,
+    pub(super) watchdog: Watchdog,
     pub(super) queue: Mutex<Queue<W>>,
     pub(super) queue_room: Arc<Semaphore>,
     /// The number of writers with range preconditions that are waiting for the committer.

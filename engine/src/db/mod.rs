@@ -18,7 +18,8 @@
 //!   transaction  optimistic transactions              changes      change streams from the WAL
 //!   checkpoint   hard-linked copies                   explain      cost breakdown of one read
 //!   counters, statistics                              metrics
-//!   watch        turns task panics into errors
+//!   watch        turns task panics into errors        watchdog     detects a hung or failed disk
+//!   relink       rewrites a lost manifest pointer
 //! ```
 //!
 //! After a write failure, reads continue to see everything that was published. `Drop` does no I/O: an engine that was not closed
@@ -44,6 +45,7 @@ mod pressure;
 mod read;
 mod recent;
 mod reclaim;
+mod relink;
 mod scrub;
 mod set_aside;
 mod snapshot;
@@ -51,6 +53,7 @@ mod space;
 mod statistics;
 mod transaction;
 mod watch;
+mod watchdog;
 
 use std::fmt;
 use std::ops::Bound;
@@ -86,6 +89,7 @@ pub use options::{Durability, Options};
 pub use pressure::{Backlog, BacklogPart};
 use read::Lookup;
 pub use reclaim::Reclaimer;
+pub use relink::relink;
 pub use scrub::{LiveTable, QuarantinedBlock};
 pub use set_aside::TableSetAside;
 pub use snapshot::Snapshot;

@@ -26,6 +26,7 @@ use super::latency::Latency;
 use super::options::Options;
 use super::pressure::Pressure;
 use super::snapshot::Registry;
+use super::watchdog::Watchdog;
 use super::{directory, flush, keyspace, space};
 use crate::cache::BlockCache;
 use crate::error::Error;
@@ -64,6 +65,8 @@ struct Found<W: World> {
     files: Arc<OpenFiles<FileOf<W>>>,
     memtable: Arc<Memtable>,
     log: wal::Log,
+    /// Whether the WAL has writes to a keyspace that the manifest lacks.
+    has_nameless: bool,
 }
 
 /// Opens a data directory for reading and writing.
@@ -188,6 +191,33 @@ async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Resul
     let disk = world.disk();
     let entries = disk.list(directory).await?;
     let content = version::read_current(disk, directory).await?;
+    look_through(world, directory, options, entries, content).await
+}
+
+/// Checks that opening would recover every write if `CURRENT` named this manifest. Changes nothing.
+pub(super) async fn check_manifest<W: World>(
+    world: &W,
+    directory: &Path,
+    entries: Directory,
+    content: ManifestContent,
+) -> Result<(), Error> {
+    let file = directory.join(version::manifest_name(content.number));
+    if !look_through(world, directory, &Options::default(), entries, Some(content)).await?.has_nameless {
+        return Ok(());
+    }
+    let fault = Fault::ImpossibleHeader { what: "the WAL has writes to a keyspace that this manifest lacks" };
+    Err(Error::Corrupt { file, offset: 0, length: 0, fault, advice: version::ADVICE })
+}
+
+/// Reads the tables and the WAL that a manifest names.
+async fn look_through<W: World>(
+    world: &W,
+    directory: &Path,
+    options: &Options,
+    entries: Directory,
+    content: Option<ManifestContent>,
+) -> Result<Found<W>, Error> {
+    let disk = world.disk();
     let state = match &content {
         Some(content) => VersionState::of(content, &directory.join(version::manifest_name(content.number)))?,
         None => state_without_manifest(directory, &entries)?,
@@ -215,7 +245,7 @@ async fn look<W: World>(world: &W, directory: &Path, options: &Options) -> Resul
         Some(error) if has_nameless => return Err(error),
         _ => {}
     }
-    Ok(Found { entries, content, state, shape, cache, files, memtable, log })
+    Ok(Found { entries, content, state, shape, cache, files, memtable, log, has_nameless })
 }
 
 /// Runs the futures, at most `most` at a time, and returns their outputs in order.
@@ -264,9 +294,8 @@ pub(crate) fn blame(directory: &Path, content: &Option<ManifestContent>, error: 
 /// A directory without `CURRENT` is either new or in format 1, which has a WAL and no tables.
 fn state_without_manifest(directory: &Path, entries: &Directory) -> Result<VersionState, Error> {
     if entries.iter().any(|entry| table_number(&entry.name).is_some()) {
-        let advice = "the manifest pointer is missing, but a table file shows that it existed; restore CURRENT from \
-                      a backup: it names the active manifest";
         let (file, fault) = (directory.join(CURRENT), Fault::FileMissing);
+        let advice = version::POINTER_ADVICE;
         return Err(Error::Corrupt { file, offset: 0, length: 0, fault, advice });
     }
     Ok(VersionState { next_table: 1, ..VersionState::default() })
@@ -389,6 +418,7 @@ fn assemble<W: World>(
         write_latency: Latency::default(),
         scan_latency: Latency::default(),
         pressure: Pressure::new(),
+        watchdog: Watchdog::default(),
         queue: Mutex::new(Queue::new(committer)),
         queue_room: Arc::new(Semaphore::new(QUEUE_BYTES)),
         range_watchers: AtomicUsize::new(0),

@@ -15,12 +15,14 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 
-use super::{Verdict, key_range};
+use super::{Verdict, in_dump, key_range};
 use crate::error::Error;
 use crate::format::segment::MANIFEST_MAGIC;
 use crate::format::{Fault, Sequence};
 use crate::shape::{HasFacts, Place};
-use crate::version::{ADVICE, Piece, VersionEdit, VersionState, current_number, look, manifest_name, manifest_number};
+use crate::version::{
+    ADVICE, Piece, VersionEdit, VersionState, current_number, look, manifest_name, manifest_number, pointer_fault,
+};
 use crate::world::{Access, Disk, DiskErrorKind, File};
 
 const TORN_ADVICE: &str = "no action needed: the edit was never committed, and opening starts a new manifest (if \
@@ -110,11 +112,12 @@ pub struct ManifestSummary {
     pub corruptions: u64,
 }
 
-/// Dumps a manifest to `sink`. If `path` is a data directory, dumps its current manifest.
+/// Dumps a manifest to `sink`. If `path` is a data directory, dumps its current manifest. If `CURRENT` is damaged, reports that and
+/// dumps the newest manifest.
 ///
 /// # Errors
 ///
-/// `NotThis` if `path` is not a manifest or a directory with one; `Corrupt` if `CURRENT` is damaged; `Disk`, `NewerFormat`.
+/// `NotThis` if `path` is not a manifest or a directory with one; `Corrupt` if `CURRENT` is damaged and no manifest is left; `Disk`, `NewerFormat`.
 /// Damage in the manifest itself is reported to `sink`.
 pub async fn manifest<D: Disk>(
     disk: &D,
@@ -122,7 +125,10 @@ pub async fn manifest<D: Disk>(
     name_key: fn(&[u8]) -> String,
     mut sink: impl FnMut(ManifestLine) + Send,
 ) -> Result<ManifestSummary, Error> {
-    let (file, number) = find(disk, path).await?;
+    let (file, number, pointer) = match newest_if_unlinked(disk, path).await? {
+        Some((number, damage)) => (path.join(manifest_name(number)), number, Some(damage)),
+        None => find(disk, path).await.map(|(file, number)| (file, number, None))?,
+    };
     let found = look(disk, &file, number, MANIFEST_MAGIC).await?;
     sink(ManifestLine::Manifest { file: file.clone(), length_bytes: found.length });
     let mut summary = ManifestSummary { bytes: found.length, ..ManifestSummary::default() };
@@ -132,7 +138,7 @@ pub async fn manifest<D: Disk>(
             summary.torn |= torn;
             summary.corruptions += u64::from(!torn);
             let verdict = if torn { Verdict::TornTail } else { Verdict::Corrupt };
-            let advice = if torn { TORN_ADVICE } else { ADVICE };
+            let advice = if torn { TORN_ADVICE } else { in_dump(ADVICE) };
             sink(ManifestLine::Damage {
                 file: file.clone(),
                 offset,
@@ -158,11 +164,27 @@ pub async fn manifest<D: Disk>(
             }
         }
     }
+    summary.corruptions += u64::from(pointer.is_some());
+    pointer.into_iter().for_each(&mut sink);
     summary.edits = edits;
     summary.tables = state.shape.tables();
     summary.table_bytes = state.shape.bytes_total();
     summary.keyspaces = state.keyspaces.len() as u64;
     Ok(summary)
+}
+
+/// The newest manifest of a directory whose `CURRENT` is damaged, and that damage.
+async fn newest_if_unlinked<D: Disk>(disk: &D, path: &Path) -> Result<Option<(u32, ManifestLine)>, Error> {
+    let Ok(entries) = disk.list(path).await else { return Ok(None) };
+    let Some(Error::Corrupt { file, offset, length, fault, advice }) = pointer_fault(disk, path, &entries).await?
+    else {
+        return Ok(None);
+    };
+    let Some(newest) = entries.iter().filter_map(|entry| manifest_number(&entry.name)).max() else {
+        return Err(Error::Corrupt { file, offset, length, fault, advice: in_dump(ADVICE) });
+    };
+    let (what, verdict) = (fault.to_string(), Verdict::Corrupt);
+    Ok(Some((newest, ManifestLine::Damage { file, offset, length_bytes: length, what, verdict, advice })))
 }
 
 /// Resolves `path` to a manifest file and its number.

@@ -21,6 +21,11 @@ pub use table::{TableLine, TableProperties, TableSummary, table};
 pub use tree::{Living, TreeLevel, TreeReport, TreeTable, shape, tree};
 pub use wal::{Row, RowKind, Verdict, WalLine, WalSummary, escaped_key, wal};
 
+/// Advice as a dump gives it: without its closing remark, which recommends that dump.
+fn in_dump(advice: &'static str) -> &'static str {
+    advice.split_once(" (`stormglass inspect ").map_or(advice, |(remedy, _)| remedy)
+}
+
 /// Formats a half-open range of internal keys. An end that is a key's successor is shown as that key, inclusive.
 fn key_range(start: &[u8], end: &[u8], name_key: fn(&[u8]) -> String) -> String {
     let start = wal::readable(start, name_key);

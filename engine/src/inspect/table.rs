@@ -188,7 +188,14 @@ pub async fn table<D: Disk>(
     }
     for (offset, length_bytes, part, what) in &damages {
         let (file, part, what) = (path.to_path_buf(), *part, what.clone());
-        sink(TableLine::Damage { file, offset: *offset, length_bytes: *length_bytes, part, what, advice: ADVICE });
+        sink(TableLine::Damage {
+            file,
+            offset: *offset,
+            length_bytes: *length_bytes,
+            part,
+            what,
+            advice: super::in_dump(ADVICE),
+        });
     }
     let Counter { entries, tombstones, old_versions, .. } = counter;
     let (parts, damages) = (found.layout.len() as u64, damages.len() as u64);

@@ -265,7 +265,7 @@ impl<'a, S: FnMut(WalLine) + Send> Dump<'a, S> {
     fn damage(&mut self, file: PathBuf, (offset, length_bytes): (u64, u64), fault: &Fault, verdict: Verdict) {
         let advice = match verdict {
             Verdict::TornTail => TORN_ADVICE,
-            Verdict::Corrupt => ADVICE,
+            Verdict::Corrupt => super::in_dump(ADVICE),
         };
         (self.sink)(WalLine::Damage { file, offset, length_bytes, what: fault.to_string(), verdict, advice });
     }

@@ -80,14 +80,14 @@ async fn manifest<D: Disk>(
 ) -> Result<Option<VersionState>, Error> {
     let Some(number) = current_number(disk, directory).await? else {
         if entries.iter().any(|entry| table_number(&entry.name).is_some()) {
-            report.problem(directory.join(CURRENT), (0, 0), &Fault::FileMissing, version::ADVICE);
+            report.problem(directory.join(CURRENT), (0, 0), &Fault::FileMissing, version::POINTER_ADVICE);
             return Ok(None);
         }
         return Ok(Some(VersionState::default()));
     };
     let file = directory.join(manifest_name(number));
     if !entries.iter().any(|entry| entry.name == manifest_name(number)) {
-        report.problem(file, (0, 0), &Fault::FileMissing, version::ADVICE);
+        report.problem(file, (0, 0), &Fault::FileMissing, version::POINTER_ADVICE);
         return Ok(None);
     }
     let found = look(disk, &file, number, MANIFEST_MAGIC).await?;

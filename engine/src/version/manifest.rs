@@ -22,7 +22,8 @@ use crate::format::checksum::Checksum;
 use crate::format::record::{self, Body, HEADER_BYTES, Header, Kind, Place};
 use crate::format::segment::{MANIFEST_MAGIC, Magic, PREAMBLE_BYTES, decode_preamble, put_preamble};
 use crate::format::{Fault, Sequence};
-use crate::world::{Access, Disk, DiskError, DiskErrorKind, File};
+use crate::table::table_number;
+use crate::world::{Access, Directory, Disk, DiskError, DiskErrorKind, File};
 
 /// The format of the manifests that this program writes, and the newest that it reads.
 pub(crate) const FORMAT_VERSION: u32 = 1;
@@ -30,6 +31,10 @@ pub(crate) const FORMAT_VERSION: u32 = 1;
 /// Operator advice for a corrupt manifest.
 pub(crate) const ADVICE: &str = "nothing was changed; restore the directory from a backup, or rebuild a new one \
                                  from the other replicas (`stormglass inspect manifest` shows what is readable)";
+
+/// Operator advice for a `CURRENT` that is missing, corrupt, or names no file.
+pub(crate) const POINTER_ADVICE: &str =
+    "nothing was changed; `stormglass relink DIRECTORY` rewrites CURRENT if an intact manifest is left";
 
 /// A manifest that is being written.
 pub(crate) struct ManifestWriter<D: Disk> {
@@ -118,6 +123,29 @@ impl<D: Disk> ManifestWriter<D> {
     }
 }
 
+/// Makes an existing manifest current.
+pub(crate) async fn point_to<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+    write_pointer(disk, directory, number).await?;
+    disk.rename(&directory.join(CURRENT_TEMPORARY), &directory.join(CURRENT)).await?;
+    disk.sync_dir(directory).await
+}
+
+/// What is wrong with `CURRENT`, if it is corrupt, names no file, or is missing although a table shows that it existed.
+pub(crate) async fn pointer_fault<D: Disk>(
+    disk: &D,
+    directory: &Path,
+    entries: &Directory,
+) -> Result<Option<Error>, Error> {
+    let missing = match current_number(disk, directory).await {
+        Err(error) if error.is_corruption() => return Ok(Some(error)),
+        Err(error) => return Err(error),
+        Ok(Some(number)) => Some(manifest_name(number)).filter(|name| entries.iter().all(|entry| entry.name != *name)),
+        Ok(None) => entries.iter().any(|entry| table_number(&entry.name).is_some()).then(|| CURRENT.to_string()),
+    };
+    let (fault, advice) = (Fault::FileMissing, POINTER_ADVICE);
+    Ok(missing.map(|name| Error::Corrupt { file: directory.join(name), offset: 0, length: 0, fault, advice }))
+}
+
 async fn write_pointer<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
     let temporary = directory.join(CURRENT_TEMPORARY);
     match disk.remove(&temporary).await {
@@ -168,7 +196,7 @@ pub(crate) async fn current_number<D: Disk>(disk: &D, directory: &Path) -> Resul
     };
     let number = decode_current(&content);
     let (length, fault) = (content.len() as u64, Fault::MalformedPayload);
-    number.map(Some).ok_or(Error::Corrupt { file: path, offset: 0, length, fault, advice: ADVICE })
+    number.map(Some).ok_or(Error::Corrupt { file: path, offset: 0, length, fault, advice: POINTER_ADVICE })
 }
 
 /// Reads the manifest that `CURRENT` names; `None` when there is no `CURRENT`.
@@ -177,7 +205,7 @@ pub(crate) async fn read_current<D: Disk>(disk: &D, directory: &Path) -> Result<
     let path = directory.join(manifest_name(number));
     match read(disk, &path, number).await {
         Err(Error::Disk(error)) if error.kind == DiskErrorKind::NotFound => {
-            Err(Error::Corrupt { file: path, offset: 0, length: 0, fault: Fault::FileMissing, advice: ADVICE })
+            Err(Error::Corrupt { file: path, offset: 0, length: 0, fault: Fault::FileMissing, advice: POINTER_ADVICE })
         }
         other => other.map(Some),
     }

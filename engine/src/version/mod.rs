@@ -18,7 +18,10 @@ mod state;
 
 pub(crate) use check::check_table;
 pub(crate) use edit::{TableRecord, VersionEdit};
-pub(crate) use manifest::{ADVICE, ManifestContent, Piece, current_number, encode, look, read_current};
+pub(crate) use manifest::{
+    ADVICE, ManifestContent, POINTER_ADVICE, Piece, current_number, encode, look, point_to, pointer_fault, read,
+    read_current,
+};
 pub(crate) use names::{CURRENT, CURRENT_TEMPORARY, manifest_name, manifest_number};
 pub(crate) use open_table::{OpenTable, RunCursor, Source, TableShape};
 pub(crate) use state::{ManifestState, VersionState, placing_all};

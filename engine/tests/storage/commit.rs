@@ -454,3 +454,23 @@ fn segments_that_are_in_tables_go_oldest_first_and_durably_so() {
         assert!(removed.len() > 2 && removed.is_sorted(), "{removed:?}");
     });
 }
+
+#[test]
+fn a_probe_tests_the_disk_of_a_poisoned_engine_without_retrying_its_sync() {
+    run(async {
+        let (world, db) = opened(Options::default()).await;
+        world.disk.arrange(Trouble::FailEvery("sync"));
+        db.put("key", "value").await.expect_err("the sync fails");
+        db.probe_disk().await.expect_err("the disk still fails");
+        assert!(db.probe_failure().is_some());
+        world.disk.heal();
+        let before = world.disk.calls().len();
+        db.probe_disk().await.expect("the disk works again");
+        assert!(db.probe_failure().is_none() && db.stalled_for().is_zero());
+        assert!(world.disk.calls()[before..].iter().all(|call| !call.path.to_string_lossy().contains("wal-")));
+        assert!(matches!(db.put("key", "value").await, Err(Error::Poisoned { .. })));
+        // An unmounted volume leaves a directory that accepts writes.
+        world.disk.unplant(&Path::new(DIRECTORY).join("STORMGLASS"));
+        db.probe_disk().await.expect_err("this is not the data directory");
+    });
+}

@@ -12,10 +12,10 @@ use std::time::Duration;
 
 use engine::compaction::{Leveled, Strategy};
 use engine::world::DiskErrorKind;
-use engine::{Compression, Db, Error, Options};
+use engine::{Compression, Db, Error, Options, inspect};
 
 use crate::support::outcomes::Told;
-use crate::support::{DIRECTORY, MemoryDisk, MemoryWorld, Trouble, run, settle};
+use crate::support::{DIRECTORY, Keep, MemoryDisk, MemoryWorld, Trouble, run, settle};
 
 fn inside(name: &str) -> PathBuf {
     Path::new(DIRECTORY).join(name)
@@ -254,6 +254,47 @@ fn a_table_that_is_missing_short_long_or_anothers_is_refused_by_name() {
         disk.plant(&first, &alien);
         let error = refusal(&disk).await;
         assert!(is_corrupt(&error, &first), "{error}");
+    });
+}
+
+#[test]
+fn a_lost_pointer_is_rewritten_only_for_a_manifest_that_fits() {
+    run(async {
+        let (original, told) = two_tables().await;
+        let (directory, manifest) = (Path::new(DIRECTORY), files(&original, "manifest-").remove(0));
+        let relink = async |disk: &MemoryDisk| engine::db::relink(&MemoryWorld::on(disk.clone()), directory).await;
+        assert_eq!(relink(&original.after_kill()).await.expect("an intact pointer"), None);
+        let dangling = {
+            let world = MemoryWorld::on(original.after_kill());
+            world.open(options()).await.expect("an engine").0.close().await.expect("closing");
+            world.disk.content(&inside("CURRENT")).expect("a pointer")
+        };
+        for pointer in [None, Some(&b""[..]), Some(b"\0\0\0"), Some(&dangling)] {
+            let disk = original.after_kill();
+            disk.unplant(&inside("CURRENT"));
+            pointer.into_iter().for_each(|pointer| disk.plant(&inside("CURRENT"), pointer));
+            assert!(refusal(&disk).await.to_string().contains("stormglass relink"));
+            let mut dump = String::new();
+            let show = |line: inspect::ManifestLine| dump.push_str(&line.to_string());
+            let summary = inspect::manifest(&disk, directory, inspect::escaped_key, show).await.expect("a dump");
+            assert_eq!((summary.tables, summary.corruptions), (2, 1), "{dump}");
+            assert!(dump.contains("stormglass relink") && !dump.contains("stormglass inspect"), "{dump}");
+            // A rotation that was interrupted left this behind.
+            disk.plant(&inside("manifest-00000000000000000099.log"), b"");
+            assert_eq!(relink(&disk).await.expect("a manifest fits"), Some(manifest.clone()));
+            let (db, _) =
+                MemoryWorld::on(disk.after_power_loss(Keep::Nothing)).open(options()).await.expect("it opens");
+            told.check(&db, |_| false, "after relinking").await;
+        }
+        for lost in [manifest, files(&original, "table-").remove(0)] {
+            let disk = original.after_kill();
+            disk.plant(&inside("CURRENT"), b"");
+            disk.unplant(&lost);
+            let before = content(&disk);
+            let error = relink(&disk).await.expect_err("no manifest fits").to_string();
+            assert!(error.contains("from a backup") && !error.contains("relink"), "{error}");
+            assert_eq!(content(&disk), before);
+        }
     });
 }
 
