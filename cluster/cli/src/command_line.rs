@@ -26,7 +26,10 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ),
     ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
     ("Monitor and diagnose", &["status", "health", "top", "hot", "why", "system", "ring"]),
-    ("Inspect and maintain storage", &["inspect", "verify", "explain", "statistics", "flush", "compact", "scrub"]),
+    (
+        "Inspect and maintain storage",
+        &["inspect", "verify", "explain", "statistics", "flush", "compact", "scrub", "relink"],
+    ),
     ("Back up and restore", &["checkpoint", "backup", "backups", "restore"]),
     ("Measure performance", &["bench", "experiment"]),
 ];
@@ -123,7 +126,7 @@ pub(crate) enum Command {
     Export(crate::bulk::export::Export),
     /// Show a node's state and counters; the exit code says whether it can write.
     #[command(
-        after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot; 3 it does not respond.\n\n\
+        after_help = "Exit codes: 0 the node can write to every keyspace at its default consistency level; 1 it cannot; 3 it does not respond.\n\n\
         Example:\n  \
         stormglass status --node 10.0.0.7:7101"
     )]
@@ -176,6 +179,8 @@ pub(crate) enum Command {
     Compact(crate::storage::maintenance::Compact),
     /// Check a running node's tables, and rebuild corrupt blocks from the other replicas.
     Scrub(crate::storage::maintenance::Scrub),
+    /// Rewrite a data directory's lost or corrupt manifest pointer.
+    Relink(crate::storage::relink::Relink),
     /// Copy a data directory using hard links.
     Checkpoint(Checkpoint),
     /// Back up a data directory incrementally.

@@ -60,6 +60,11 @@ impl Failed {
         Self::new(ErrorCode::Unavailable, message)
     }
 
+    /// The same failure with another message.
+    pub(crate) fn reworded(self, reword: impl FnOnce(&str) -> String) -> Self {
+        Self { message: reword(&self.message), ..self }
+    }
+
     /// The message, without the code.
     pub(crate) fn message(&self) -> &str {
         &self.message
@@ -155,7 +160,13 @@ impl From<engine::Error> for Failed {
             Error::Overloaded { .. } => ErrorCode::Overloaded,
             _ => ErrorCode::Unavailable,
         };
-        let failed = Self::new(code, error.to_string());
+        let advice = match &error {
+            Error::Disk(disk) if disk.kind == DiskErrorKind::PermissionDenied && disk.operation == "lock" => {
+                "; this command writes to the directory: make it writable, or work on a copy"
+            }
+            _ => "",
+        };
+        let failed = Self::new(code, format!("{error}{advice}"));
         let is_unknown = !code.is_caller_error() && error.outcome() == engine::Outcome::Unknown;
         if is_unknown { Self { exit_code: UNKNOWN, ..failed } } else { failed }
     }

@@ -129,6 +129,7 @@ async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
         Command::Flush(flush) => maintenance::flush(&flush, json).await,
         Command::Compact(compact) => maintenance::compact(compact, json).await,
         Command::Scrub(scrub) => maintenance::scrub(scrub, json).await,
+        Command::Relink(relink) => storage::relink::relink(&relink, json).await,
         Command::Checkpoint(checkpoint) => backup::checkpoint(&checkpoint, json).await,
         Command::Backup(backup) => backup::backup(&backup, json).await,
         Command::Backups(backups) => backup::backups(&backups, json).await,

@@ -7,13 +7,15 @@ use std::ops::Bound;
 use std::path::Path;
 
 use bytes::Bytes;
-use engine::world::{WallTime, World};
+use engine::world::{DiskErrorKind, WallTime, World};
 use engine::{Batch, Db, Direction, Options, ScanLimits};
 
 use crate::limits;
 use crate::node::{StartError, claim};
 use crate::replica::{PREFIX_BYTES, engine_key};
 use crate::ring::{DATA_KEYSPACE, PartitionId};
+
+const OWNER: &str = "an embedded database";
 
 /// A database directory without a cluster.
 pub struct Embedded<W: World> {
@@ -24,11 +26,25 @@ impl<W: World> Embedded<W> {
     /// Opens the directory; creates it when `options` say so.
     pub async fn open(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
         let (db, _) = Db::open(world, directory, options).await?;
-        if let Err(error) = claim(&db, directory, "an embedded database").await {
+        if let Err(error) = claim(&db, directory, OWNER).await {
             db.close().await?;
             return Err(error);
         }
         Ok(Self { db })
+    }
+
+    /// Like [`Embedded::open`], for a caller that only reads. A directory without write access, such as a snapshot, is opened read-only.
+    pub async fn open_for_reading(world: W, directory: &Path, options: Options) -> Result<Self, StartError> {
+        match Self::open(world.clone(), directory, options.clone()).await {
+            Err(StartError::Engine(engine::Error::Disk(error))) if error.kind == DiskErrorKind::PermissionDenied => {}
+            opened => return opened,
+        }
+        let (db, _) = Db::open_read_only(world, directory, options).await?;
+        match claim(&db, directory, OWNER).await {
+            // A directory without an owner stays without one.
+            Ok(()) | Err(StartError::Engine(engine::Error::ReadOnly)) => Ok(Self { db }),
+            Err(error) => Err(error),
+        }
     }
 
     /// The underlying storage engine.

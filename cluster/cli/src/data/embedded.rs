@@ -24,7 +24,7 @@ async fn open(data: &Path, engine: &EngineArguments, create: bool) -> Result<Emb
 
 pub(crate) async fn get(data: &Path, get: &Get, json: bool) -> Result<ExitCode, Failed> {
     let key = checked_key(&get.key, get.target.key_base64)?;
-    let database = open(data, &get.target.engine, false).await?;
+    let database = Embedded::open_for_reading(RealWorld::new(), data, get.target.engine.options(false)).await?;
     let value = database.get(&key).await?;
     database.close().await?;
     if json {

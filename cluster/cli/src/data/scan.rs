@@ -82,7 +82,7 @@ pub(crate) async fn on_node(scan: &Scan, json: bool) -> Result<ExitCode, Failed>
 
 pub(crate) async fn on_directory(data: &Path, scan: &Scan, json: bool) -> Result<ExitCode, Failed> {
     let (from, until) = range_of(scan)?;
-    let database = Embedded::open(RealWorld::new(), data, scan.target.engine.options(false)).await?;
+    let database = Embedded::open_for_reading(RealWorld::new(), data, scan.target.engine.options(false)).await?;
     let cut = if scan.reverse {
         backwards(&database, &from, until, most(scan), json).await?
     } else {

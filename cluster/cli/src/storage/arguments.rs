@@ -111,7 +111,7 @@ pub(crate) struct Checkpoint {
     A node's backup includes its cluster's members and keyspaces. The node must be stopped; to back up running nodes, use \
     `stormglass cluster backup`.")]
 pub(crate) struct Backup {
-    /// The data directory, which must not be in use.
+    /// The data directory, which must not be in use. It may be read-only.
     pub(crate) directory: PathBuf,
     /// The backup folder; created if missing.
     pub(crate) backups: PathBuf,

@@ -20,6 +20,7 @@ use stormglass_node::backup::{Listed, Manifest, Restored};
 use stormglass_node::outcome::ErrorCode;
 
 use super::arguments::{Backup, Backups, Checkpoint, Restore, Verify};
+use super::overlay::Overlay;
 use crate::error::{Failed, checked};
 use crate::output::{print, say};
 
@@ -30,7 +31,7 @@ const WITHOUT_METADATA: &str = "stormglass: an earlier version made this backup,
  then recreate every keyspace that ever existed, in the original order";
 
 /// Where a node keeps its metadata database, inside its data directory.
-const METADATA_FOLDER: &str = "metadata";
+pub(super) const METADATA_FOLDER: &str = "metadata";
 
 pub(crate) async fn verify(verify: &Verify, json: bool) -> Result<ExitCode, Failed> {
     let world = RealWorld::new();
@@ -91,8 +92,14 @@ pub(crate) async fn checkpoint(checkpoint: &Checkpoint, json: bool) -> Result<Ex
 }
 
 pub(crate) async fn backup(backup: &Backup, json: bool) -> Result<ExitCode, Failed> {
-    let made =
-        stormglass_node::backup::backup(RealWorld::new(), &backup.directory, &backup.backups).await.map_err(checked)?;
+    let overlay = Overlay::if_read_only(&backup.directory)?;
+    let directory = overlay.as_ref().map_or(backup.directory.as_path(), Overlay::path);
+    let made = stormglass_node::backup::backup(RealWorld::new(), directory, &backup.backups).await;
+    let made = made.map_err(|error| {
+        // Name the original files.
+        let failed = checked(error);
+        failed.reworded(|text| text.replace(&*directory.to_string_lossy(), &backup.directory.to_string_lossy()))
+    })?;
     print(&if json {
         serde_json::to_string(&made).expect("a backup is serializable")
     } else {

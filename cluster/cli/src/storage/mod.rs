@@ -5,4 +5,6 @@ pub(crate) mod arguments;
 pub(crate) mod backup;
 pub(crate) mod inspect;
 pub(crate) mod maintenance;
+mod overlay;
+pub(crate) mod relink;
 pub(crate) mod statistics;
