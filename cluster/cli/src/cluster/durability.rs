@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use stormglass_node::metadata::{CLUSTER_VERSION, Command, Metadata};
+use stormglass_node::metadata::{CLUSTER_VERSION, Command, Member, Metadata};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::ring::PartitionId;
 use stormglass_node::wire::SPEAK_VERSION;
@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 use super::rebalance::filling;
 use crate::arguments::Asked;
-use crate::connection::{admin, commit, connect};
+use crate::connection::{admin, commit, connect, document};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -172,7 +172,26 @@ pub(crate) async fn remove(node: NodeId, asked: &Asked) -> Result<u64, Failed> {
             (Err(_), Some(count)) if ticker.changed_at.elapsed() < asked.timeout => {
                 ticker.tick(format!("{node} has yet to hand over {count} partitions")).await;
             }
-            (result, _) => return result,
+            (Err(failed), _) => return Err(unless_draining(failed, node, asked).await),
+            (done, _) => return done,
         }
+    }
+}
+
+/// Replaces a refusal that recommends `cluster drain` if the node is being drained already.
+pub(crate) async fn unless_draining(failed: Failed, node: NodeId, asked: &Asked) -> Failed {
+    // The refusal has no code of its own, and older leaders word the rest of it differently.
+    if !failed.message().contains(&format!("`stormglass cluster drain {node}`")) {
+        return failed;
+    }
+    match document::<Member>(&format!("member/{node}"), asked).await {
+        Ok(Some(member)) if member.is_draining => Failed::new(
+            failed.code(),
+            format!(
+                "not applied: {node} is being drained and still holds partitions; `stormglass cluster rebalance` waits \
+                 until they have moved, then repeat this command"
+            ),
+        ),
+        _ => failed,
     }
 }
