@@ -1,4 +1,4 @@
-# Alerting rules for Prometheus; METRICS.md explains each one and its remedy.
+# Alerting rules for Prometheus; METRICS.md explains each one and its remedy, and alerts.test.yaml tests it.
 groups:
   - name: stormglass
     rules:
@@ -7,10 +7,71 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} is unreachable" }
+      - alert: StormglassQuorumLost
+        expr: stormglass_partitions_without_quorum > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} cannot write {{ $value }} partitions: too few replicas" }
+      - alert: StormglassNoMetadataLeader
+        expr: stormglass_metadata_has_leader == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} knows no metadata leader" }
       - alert: StormglassNoWrites
         expr: stormglass_engine_accepts_writes == 0
         labels: { severity: critical }
         annotations: { summary: "The storage engine of {{ $labels.instance }} rejects writes" }
+      - alert: StormglassDiskHung
+        expr: stormglass_disk_stalled_seconds > 30
+        labels: { severity: critical }
+        annotations: { summary: "The disk of {{ $labels.instance }} does not complete writes" }
+      - alert: StormglassDiskFailed
+        expr: increase(stormglass_reopenings_total[1h]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} recovered from a disk failure" }
+      - alert: StormglassDiskSpaceLow
+        expr: stormglass_disk_available_bytes / stormglass_disk_capacity_bytes < 0.15
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Less than 15 % of the disk of {{ $labels.instance }} is free" }
+      - alert: StormglassDiskAlmostFull
+        expr: stormglass_disk_available_bytes / stormglass_disk_capacity_bytes < 0.05
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Less than 5 % of the disk of {{ $labels.instance }} is free" }
+      - alert: StormglassCorruption
+        expr: stormglass_corrupt_blocks > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} has corrupt blocks that do not heal" }
+      - alert: StormglassBlocksHealed
+        expr: increase(stormglass_blocks_healed_total[1h]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} healed corrupt blocks; its disk may be failing" }
+      - alert: StormglassRebuilding
+        expr: stormglass_rebuilding == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} is rebuilding its disk; stop no other node" }
+      - alert: StormglassStreamingBlocked
+        expr: stormglass_streaming_blocked == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations: { summary: "A rebuild or a move to {{ $labels.instance }} is blocked" }
+      - alert: StormglassRepairOld
+        expr: stormglass_repair_age_seconds > 7 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} has not verified some partitions for a week" }
+      - alert: StormglassBackupOld
+        expr: stormglass_backup_age_seconds > 2 * 86400
+        labels: { severity: warning }
+        annotations: { summary: "The newest backup of {{ $labels.instance }} is more than two days old" }
+      - alert: StormglassNoBackup
+        expr: stormglass_backups == 0
+        for: 2d
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} has no backup" }
       - alert: StormglassWritersSoonWait
         expr: stormglass_write_pressure_ratio > 0.85
         for: 2m
@@ -27,7 +88,11 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "More than 1 % of the requests through {{ $labels.instance }} have an unknown outcome" }
       - alert: StormglassHintsPile
-        expr: sum by (for) (stormglass_hints_bytes) > 1e9
+        expr: sum by (job, for) (stormglass_hints_bytes) > 0
         for: 30m
         labels: { severity: warning }
-        annotations: { summary: "More than 1 GB of hints are stored for {{ $labels.for }}" }
+        annotations: { summary: "Hints for {{ $labels.for }} have been waiting for 30 minutes" }
+      - alert: StormglassHintsDropped
+        expr: increase(stormglass_hints_beyond_room_total[10m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} drops hints because its quota is full" }

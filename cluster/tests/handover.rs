@@ -137,6 +137,10 @@ fn a_dead_node_with_single_replicas_is_replaced_once_their_loss_is_accepted() {
     cluster.add(4);
     cluster.run(1, "cluster drain n3");
     cluster.wait_for_status("accept-loss n3");
+    for command in ["cluster remove n3", "cluster zone n3 a"] {
+        let early = cluster.ask(1, command);
+        assert!(early.code == 2 && early.err.contains("n3 is being drained"), "{early:?}");
+    }
     cluster.eventually(1, "cluster accept-loss n3");
     cluster.run(1, &format!("cluster replace n3 n4 {}", cluster.address(4)));
     cluster.eventually(1, "get a --consistency all");

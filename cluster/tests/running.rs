@@ -67,7 +67,7 @@ fn a_node_without_a_cluster_cannot_write() {
 }
 
 #[test]
-fn an_engine_that_stops_writing_says_so_once_with_what_to_do() {
+fn an_engine_that_stops_writing_says_so_once_and_recovers_with_its_disk() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = ClusterFiles::new(folder.path(), 1, "memtable_bytes: 4096\n");
     let (server, node, value) = (cluster.serve(1), cluster.address(1), "v".repeat(10_000));
@@ -82,10 +82,20 @@ fn an_engine_that_stops_writing_says_so_once_with_what_to_do() {
     assert_eq!(asked.code, 1, "{asked:?}");
     assert!(asked.err.contains("n1 cannot write: the storage engine is read-only after a failure"), "{asked:?}");
     assert_eq!(stormglass(&["get", "k", "--node", &node]).out, value, "reads go on");
-    wait_until("the log says so", || server.log().contains("restart the node"));
+    wait_until("the log says so", || server.log().contains("recovers by itself"));
     let log = server.log();
     assert_eq!(levels(&log).iter().filter(|level| **level == "ERROR").count(), 1, "{log}");
     assert!(log.contains("is now read-only") && log.contains("No such file"), "{log}");
+
+    // As after an unmount: a directory that accepts writes, but is not the node's.
+    fs::create_dir(cluster.data(1)).unwrap();
+    wait_until("it has tried", || server.log().contains("cannot be reopened yet"));
+    fs::rename(folder.path().join("moved"), cluster.data(1)).unwrap();
+    wait_until("it writes again", || stormglass(&["put", "k3", "v", "--node", &node]).code == 0);
+    assert_eq!(stormglass(&["get", "k", "--node", &node]).out, value);
+    let status = stormglass(&["status", "--node", &node, "--json"]);
+    assert_eq!(serde_json::from_str::<Value>(&status.out).unwrap()["reopenings"], "1", "{status:?}");
+    assert!(server.stop().success(), "signals still reach it");
 }
 
 /// Incompressible text, so that each value fills its own block.

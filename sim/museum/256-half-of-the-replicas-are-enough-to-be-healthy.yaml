@@ -6,8 +6,8 @@ mechanism: >-
 check: answers to operators
 campaign: swarm
 edits:
-  - item: without_quorum
+  - item: Demand::is_met
     replace: |-
-      least >= majority(placement.replication())
+      counted.quorum().is_written(counted.quorum().by_nodes(is_able), required)
     with: |-
-      least >= placement.replication() / 2
+      counted.quorum().is_written(counted.quorum().by_nodes(is_able), required - 1)

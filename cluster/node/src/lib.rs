@@ -61,4 +61,4 @@ pub use model::{cells, documents, limits, versioning};
 use protocol::rpc;
 pub use protocol::{outcome, replica_set, ring, wire};
 use telemetry::{hot, status};
-pub use telemetry::{metrics, system};
+pub use telemetry::{metrics, system, vitals};

@@ -9,6 +9,7 @@
 //! `bootstrap.rs` creates a cluster from a configured member list, and `inspect.rs` has the node's read-only accessors.
 
 mod bootstrap;
+mod health;
 mod inbox;
 mod inspect;
 

@@ -16,6 +16,7 @@ use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 use stormglass_node::node::Node;
 use stormglass_node::system::LatencyHistogram;
+use stormglass_node::vitals::Vitals;
 use stormglass_node::world::ClusterWorld;
 
 pub(crate) const CONTENT_TYPE: &str = prometheus_text::CONTENT_TYPE;
@@ -88,14 +89,90 @@ fn one(value: f64) -> Samples {
     vec![(Vec::new(), value)]
 }
 
+fn flag(is_set: bool) -> Samples {
+    one(f64::from(u8::from(is_set)))
+}
+
+/// No sample while the value is unknown.
+fn if_known(value: Option<f64>) -> Samples {
+    value.map(one).unwrap_or_default()
+}
+
 fn label(name: &'static str, value: impl fmt::Display) -> Labels {
     vec![(name, value.to_string())]
 }
 
+fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
+    vec![
+        gauge("ready", "1 if `/ready` succeeds.", flag(vitals.is_ready)),
+        gauge(
+            "partitions_without_quorum",
+            "Partitions that this node cannot write at their keyspace's level, summed over all keyspaces.",
+            one(vitals.partitions_without_quorum as f64),
+        ),
+        gauge(
+            "metadata_has_leader",
+            "1 if this node knows a metadata Raft leader.",
+            vitals.has_metadata_leader.map(flag).unwrap_or_default(),
+        ),
+        gauge(
+            "engine_accepts_writes",
+            "1 if the storage engine accepts writes; 0 if its disk is full, hung or has failed.",
+            flag(vitals.accepts_writes),
+        ),
+        gauge(
+            "disk_stalled_seconds",
+            "How long the write in progress has been waiting for the disk.",
+            one(vitals.disk_stalled_for.as_secs_f64()),
+        ),
+        gauge(
+            "disk_available_bytes",
+            "Free space on the file system of the data directory; absent while the disk hangs or fails.",
+            if_known(vitals.disk_space.map(|space| space.available_bytes as f64)),
+        ),
+        gauge(
+            "disk_capacity_bytes",
+            "Size of that file system.",
+            if_known(vitals.disk_space.map(|space| space.total_bytes as f64)),
+        ),
+        counter(
+            "reopenings",
+            "Times that the process reopened its data after a disk failure; all other counters then restart.",
+            one(vitals.reopenings as f64),
+        ),
+        gauge(
+            "corrupt_blocks",
+            "Corrupt table blocks that have not been healed yet.",
+            one(vitals.blocks_corrupt as f64),
+        ),
+        counter("blocks_healed", "Corrupt table blocks that were healed.", one(vitals.blocks_healed as f64)),
+        gauge(
+            "rebuilding",
+            "1 while this node's disk is being rebuilt from the other replicas.",
+            flag(vitals.is_rebuilding),
+        ),
+        gauge(
+            "repair_age_seconds",
+            "Longest time since the replicas of a partition were verified to be equal, among those whose repair this node leads.",
+            one(vitals.repair_age.as_secs_f64()),
+        ),
+        gauge(
+            "backups",
+            "Complete backups in this node's backup folder.",
+            if_known(vitals.backups.map(|count| count as f64)),
+        ),
+        gauge(
+            "backup_age_seconds",
+            "Age of the newest complete backup; absent if there is none.",
+            if_known(vitals.backup_age.map(|age| age.as_secs_f64())),
+        ),
+    ]
+}
+
 /// All metrics of a node.
-pub(crate) fn of<W: ClusterWorld>(node: &Node<W>) -> Vec<Metric> {
+pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> Vec<Metric> {
     let (engine, (reads, writes)) = (node.engine_statistics(), node.latencies());
-    let is_writable = engine.poisoned.is_none() && engine.out_of_space.is_none();
+    let streaming = node.filling().unwrap_or_default();
     let by_level = |value: fn(&engine::LevelStatistics) -> u64| {
         engine.levels.iter().map(|level| (label("level", level.level), value(level) as f64)).collect()
     };
@@ -105,17 +182,9 @@ pub(crate) fn of<W: ClusterWorld>(node: &Node<W>) -> Vec<Metric> {
         ("compactions", engine.compactions.bytes_out),
         ("manifest", engine.manifest_bytes_written),
     ];
-    let mut all = vec![
-        gauge(
-            "engine_accepts_writes",
-            "1 if the storage engine accepts writes; 0 if its disk is full or has failed.",
-            one(f64::from(u8::from(is_writable))),
-        ),
-        gauge(
-            "is_metadata_leader",
-            "1 if this node is the metadata Raft leader.",
-            one(f64::from(u8::from(node.is_leader()))),
-        ),
+    let mut all = of_vitals(vitals);
+    all.extend([
+        gauge("is_metadata_leader", "1 if this node is the metadata Raft leader.", flag(node.is_leader())),
         Metric {
             name: "request_seconds".to_string(),
             help: "Latency of the client reads and writes that this node coordinates.",
@@ -178,7 +247,17 @@ pub(crate) fn of<W: ClusterWorld>(node: &Node<W>) -> Vec<Metric> {
             "Partitions whose missed writes exceeded the hint limit and that await repair.",
             one(node.partitions_behind() as f64),
         ),
-    ];
+        gauge(
+            "streaming_partitions_left",
+            "Partitions that a rebuild or a move has yet to copy to this node, summed over all keyspaces.",
+            one(streaming.partitions.saturating_sub(streaming.filled) as f64),
+        ),
+        gauge(
+            "streaming_blocked",
+            "1 if that transfer cannot proceed; `stormglass cluster status` says why.",
+            flag(streaming.obstacle.is_some()),
+        ),
+    ]);
     let counters = node.metrics().described().into_iter();
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
     all
@@ -224,7 +303,8 @@ mod tests {
     const INTRODUCTION: &str = "# Metrics
 
 A node that serves HTTP (`stormglass serve --http 127.0.0.1:8101`) exports metrics at `/metrics` in the Prometheus text format. Times are in
-seconds and sizes in bytes, and no label contains user data. `/health` is the liveness check; `/ready` returns 200 if the node can write, or else 503.
+seconds and sizes in bytes, and no label contains user data. A scrape probes the other replicas, and takes a second if some partition has no
+quorum. [Monitoring](docs/monitoring.md#health-checks) describes `/health` and `/ready`.
 
 ```yaml
 scrape_configs:
@@ -233,16 +313,30 @@ scrape_configs:
 rule_files: [alerts.yaml]
 ```
 
-`alerts.yaml` in this folder defines these alerts:
+`alerts.yaml` in this folder defines these alerts. `promtool test rules alerts.test.yaml` fires each of them on the series of three nodes.
 
-| alert | meaning | action |
+| alert | fires when | action |
 |---|---|---|
-| StormglassNodeDown | A node does not respond. | Check its process and machine. Writes continue while a majority of each key's replicas is up. |
-| StormglassNoWrites | A storage engine rejects writes. | If the disk is full, free space; writes resume automatically. After an I/O error, fix the disk and restart the node. |
+| StormglassNodeDown | A node has not responded for a minute. | Check its process and machine. Writes continue while a majority of each key's replicas is up. |
+| StormglassQuorumLost | A node has been unable to write some partitions for a minute. | `stormglass health` names the keyspaces and the replicas. |
+| StormglassNoMetadataLeader | A node has known no metadata leader for two minutes. | See [Lost quorum of voters](docs/runbooks.md#lost-quorum-of-voters). |
+| StormglassNoWrites | A storage engine rejects writes. | Free space on the disk, or repair it; writes resume automatically. |
+| StormglassDiskHung | A write has been waiting for the disk for 30 seconds. | See [Hung or failed disk](docs/runbooks.md#hung-or-failed-disk). |
+| StormglassDiskFailed | A node recovered from a disk failure in the last hour. | Check the kernel log, and replace the disk if it recurs. |
+| StormglassDiskSpaceLow | Less than 15% of a disk is free. | See [Full disk](docs/runbooks.md#full-disk). |
+| StormglassDiskAlmostFull | Less than 5% is free. | The same, at once. |
+| StormglassCorruption | A corrupt block has not healed within five minutes. | See [Corruption](docs/corruption.md#what-does-not-heal-by-itself). |
+| StormglassBlocksHealed | A corrupt block was healed in the last hour. | Replace the disk if it recurs. |
+| StormglassRebuilding | A disk has been rebuilding for 15 minutes. | Stop no other node until it has finished. |
+| StormglassStreamingBlocked | A rebuild or a move has been blocked for ten minutes. | `stormglass cluster status` names the cause. |
+| StormglassRepairOld | A partition has not been verified for a week. | Run `stormglass repair`, which names what prevents it. |
+| StormglassBackupOld | A node's newest backup is two days old. | Run `stormglass cluster backup`, and check its schedule. |
+| StormglassNoBackup | A node has had no backup for two days. | The same. Remove this rule if you back up in another way. |
 | StormglassWritersSoonWait | An engine is close to throttling writes. | Reduce the write load, or use a faster disk. |
 | StormglassWritersWait | An engine is throttling writes. | The same; `stormglass top` shows the cause. |
 | StormglassUnknownOutcomes | Many requests have an unknown outcome. | Look for down nodes and slow disks with `stormglass system requests --all`. |
-| StormglassHintsPile | Hints for a down node are accumulating. | Restart that node, or remove it with `stormglass cluster remove`. |
+| StormglassHintsPile | Hints for a node have been waiting for 30 minutes. | Restart that node, or [replace it](docs/runbooks.md#dead-node). |
+| StormglassHintsDropped | A node's hint quota overflowed. | The same. Repair delivers those writes once the node is back. |
 
 This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=1 cargo test -p stormglass-server metrics`.
 
@@ -250,19 +344,20 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
 |---|---|---|
 ";
 
-    async fn node(folder: &Path) -> Node<RealClusterWorld> {
+    async fn metrics_in(folder: &Path) -> Vec<Metric> {
         let text = format!("node: n1\ndata: {}\nnodes: {{ n1: \"127.0.0.1:1\" }}\n", folder.join("data").display());
         let config = NodeConfig::parse(&folder.join("n1.yaml"), &text).unwrap();
         let world = RealWorld::new();
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(ClientId(1), [(NodeId(1), "127.0.0.1:1".to_string())].into(), settings);
-        Node::start(RealClusterWorld::new(world, network), config).await.unwrap()
+        let node = Node::start(RealClusterWorld::new(world, network), config).await.unwrap();
+        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await)
     }
 
     #[tokio::test]
     async fn every_metric_is_on_the_page_and_every_alert_asks_for_one() {
         let folder = tempfile::tempdir().unwrap();
-        let metrics = of(&node(folder.path()).await);
+        let metrics = metrics_in(folder.path()).await;
         let names: BTreeSet<String> = metrics.iter().map(exported_name).collect();
         assert_eq!(names.len(), metrics.len(), "duplicate metric name");
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
@@ -271,13 +366,15 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
             std::fs::write(&file, &expected).unwrap();
         }
         assert_eq!(std::fs::read_to_string(&file).unwrap_or_default(), expected, "run with UPDATE_TESTDATA=1");
-        let rules = std::fs::read_to_string(root.join("alerts.yaml")).unwrap();
-        let asked = rules.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        for name in asked.filter(|word| word.starts_with("stormglass_")) {
-            assert!(names.contains(name), "an alert uses the unknown metric {name}");
+        let [rules, tests] =
+            ["alerts.yaml", "alerts.test.yaml"].map(|file| std::fs::read_to_string(root.join(file)).unwrap());
+        let asked = [&rules, &tests].map(|text| text.split(|letter: char| !letter.is_alphanumeric() && letter != '_'));
+        for name in asked.into_iter().flatten().filter(|word| word.starts_with("stormglass_")) {
+            assert!(names.contains(name), "an alert or its test uses the unknown metric {name}");
         }
         for alert in rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")) {
-            assert!(expected.contains(alert), "{alert} is not explained");
+            assert!(expected.contains(&format!("| {alert} |")), "{alert} is not explained");
+            assert!(tests.contains(&format!("alertname=\"{alert}\"")), "{alert} never fires in alerts.test.yaml");
         }
     }
 
@@ -304,7 +401,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
     #[tokio::test]
     async fn every_sample_has_a_name_and_a_number() {
         let folder = tempfile::tempdir().unwrap();
-        let text = text(of(&node(folder.path()).await));
+        let text = text(metrics_in(folder.path()).await);
         for line in text.lines().filter(|line| !line.starts_with('#')) {
             let (name, value) = line.rsplit_once(' ').unwrap();
             assert!(value.parse::<f64>().is_ok() && name.starts_with("stormglass_"), "{line}");

@@ -12,7 +12,7 @@
 //!
 //! Names are made by create, rename, link and mkdir. A client has one put in flight and every put has its own key, so the
 //! reply on a socket belongs to the key that arrived on it. Reads, scans and deletes are not checked, and handshakes
-//! are not acknowledgements. The engine's reserve file holds no data, so nothing depends on its name. The
+//! are not acknowledgements. The engine's reserve and probe files hold no data, so nothing depends on their names. The
 //! rules are ALICE's (Pillai et al., OSDI 2014), cut down to a log.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -115,7 +115,7 @@ fn action(call: &Call, root: &str, known: &BTreeSet<String>) -> Option<Action> {
             let path = ours(annotation(&call.result)?)?;
             let flags = call.argument(if call.name == "openat" { 2 } else { 1 });
             let makes = call.name == "creat" || flags.is_some_and(|flags| flags.contains("O_CREAT"));
-            let holds_nothing = path.ends_with("/RESERVE");
+            let holds_nothing = path.ends_with("/RESERVE") || path.ends_with("/PROBE");
             (makes && !holds_nothing && !known.contains(&path)).then_some(Action::Create { path })
         }
         "mkdir" | "mkdirat" => Some(Action::MakeFolder { path: named(0)? }),

@@ -27,6 +27,8 @@ pub(crate) enum Cluster {
     /// Show the metadata leader, and each member's state and Raft log position.
     #[command(after_help = "Example:\n  stormglass cluster status --node 10.0.0.1:7101")]
     Status(Asked),
+    /// Check whether a node can be stopped without losing a quorum.
+    OkToStop(super::ok_to_stop::OkToStop),
     /// Add a node to the cluster. It holds no data until `stormglass cluster rebalance`.
     Add(Add),
     /// Move data until every node holds its share.

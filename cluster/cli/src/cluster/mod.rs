@@ -5,6 +5,7 @@ pub(crate) mod arguments;
 mod backup;
 pub(crate) mod durability;
 pub(crate) mod metadata;
+mod ok_to_stop;
 mod rebalance;
 pub(crate) mod repair;
 mod restore;
@@ -39,6 +40,7 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
     match command {
         Cluster::Init(init) => found(init, json).await,
         Cluster::Status(asked) => status(asked, json).await,
+        Cluster::OkToStop(wanted) => ok_to_stop::ok_to_stop(wanted, json).await,
         Cluster::Add(add) => self::add(add, json).await,
         Cluster::Rebalance(rebalance) => rebalance::rebalance(rebalance, json).await,
         Cluster::Replace(replace) => rebalance::replace(replace, json).await,
@@ -73,7 +75,10 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             change(Command::MoveNode { node: *member, address: to.clone(), instead_of }, asked, json).await
         }
         Cluster::Zone(Zone { member, zone, asked }) => {
-            change(Command::SetZone { node: *member, zone: zone.clone() }, asked, json).await
+            match change(Command::SetZone { node: *member, zone: zone.clone() }, asked, json).await {
+                Err(failed) => Err(durability::unless_draining(failed, *member, asked).await),
+                done => done,
+            }
         }
         Cluster::Drain(Drain { member, abort, asked }) => {
             let node = *member;

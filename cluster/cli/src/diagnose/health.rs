@@ -11,12 +11,12 @@ use stormglass_node::config::parse_duration;
 use crate::arguments::{NODE_VARIABLE, USUAL_NODE};
 use crate::connection::connect;
 use crate::error::Failed;
-use crate::output::{print, say};
+use crate::output::{print, say, wrapped};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Exit codes: 0 the node can write at the default consistency level; 1 it cannot, and the reason is printed (its engine \
-    stopped after an I/O error, its disk is full, or it cannot reach a quorum); 3 it does not respond.\n\n\
+    after_help = "Exit codes: 0 the node can write to every keyspace at its default consistency level; 1 it cannot, and the reason is \
+    printed (its disk is full, hung or has failed, or too few replicas respond); 3 it does not respond.\n\n\
     Examples:\n  \
     stormglass health --node 10.0.0.7:7101 || send-alert\n  \
     stormglass health --json    # {\"can_write\": false, \"reason\": \"...\", ...}"
@@ -53,6 +53,9 @@ pub(crate) async fn health(asked: &Health, json: bool) -> Result<ExitCode, Faile
         print(&json!({ "node": node, "can_write": obstacle.is_none(), "reason": obstacle }).to_string());
     } else if obstacle.is_none() {
         print(&format!("{node} can write"));
+        if let Some(reason) = answer.fact("not_ready_reason") {
+            wrapped(&format!("stormglass: {node} is not ready: {reason}")).iter().for_each(|line| say(line));
+        }
     }
     Ok(answer.conclude(json))
 }

@@ -5,12 +5,13 @@
 //!                                                                └─ second signal: exit at once; the next start recovers ─▶ 4
 //! ```
 //!
-//! All messages go to the log, including startup errors.
+//! After a disk failure, `reopen.rs` repeats this from the port on. All messages go to the log, including startup errors.
 
 pub(crate) mod arguments;
 pub(crate) mod log;
 mod monitor;
 mod network;
+mod reopen;
 mod signals;
 
 use std::backtrace::{Backtrace, BacktraceStatus};
@@ -29,6 +30,7 @@ use tokio::task::JoinHandle;
 
 use self::arguments::Serve;
 use self::monitor::Watch;
+use self::reopen::{Ended, Opening};
 use self::signals::Signals;
 use crate::arguments::load_config;
 use crate::error::Failed;
@@ -56,6 +58,11 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     if serve.end_with_input {
         signals.listen_to_input().map_err(unheard)?;
     }
+    reopen::keep_open(&mut signals, async |signals, opening| open(serve, config.clone(), signals, opening).await).await
+}
+
+/// Opens the node and serves, until a signal arrives or the node must be reopened.
+async fn open(serve: &Serve, config: NodeConfig, signals: &mut Signals, opening: Opening) -> Result<Ended, Failed> {
     has_a_place(&config.data)?;
     let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
     let fixed = config.nodes.clone();
@@ -69,12 +76,13 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
         biased;
         signal = signals.stop() => {
             tracing::info!("{signal}: {name} is stopping during startup");
-            return Ok(ExitCode::SUCCESS);
+            return Ok(Ended::Exit(ExitCode::SUCCESS));
         }
         node = start(world.clone(), config) => node?,
     };
     serve.backups.iter().for_each(|folder| node.keep_backups_in(folder));
     node.keep_hints_within(serve.hints);
+    node.set_reopenings(opening.reopenings);
     tracing::info!("{name} serves on {address}, data in {}; {}", data.display(), recovered(node.recovery()));
     let mut watch = Watch::default();
     let serving = async { tokio::join!(node.serve(), watch.run(&node)).0 };
@@ -94,18 +102,28 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
         biased;
         signal = signals.stop() => signal,
         () = &mut serving => "the node stopped serving",
+        () = opening.until_reopening(&node) => {
+            tracing::info!("the disk accepts writes again: {name} is reopening its data");
+            // A failed engine closes with an error.
+            let closing = async { (end(&node, &world, serving, (stop, http_server)).await, node.release().await) };
+            return tokio::select! {
+                biased;
+                _ = signals.stop() => Ok(Ended::Exit(ExitCode::from(4))),
+                _ = closing => Ok(Ended::Reopen),
+            };
+        }
     };
     tracing::info!("{signal}: {name} is shutting down after in-flight requests finish");
     tokio::select! {
         biased;
         signal = signals.stop() => {
             tracing::warn!("{signal} again: {name} is exiting immediately and will recover at the next start");
-            Ok(ExitCode::from(4))
+            Ok(Ended::Exit(ExitCode::from(4)))
         }
         ended = end(&node, &world, serving, (stop, http_server)) => {
             ended?;
             tracing::info!("{name} shut down cleanly");
-            Ok(ExitCode::SUCCESS)
+            Ok(Ended::Exit(ExitCode::SUCCESS))
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Logs a node's engine failures and rebuild progress.
+//! Probes a node's disk, and logs its engine failures and rebuild progress.
 //!
 //! ```text
-//!   writes have stopped           ERROR, once; only a restart helps
+//!   writes have stopped           ERROR, once
+//!   the disk hangs or fails       WARN, and INFO when that ends
 //!   rows cannot be read           ERROR, once per location
 //!   a flush or compaction failed  WARN; retried several times a second, so logged only for a new reason or after a quiet period
 //!   there is no cluster yet       INFO, with the reason, once it is the same for two polls
@@ -19,6 +20,9 @@ use stormglass_node::world::real::RealClusterWorld;
 /// Polling interval.
 const LOOK: Duration = Duration::from_secs(1);
 
+/// The interval between disk probes.
+const PROBE_INTERVAL: Duration = Duration::from_secs(5);
+
 /// Polls between samples for the last hour's metrics.
 const LOOKS_A_SAMPLE: u64 = 5;
 
@@ -29,6 +33,7 @@ const FILLING_LOOKS: u32 = 10;
 #[derive(Default)]
 pub(crate) struct Watch {
     has_stopped: bool,
+    has_disk_fault: bool,
     jobs_failed: u64,
     /// The current job failure, without file numbers, which differ each time; `None` if no job failed between the last two polls.
     job_failure: Option<String>,
@@ -39,8 +44,24 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
-    /// Polls until the node stops.
+    /// Polls until the node stops. The data and the backups may be on different disks, and either may hang.
     pub(crate) async fn run(&mut self, node: &Node<RealClusterWorld>) {
+        let probing = async {
+            loop {
+                tokio::time::sleep(if node.disk_fault().is_some() { LOOK } else { PROBE_INTERVAL }).await;
+                node.probe_disk().await;
+            }
+        };
+        let surveying = async {
+            loop {
+                node.survey_backups().await;
+                tokio::time::sleep(LOOK).await;
+            }
+        };
+        tokio::join!(self.keep_looking(node), probing, surveying);
+    }
+
+    async fn keep_looking(&mut self, node: &Node<RealClusterWorld>) {
         for looks in 0_u64.. {
             self.look(node);
             if looks.is_multiple_of(LOOKS_A_SAMPLE) {
@@ -69,13 +90,27 @@ impl Watch {
             *told = Some(reason.clone());
         }
         self.look_at_filling(node);
+        match (node.disk_fault(), self.has_disk_fault) {
+            (Some(fault), false) => {
+                tracing::warn!("{fault}");
+                self.has_disk_fault = true;
+            }
+            (None, true) => {
+                tracing::info!("the disk works again");
+                self.has_disk_fault = false;
+            }
+            _ => {}
+        }
         if !self.has_stopped
             && let Some(cause) = node.poisoned()
         {
             self.has_stopped = true;
-            tracing::error!(
-                "this node is now read-only: {cause}. Free space or fix the disk, then restart the node to recover from its WAL"
-            );
+            let remedy = if node.needs_reopening() {
+                ". Free space or fix the disk; the node then recovers by itself"
+            } else {
+                ""
+            };
+            tracing::error!("this node is now read-only: {cause}{remedy}");
         }
     }
 

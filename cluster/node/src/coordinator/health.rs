@@ -1,4 +1,4 @@
-//! Checks, without writing, whether a write at the default consistency level would succeed.
+//! Checks, without writing, whether a write at each keyspace's default consistency level would succeed.
 //!
 //! ```text
 //!   own engine, own clock ──▶ ReplicaScan { is_probe } to all others ──▶ a quorum for every partition? ─▶ no obstacle
@@ -10,47 +10,100 @@ use std::time::Duration;
 
 use engine::world::Clock;
 
-use super::{Coordinator, majority};
-use crate::ring::Placement;
+use super::{Coordinator, Demand};
+use crate::metadata::Keyspaces;
+use crate::ring::PartitionId;
 use crate::wire::{Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
+/// The reasons why writes would fail, each with a remedy.
+#[derive(Debug, Default)]
+pub(crate) struct Obstacles {
+    /// Those of the node itself, and of the default keyspace.
+    pub(crate) general: Vec<String>,
+    pub(crate) of_named_keyspaces: Vec<String>,
+    /// Counted once per keyspace.
+    pub(crate) partitions_without_quorum: usize,
+}
+
+/// The partitions of each demand that the responses so far do not satisfy.
+struct Tally {
+    coordinator: NodeId,
+    able: BTreeSet<NodeId>,
+    lacking: Vec<(Demand, Vec<PartitionId>)>,
+}
+
+impl Tally {
+    fn new(coordinator: NodeId, demands: Vec<Demand>) -> Self {
+        let able = BTreeSet::new();
+        let unmet = |demand: Demand| {
+            let partitions =
+                demand.placement().all().filter(|partition| !demand.is_met(*partition, coordinator, &able));
+            let partitions = partitions.collect();
+            (demand, partitions)
+        };
+        Self { coordinator, lacking: demands.into_iter().map(unmet).collect(), able }
+    }
+
+    fn count(&mut self, node: NodeId) {
+        self.able.insert(node);
+        for (demand, partitions) in &mut self.lacking {
+            partitions.retain(|partition| {
+                !(demand.placement().concerned(*partition).contains(&node)
+                    && demand.is_met(*partition, self.coordinator, &self.able))
+            });
+        }
+    }
+
+    fn is_complete(&self) -> bool {
+        self.lacking.iter().all(|(_, partitions)| partitions.is_empty())
+    }
+}
+
 impl<W: ClusterWorld> Coordinator<W> {
-    /// The reasons why a write at the default level would fail, each with a remedy; empty if it would succeed. `patience` is the timeout
-    /// for probing the other replicas.
-    pub(crate) async fn obstacles(&self, patience: Duration) -> Vec<String> {
-        let mut obstacles = Vec::new();
+    /// What keeps writes to the default keyspace and to `keyspaces` from succeeding. `patience` is the timeout for probing the replicas.
+    pub(crate) async fn obstacles(&self, keyspaces: &Keyspaces, patience: Duration) -> Obstacles {
+        let mut obstacles = Obstacles::default();
         let own = self.replica.takes_writes();
-        obstacles.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
-        obstacles.extend(self.check_clock().err().map(|failure| failure.message().to_string()));
-        let able = if own.is_ok() { BTreeSet::from([self.node]) } else { BTreeSet::new() };
-        obstacles.extend(self.missing_quorum(able, patience).await);
+        obstacles.general.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
+        obstacles.general.extend(self.check_clock().err().map(|failure| failure.message().to_string()));
+        if self.placement.members() == [self.node] {
+            // On a single node, the local checks cover everything.
+            return obstacles;
+        }
+        let mut tally = Tally::new(self.node, Demand::of_writes(&self.placement, keyspaces));
+        let causes = self.probe(&mut tally, own.is_ok(), patience).await;
+        let why = if causes.is_empty() { String::new() } else { format!(": {}", causes.join("; ")) };
+        for shortfall in tally.lacking.iter().filter_map(|(demand, partitions)| demand.short_of(partitions.len())) {
+            obstacles.partitions_without_quorum += shortfall.partitions * shortfall.keyspaces.len().max(1);
+            match shortfall.keyspaces.is_empty() {
+                true => obstacles.general.push(format!("{shortfall}{why}")),
+                false => obstacles.of_named_keyspaces.push(format!("{shortfall}{why}")),
+            }
+        }
         obstacles
     }
 
-    /// Probes the other replicas until every partition has a write quorum. Returns the reason if one does not.
-    async fn missing_quorum(&self, mut able: BTreeSet<NodeId>, patience: Duration) -> Option<String> {
-        let others: Vec<NodeId> =
-            self.placement.members().iter().copied().filter(|member| *member != self.node).collect();
-        if others.is_empty() {
-            // On a single node, the local checks cover everything.
-            return None;
+    /// Probes the replicas until the tally is complete. If it stays incomplete, says what is wrong with the nodes that do not count.
+    async fn probe(&self, tally: &mut Tally, takes_writes: bool, patience: Duration) -> Vec<String> {
+        let mut asked: Vec<NodeId> =
+            self.placement.members().iter().copied().filter(|node| *node != self.node).collect();
+        if takes_writes
+            && self.replica.epochs().is_entered(self.placement.epoch())
+            && self.replica.answers_reads().is_ok()
+        {
+            tally.count(self.node);
+        } else if takes_writes {
+            // Like a write, the probe waits for the disk's confirmation.
+            asked.push(self.node);
         }
         let mut refused = BTreeMap::<_, String>::new();
         let mut exchange = self.exchanges.open();
-        self.ask(
-            &exchange,
-            &others,
-            &Body::ReplicaScan(ReplicaScan { limit: 1, is_probe: true, ..Default::default() }),
-        );
+        self.ask(&exchange, &asked, &Body::ReplicaScan(ReplicaScan { limit: 1, is_probe: true, ..Default::default() }));
         let deadline = self.world.clock().sleep_until(self.world.clock().now() + patience);
         tokio::pin!(deadline);
-        loop {
-            let lacking = without_quorum(&self.placement, &able);
-            if lacking == 0 {
-                return None;
-            }
-            let silent = others.iter().filter(|node| !able.contains(node) && !refused.contains_key(*node));
+        while !tally.is_complete() {
+            let silent = asked.iter().filter(|node| !tally.able.contains(node) && !refused.contains_key(*node));
             let silent: Vec<String> = silent.map(|node| format!("{node} does not respond")).collect();
             let answer = tokio::select! {
                 biased;
@@ -60,46 +113,35 @@ impl<W: ClusterWorld> Coordinator<W> {
             };
             let Some((node, reply)) = answer else {
                 let refused = refused.iter().map(|(node, reason)| super::refusal_by(*node, reason));
-                let reasons: Vec<String> = silent.into_iter().chain(refused).collect();
-                return Some(too_few(lacking, &self.placement, &reasons));
+                return silent.into_iter().chain(refused).collect();
             };
             match reply.refused {
-                None => drop(able.insert(node)),
+                None => tally.count(node),
                 Some(refusal) => drop(refused.insert(node, refusal.reason)),
             }
         }
+        Vec::new()
     }
-}
-
-fn too_few(lacking: usize, placement: &Placement, reasons: &[String]) -> String {
-    let partitions = placement.partitions();
-    let why = if reasons.is_empty() { String::new() } else { format!(": {}", reasons.join("; ")) };
-    format!("{lacking} of {partitions} partitions have too few replicas for a quorum{why}")
-}
-
-/// How many partitions have no quorum among the nodes that take writes.
-fn without_quorum(placement: &Placement, able: &BTreeSet<NodeId>) -> usize {
-    let has_quorum = |partition: &_| {
-        let answering = |replicas: &[NodeId]| replicas.iter().filter(|node| able.contains(node)).count();
-        let least = answering(placement.replicas(*partition)).min(answering(placement.next_replicas(*partition)));
-        least >= majority(placement.replication())
-    };
-    placement.all().filter(|partition| !has_quorum(partition)).count()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ring::Placement;
+
+    fn without_quorum(placement: &Placement, able: &[u16]) -> usize {
+        let mut tally = Tally::new(NodeId(1), Demand::of_writes(placement, &Keyspaces::default()));
+        able.iter().for_each(|node| tally.count(NodeId(*node)));
+        tally.lacking[0].1.len()
+    }
 
     #[test]
     fn a_partition_without_a_majority_of_its_replicas_has_no_quorum() {
         let members: Vec<NodeId> = (1..=3).map(NodeId).collect();
         let placement = Placement::new(1, &members, 3, 16).unwrap();
-        assert_eq!(without_quorum(&placement, &BTreeSet::from([NodeId(1), NodeId(3)])), 0);
-        assert_eq!(without_quorum(&placement, &BTreeSet::from([NodeId(1)])), 16);
+        assert_eq!((without_quorum(&placement, &[1, 3]), without_quorum(&placement, &[1])), (0, 16));
         // With two replicas a quorum needs both, so only partitions without a replica on n3 stay available.
         let placement = Placement::new(1, &members, 2, 16).unwrap();
-        let lacking = without_quorum(&placement, &BTreeSet::from([NodeId(1), NodeId(2)]));
-        assert_eq!(lacking, placement.held_by(NodeId(3)).count());
+        assert_eq!(without_quorum(&placement, &[1, 2]), placement.held_by(NodeId(3)).count());
     }
 }

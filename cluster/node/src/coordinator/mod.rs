@@ -9,6 +9,7 @@
 //! The state machines ([`write`], [`read`], [`scan`]) decide; this file and `drive.rs` perform their I/O. Reads request full rows from
 //! all replicas instead of digests from some, so a slow replica adds no latency, at the cost of R - 1 extra rows of traffic.
 
+mod availability;
 mod caspaxos;
 mod clocks;
 mod drive;
@@ -46,9 +47,11 @@ use crate::versioning::{ClockWatch, HybridClock, Row, Stamp};
 use crate::wire::{self, Body};
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
+pub use availability::{Demand, Shortfall};
 pub(crate) use caspaxos::Agreement;
 pub(crate) use drive::{Late, LateWrite};
 use fail_fast::{Wanted, in_vain};
+pub(crate) use health::Obstacles;
 use quorum::Counted;
 pub(crate) use quorum::wanted;
 pub(crate) use read::ReadOperation;

@@ -29,7 +29,7 @@ use super::error_codes::failure_of_reply;
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
-use super::member::{Ask, Event, NodesOfFile, Participant, Restored, TICK};
+use super::member::{Ask, Event, NodesOfFile, Participant, Restored, Stopped, TICK};
 use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
@@ -84,6 +84,8 @@ struct Shared<W: ClusterWorld> {
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
     is_restored: bool,
+    /// Whether the member has stopped because it could not write.
+    has_disk_failed: AtomicBool,
 }
 
 /// A handle to the metadata group. Clones share one member.
@@ -146,6 +148,7 @@ impl<W: ClusterWorld> Group<W> {
             moved: ArcSwapOption::empty(),
             starts: AtomicU64::new(starts),
             is_restored,
+            has_disk_failed: AtomicBool::new(false),
         });
         drop(world.tasks().spawn("metadata group", run(shared.clone(), participant, events)));
         Ok(Self { shared })
@@ -159,6 +162,11 @@ impl<W: ClusterWorld> Group<W> {
     /// The storage engine that holds the metadata.
     pub(crate) fn db(&self) -> &Db<W> {
         &self.shared.db
+    }
+
+    /// Whether the member has stopped because it could not write, which reopening the node can cure.
+    pub(crate) fn has_disk_failed(&self) -> bool {
+        self.shared.has_disk_failed.load(Ordering::Acquire)
     }
 
     /// The newest known placement; epoch 0 while the node belongs to no cluster.
@@ -556,6 +564,8 @@ async fn run<W: ClusterWorld>(
         if moved.as_ref() != shared.moved.load().as_deref() {
             shared.moved.store(moved.map(Arc::new));
         }
+        let has_disk_failed = matches!(&done, Err(Stopped::Disk(error)) if !error.is_corruption());
+        shared.has_disk_failed.store(has_disk_failed, Ordering::Release);
         next.status.stopped = done.err().map(|stopped| stopped.reason());
         let is_over = next.status.stopped.is_some();
         if let Some(leader) = next.status.leader.filter(|leader| shared.view.load().status.leader != Some(*leader)) {

@@ -66,7 +66,7 @@ impl<W: ClusterWorld> Node<W> {
         coordinator.replica().get(key).await.map_err(|refusal| refusal.reason)
     }
 
-    /// The error that makes the engine reject writes until the node restarts; `None` if it is healthy.
+    /// The error that makes the engine reject writes until the node is reopened; `None` if it is healthy.
     pub fn poisoned(&self) -> Option<String> {
         let stopped = self.group().and_then(|group| group.view().status.stopped.clone());
         self.engine_statistics().poisoned.or(stopped)

@@ -123,8 +123,7 @@ impl Epochs {
             }
             if self.has_failed.load(Ordering::Acquire) {
                 return Err(Refusal::definite(format!(
-                    "the replica cannot persist epoch {epoch}; free disk space, or if the disk has failed, repair \
-                     it and restart the node"
+                    "the replica cannot persist epoch {epoch}; free disk space, or repair the disk if it has failed"
                 )));
             }
             tokio::select! {

@@ -14,6 +14,7 @@ mod cells;
 mod compare;
 mod epochs;
 mod failures;
+mod fitness;
 mod gc_clock;
 pub(crate) mod generation;
 mod indexes;
@@ -49,6 +50,7 @@ use failures::Failures;
 
 pub(crate) use compare::Compared;
 pub(crate) use epochs::Epochs;
+pub(crate) use fitness::disk_fault;
 pub(crate) use indexes::{IndexUsage, Work as IndexWork, catalogue_key, forget_entries, forget_entries_of_keyspace};
 pub(crate) use inventory::{INVENTORY, range_of};
 pub use keys::readable_key;
@@ -258,17 +260,6 @@ impl<W: World> Replica<W> {
     /// The newer epoch in which a request must be retried, if there is one.
     pub(crate) fn newer_epoch(&self) -> Option<u64> {
         self.epochs.newer_than(self.placement.epoch())
-    }
-
-    /// Fails with the reason if the engine does not accept writes.
-    pub(crate) fn takes_writes(&self) -> Result<(), Refusal> {
-        self.db.check_writable().map_err(|error| match error {
-            engine::Error::Poisoned { cause } => Refusal::definite(format!(
-                "the storage engine is read-only after a failure ({cause}); free disk space or repair the disk, \
-                 then restart the node"
-            )),
-            error => Refusal::definite(error.to_string()),
-        })
     }
 
     /// Records a refusal caused by unreadable data, for the node's log.

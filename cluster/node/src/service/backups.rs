@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use engine::Error;
 use engine::backup::Checkpoint;
-use engine::world::{Clock, Disk, DiskError, DiskErrorKind, Tasks};
+use engine::world::{Clock, Disk, DiskError, DiskErrorKind, Instant, Tasks};
 
 use self::job::{Job, Stage};
 use super::{Call, Handler};
@@ -33,6 +33,17 @@ const FOLDER: &str = "backups";
 /// How long a backup waits to catch up with metadata changes committed before it.
 const AGREED: Duration = Duration::from_secs(2);
 
+/// How often the backup folder is read, to notice what other programs have added or removed.
+const SURVEY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The complete backups in a node's folder.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Stock {
+    pub(super) complete: usize,
+    /// When the newest was made, in microseconds since 1970.
+    pub(super) newest_micros: Option<u64>,
+}
+
 /// The default backup directory, next to the data directory.
 pub fn usual_folder(data: &Path) -> PathBuf {
     data.parent().unwrap_or(data).join(FOLDER)
@@ -49,6 +60,9 @@ struct Inner {
     state: BackupState,
     /// The latest cluster backup.
     job: Option<Job>,
+    stock: Option<Stock>,
+    /// When `stock` is next refreshed.
+    survey_at: Instant,
 }
 
 impl<W: ClusterWorld> Handler<ClientBackup, W> for Arc<Backups<W>> {
@@ -73,7 +87,8 @@ impl<W: ClusterWorld> Handler<BackupRequest, W> for Arc<Backups<W>> {
 
 impl<W: ClusterWorld> Backups<W> {
     pub(super) fn new(context: Arc<NodeContext<W>>) -> Self {
-        let inner = Inner { folder: usual_folder(&context.config.data), state: BackupState::default(), job: None };
+        let (folder, survey_at) = (usual_folder(&context.config.data), Instant::default());
+        let inner = Inner { folder, state: BackupState::default(), job: None, stock: None, survey_at };
         Self { context, inner: Mutex::new(inner) }
     }
 
@@ -83,6 +98,32 @@ impl<W: ClusterWorld> Backups<W> {
 
     fn backups(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The bytes done and the total of the running backup.
+    pub(super) fn progress(&self) -> Option<(u64, u64)> {
+        let state = &self.backups().state;
+        (state.making > 0).then_some((state.bytes_done, state.bytes_total))
+    }
+
+    /// The result of the last survey.
+    pub(super) fn stock(&self) -> Option<Stock> {
+        self.backups().stock
+    }
+
+    /// Reads the backup folder if that is due. A folder that cannot be read holds no usable backup.
+    pub(crate) async fn survey(&self) {
+        let now = self.context.world.clock().now();
+        {
+            let mut backups = self.backups();
+            if now < backups.survey_at || backups.state.making != 0 {
+                return;
+            }
+            backups.survey_at = now + SURVEY_INTERVAL;
+        }
+        let listed = backup::list(&self.context.world, &self.own_backups(), false).await.unwrap_or_default();
+        let made = listed.iter().filter_map(|listed| Some(listed.backup.as_ref().ok()?.rows.created_micros));
+        self.backups().stock = Some(Stock { complete: made.clone().count(), newest_micros: made.max() });
     }
 
     /// Starts or advances a cluster backup, and reports its progress.
@@ -129,6 +170,7 @@ impl<W: ClusterWorld> Backups<W> {
         let committed = Manifest { is_committed: true, ..pending };
         let stored = committed.store(self.context.world.disk(), &self.own_backups()).await;
         stored.map_err(|error| BackupReply::Failed(error.to_string()))?;
+        self.backups().survey_at = Instant::default();
         self.with_job(id, |job| job.finish(Stage::Commit));
         Ok(())
     }
@@ -187,7 +229,7 @@ impl<W: ClusterWorld> Backups<W> {
         begun
     }
 
-    pub(super) async fn backup_state(&self) -> Result<BackupState, Error> {
+    async fn backup_state(&self) -> Result<BackupState, Error> {
         let state = self.backups().state.clone();
         // The directory of a running backup may be incomplete.
         if state.making != 0 {
@@ -212,8 +254,8 @@ impl<W: ClusterWorld> Backups<W> {
     }
 
     fn end_backup(&self, made: Result<backup::Made, String>) {
-        let state = &mut self.backups().state;
-        state.making = 0;
+        let Inner { state, survey_at, .. } = &mut *self.backups();
+        (state.making, *survey_at) = (0, Instant::default());
         match made {
             Ok(made) => {
                 let metadata = |part: fn(&engine::backup::Made) -> u64| made.metadata.as_ref().map_or(0, part);

@@ -3,25 +3,57 @@
 //! ```text
 //!   NodeStatus { probe 0 }    entries, immediately, even under overload
 //!   NodeStatus { probe 1s }   entries, then can_write: yes | no, and why not: engine, disk, clock, replicas, cluster
+//!                             and ready: yes | no, and why not: the same without named keyspaces, or a rebuild
 //! ```
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use engine::world::Disk;
+use engine::world::{Clock, Disk, Space};
 
 use super::backups::Backups;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler};
 use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, NodeStatus, Rpc};
 use crate::context::{NodeContext, Outcome};
+use crate::coordinator::Obstacles;
 use crate::kinds::documents::{Migrations, index_status};
 use crate::limits::{MAX_TIMEOUT_MICROS, MAX_VALUE_BYTES};
+use crate::metadata::{Group, GroupStatus, Keyspaces};
 use crate::outcome::Failure;
+use crate::replica::disk_fault;
 use crate::status;
+use crate::vitals::Vitals;
 use crate::wire::{ClientHot, Fact, HotState};
 use crate::workers::WorkerStatus;
 use crate::world::ClusterWorld;
+
+/// How long a health check waits for the disk to report its free space.
+const SPACE_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// The result of a health check.
+pub(crate) struct Health {
+    obstacles: Obstacles,
+    /// Why the node's own replicas do not serve.
+    out_of_service: Option<String>,
+    space: Option<Space>,
+}
+
+impl Health {
+    /// The reasons why the node cannot write to every keyspace; empty if it can.
+    pub(super) fn obstacles(&self) -> Vec<String> {
+        [&self.obstacles.general[..], &self.obstacles.of_named_keyspaces].concat()
+    }
+
+    /// Why the node is not ready. Named keyspaces do not count: one that lacks a quorum lacks it on all nodes, and a load balancer would
+    /// then take the healthy keyspaces offline too.
+    pub(crate) fn not_ready(&self) -> Option<String> {
+        let reasons: Vec<&str> =
+            self.out_of_service.iter().chain(&self.obstacles.general).map(String::as_str).collect();
+        (!reasons.is_empty()).then(|| reasons.join("; "))
+    }
+}
 
 /// A read-only view of the node's components.
 pub(crate) struct Monitor<W: ClusterWorld> {
@@ -31,6 +63,8 @@ pub(crate) struct Monitor<W: ClusterWorld> {
     pub(super) backups: Arc<Backups<W>>,
     pub(super) migrations: Arc<Migrations>,
     pub(crate) statistics: Arc<RequestStatistics>,
+    /// How often this process has reopened its data.
+    pub(crate) reopenings: AtomicU64,
 }
 
 impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
@@ -38,13 +72,16 @@ impl<W: ClusterWorld> Handler<NodeStatus, W> for Monitor<W> {
         if probe_micros == 0 {
             return Ok(Outcome::of(Ok(self.facts())));
         }
-        let obstacles = self.obstacles(Duration::from_micros(probe_micros.min(MAX_TIMEOUT_MICROS))).await;
-        let mut facts = self.facts();
+        let timeout = Duration::from_micros(probe_micros.min(MAX_TIMEOUT_MICROS));
+        let health = self.health(&self.context.keyspaces(), timeout).await;
+        let (obstacles, not_ready, mut facts) = (health.obstacles(), health.not_ready(), self.facts());
         let mut add = |name: &str, value: &str| facts.push(Fact { name: name.to_string(), value: value.to_string() });
         add("can_write", if obstacles.is_empty() { "yes" } else { "no" });
         if !obstacles.is_empty() {
             add("cannot_write_reason", &obstacles.join("; "));
         }
+        add("ready", if not_ready.is_none() { "yes" } else { "no" });
+        not_ready.iter().for_each(|reason| add("not_ready_reason", reason));
         Ok(Outcome::of(Ok(facts)))
     }
 }
@@ -75,40 +112,110 @@ impl<W: ClusterWorld> Handler<ClientHot, W> for Monitor<W> {
 impl<W: ClusterWorld> Monitor<W> {
     fn facts(&self) -> Vec<Fact> {
         let (context, coordinator) = (&self.context, self.context.coordinator());
-        let mut facts =
-            status::facts(&context.config, coordinator.placement(), coordinator.replica().db(), &context.metrics);
+        let (placement, db) = (coordinator.placement(), coordinator.replica().db());
+        let mut facts = status::facts(&context.config, placement, db, self.disk_fault(), &context.metrics);
         facts.extend(self.workers.facts());
+        let reopenings = self.reopenings.load(Ordering::Relaxed);
+        facts.extend((reopenings > 0).then(|| Fact { name: "reopenings".to_string(), value: reopenings.to_string() }));
         facts
     }
 
-    /// The reasons why this node cannot write, each with a remedy; empty if it can.
-    pub(super) async fn obstacles(&self, timeout: Duration) -> Vec<String> {
+    /// Describes a hung or failing disk under either of the node's engines.
+    pub(crate) fn disk_fault(&self) -> Option<String> {
+        disk_fault(&self.context.db()).or_else(|| disk_fault(self.context.group.as_ref()?.db()))
+    }
+
+    /// Checks the node itself, the default keyspace and `keyspaces`. `timeout` is for the other replicas.
+    pub(crate) async fn health(&self, keyspaces: &Keyspaces, timeout: Duration) -> Health {
+        let space = self.space().await;
+        let obstacles = self.obstacles(keyspaces, space, timeout).await;
+        let coordinator = self.context.coordinator();
+        let out_of_service = match self.workers.streaming.progress() {
+            Some(progress) if coordinator.replica().is_rebuilding() => {
+                Some(format!("the node is rebuilding: {progress}"))
+            }
+            _ => coordinator.replica().check_in_service().err().map(|refusal| refusal.reason),
+        };
+        let awaits_vote = self.context.group.as_ref().is_some_and(|group| awaits_vote(&group.view().status));
+        let out_of_service =
+            out_of_service.or_else(|| awaits_vote.then(|| "the node is not a metadata voter yet".to_string()));
+        Health { obstacles, out_of_service: out_of_service.filter(|_| coordinator.placement().epoch() > 0), space }
+    }
+
+    async fn obstacles(&self, keyspaces: &Keyspaces, space: Option<Space>, timeout: Duration) -> Obstacles {
+        let only =
+            |failure: Failure| Obstacles { general: vec![failure.message().to_string()], ..Obstacles::default() };
         // Take a request slot as a write would: without one, writes are rejected.
         let _slot = match self.admission.check_running().and_then(|()| self.admission.client_slot()) {
             Ok(slot) => slot,
-            Err(failure) => return vec![failure.message().to_string()],
+            Err(failure) => return only(failure),
         };
         let coordinator = self.context.coordinator();
         if coordinator.placement().epoch() == 0 {
-            return vec![self.context.no_cluster().message().to_string()];
+            return only(self.context.no_cluster());
         }
         let stopped = self.context.group.as_ref().and_then(|group| group.view().status.stopped.clone());
-        let mut obstacles: Vec<String> = stopped.into_iter().collect();
-        obstacles.extend(self.full_disk().await);
-        obstacles.extend(coordinator.obstacles(timeout).await);
-        obstacles
-    }
-
-    /// Reports a disk without space for a maximum-size value. A disk that cannot report its free space is assumed to have enough.
-    async fn full_disk(&self) -> Option<String> {
-        let available = self.context.world.disk().space(&self.context.config.data).await.ok()?.available_bytes;
-        is_full(available).then(|| {
+        // The coordinator reports the disk of the rows.
+        let of_metadata = self.disk_fault().filter(|_| coordinator.replica().takes_writes().is_ok());
+        let full = space.map(|space| space.available_bytes).filter(|bytes| is_full(*bytes)).map(|available| {
             let data = self.context.config.data.display();
             format!(
                 "the disk is full: {available} bytes are left for {data}, less than the maximum value size; free some space"
             )
-        })
+        });
+        let mut obstacles = coordinator.obstacles(keyspaces, timeout).await;
+        obstacles.general.splice(..0, [stopped, of_metadata, full].into_iter().flatten());
+        obstacles
     }
+
+    /// `None` if the disk does not report its space in time. A hung disk is not asked, since each call would block another thread.
+    async fn space(&self) -> Option<Space> {
+        if self.disk_fault().is_some() {
+            return None;
+        }
+        tokio::select! {
+            biased;
+            space = self.context.world.disk().space(&self.context.config.data) => space.ok(),
+            () = self.context.sleep(SPACE_TIMEOUT) => None,
+        }
+    }
+
+    /// Whether the disk has room for a write. One that does not report its space is assumed to.
+    pub(crate) async fn has_room(&self) -> bool {
+        self.space().await.is_none_or(|space| !is_full(space.available_bytes))
+    }
+
+    pub(crate) async fn vitals(&self, timeout: Duration) -> Vitals {
+        let health = self.health(&self.context.keyspaces(), timeout).await;
+        let (coordinator, group) = (self.context.coordinator(), self.context.group.as_ref());
+        let (replica, wall) = (coordinator.replica(), self.context.world.clock().wall());
+        let age = |micros: u64| Duration::from_micros(wall.micros.saturating_sub(micros));
+        let engines = [Some(replica.db()), group.map(Group::db)];
+        let (status, stock) = (group.map(|group| group.view().status.clone()), self.backups.stock());
+        Vitals {
+            is_ready: health.not_ready().is_none(),
+            partitions_without_quorum: health.obstacles.partitions_without_quorum,
+            has_metadata_leader: status.as_ref().map(|status| status.leader.is_some() && status.stopped.is_none()),
+            accepts_writes: replica.takes_writes().is_ok()
+                && replica.db().statistics().out_of_space.is_none()
+                && self.disk_fault().is_none()
+                && status.is_none_or(|status| status.stopped.is_none()),
+            disk_stalled_for: engines.into_iter().flatten().map(|db| db.stalled_for()).max().unwrap_or_default(),
+            disk_space: health.space,
+            reopenings: self.reopenings.load(Ordering::Relaxed),
+            blocks_corrupt: replica.db().quarantined().len(),
+            blocks_healed: self.workers.maintenance.blocks_healed(),
+            is_rebuilding: replica.is_rebuilding(),
+            repair_age: self.workers.repairs.verified_until_micros().map(age).unwrap_or_default(),
+            backups: stock.map(|stock| stock.complete),
+            backup_age: stock.and_then(|stock| stock.newest_micros).map(age),
+        }
+    }
+}
+
+/// The number of voters is even only while the group is short of one, and then it cannot lose another until a learner is promoted.
+fn awaits_vote(status: &GroupStatus) -> bool {
+    status.learners.contains(&status.node) && status.voters.len().is_multiple_of(2)
 }
 
 fn is_full(available_bytes: u64) -> bool {

@@ -137,6 +137,7 @@ impl<W: ClusterWorld> Handlers<W> {
                 backups: backups.clone(),
                 migrations,
                 statistics,
+                reopenings: Default::default(),
             },
             backups,
             admin: Admin { context: context.clone(), workers: workers.clone() },

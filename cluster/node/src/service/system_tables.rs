@@ -88,15 +88,17 @@ impl<W: ClusterWorld> Monitor<W> {
         let coordinator = self.context.coordinator();
         let placement = coordinator.placement();
         let status = self.context.group.as_ref().map(|group| group.view().status.clone());
-        let obstacles = self.obstacles(PROBE).await;
+        let health = self.health(&self.context.keyspaces(), PROBE).await;
+        let (obstacles, not_ready) = (health.obstacles(), health.not_ready());
         let repair = self.workers.repairs.report(&self.context.keyspaces());
         let held_back = repair.passes.iter().find(|pass| !pass.obstacle.is_empty()).map(|pass| pass.obstacle.clone());
-        let backup = self.backup_progress().await;
         json!({
             "node": self.context.config.node.to_string(),
             "wall_micros": self.context.world.clock().wall().micros,
             "can_write": obstacles.is_empty(),
             "obstacles": obstacles,
+            "ready": not_ready.is_none(),
+            "not_ready_reason": not_ready,
             "epoch": placement.epoch(),
             "members": placement.members().iter().map(ToString::to_string).collect::<Vec<_>>(),
             "replication": placement.replication(),
@@ -108,7 +110,7 @@ impl<W: ClusterWorld> Monitor<W> {
             "term": status.as_ref().map(|status| status.term),
             "away": self.context.down.load().iter().map(ToString::to_string).collect::<Vec<_>>(),
             "filling": self.workers.streaming.progress().map(|progress| progress.to_string()),
-            "engine_state": engine.poisoned.clone().or_else(|| engine.out_of_space.clone()),
+            "engine_state": engine.poisoned.clone().or_else(|| engine.out_of_space.clone()).or_else(|| self.disk_fault()),
             "data_bytes": status::data_bytes(engine),
             "table_bytes": engine.table_bytes(),
             "sorted_runs": backlog.debt.runs,
@@ -121,16 +123,10 @@ impl<W: ClusterWorld> Monitor<W> {
             "hints": self.hints_rows(),
             "partitions_behind": self.workers.repairs.hasty(),
             "repair": { "partitions": repair.partitions, "done": repair.done, "obstacle": held_back },
-            "backup": backup,
+            "backup": self.backups.progress().map(|(done, all)| format!("{done} of {all} bytes")),
             "request_failure": self.statistics.requests.last_failure(self.context.world.clock().wall()),
             "latest": self.statistics.samples.latest(),
         })
-    }
-
-    /// The progress of the running backup, if any.
-    async fn backup_progress(&self) -> Option<String> {
-        let state = self.backups.backup_state().await.ok()?;
-        (state.making > 0).then(|| format!("{} of {} bytes", state.bytes_done, state.bytes_total))
     }
 
     fn hints_rows(&self) -> Vec<Value> {

@@ -5,3 +5,4 @@ pub(crate) mod hot;
 pub mod metrics;
 pub(crate) mod status;
 pub mod system;
+pub mod vitals;

@@ -15,7 +15,13 @@ pub(crate) fn data_bytes(engine: &engine::Statistics) -> u64 {
 }
 
 /// The entries of `stormglass status`, in display order.
-pub(crate) fn facts<W: World>(config: &NodeConfig, placement: &Placement, db: &Db<W>, metrics: &Metrics) -> Vec<Fact> {
+pub(crate) fn facts<W: World>(
+    config: &NodeConfig,
+    placement: &Placement,
+    db: &Db<W>,
+    disk_fault: Option<String>,
+    metrics: &Metrics,
+) -> Vec<Fact> {
     let mut facts = Vec::new();
     let mut say = |name: &str, value: String| facts.push(Fact { name: name.to_string(), value });
     let engine = db.statistics();
@@ -29,7 +35,7 @@ pub(crate) fn facts<W: World>(config: &NodeConfig, placement: &Placement, db: &D
     say("data_bytes", data_bytes(&engine).to_string());
     let in_tables = engine.levels.iter().map(|level| level.entries).sum::<u64>();
     say("data_entries", (in_tables + engine.memtable_keys).to_string());
-    say("engine_state", engine.poisoned.clone().unwrap_or_else(|| "healthy".to_string()));
+    say("engine_state", engine.poisoned.clone().or(disk_fault).unwrap_or_else(|| "healthy".to_string()));
     say(
         "durability",
         match config.durability {

@@ -67,7 +67,7 @@ impl<W: ClusterWorld> Worker for AntiEntropy<W> {
     const NAME: &str = "anti-entropy";
 
     async fn start(&mut self) -> Next {
-        self.repairs.load(&self.context.db()).await;
+        self.repairs.load(&self.context.world, &self.context.db()).await;
         self.rest(FIRST_DELAY, 0).await;
         Next::Continue
     }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde_json::Value;
 use stormglass_node::client::Client;
+use stormglass_node::coordinator::Demand;
 use stormglass_node::world::NodeId;
 use tokio::task::JoinSet;
 
@@ -105,11 +106,18 @@ pub async fn look<W: Dial>(
 ) -> Value {
     let roster = roster(client, fixed).await;
     let partitions = client.system_table("partitions", Bytes::new(), PATIENCE).await.unwrap_or_default();
-    let summaries = connections.rows_of_all(&roster, &Ask::table("summary")).await;
+    let topology = if roster.cluster == 0 { None } else { client.topology(PATIENCE, true).await.ok() };
+    let demands = topology.and_then(|topology| Some(Demand::of_writes(&topology.placement()?, topology.keyspaces())));
+    overview(&summaries(&roster, connections).await, &partitions, &demands.unwrap_or_default())
+}
+
+/// Every member's summary, or the reason why it gave none.
+pub(super) async fn summaries<W: Dial>(roster: &Roster, connections: &Connections<W>) -> Vec<Seen> {
+    let summaries = connections.rows_of_all(roster, &Ask::table("summary")).await;
     let seen = summaries.into_iter().map(|(node, rows)| {
         let rows = rows.map_err(|error| error.to_string());
         let summary = rows.and_then(|rows| rows.into_iter().next().ok_or_else(|| "the summary is empty".to_string()));
         Seen { node, address: roster.addresses.get(&node).cloned().unwrap_or_default(), summary }
     });
-    overview(&seen.collect::<Vec<_>>(), &partitions)
+    seen.collect()
 }

@@ -3,6 +3,7 @@
 //! ```text
 //!   partitions and their replicas ┐
 //!   nodes that answer             ┴─▶ the partition with the fewest replicas up: 3 of 3 good │ 2 of 3 one failure left │ 1 of 3 refused
+//!   named keyspaces               ───▶ those that cannot reach their own write level
 //!   pressure, hints, failures     ───▶ one line per problem, with a remedy
 //! ```
 //!
@@ -12,6 +13,7 @@ use std::collections::BTreeSet;
 
 use engine::quantity::format_bytes;
 use serde_json::{Value, json};
+use stormglass_node::coordinator::Demand;
 use stormglass_node::world::NodeId;
 
 /// Write pressure at which to warn, in percent of the throttling threshold. One sorted run below that threshold gives 88.
@@ -26,6 +28,22 @@ pub(crate) struct Seen {
     pub(crate) node: NodeId,
     pub(crate) address: String,
     pub(crate) summary: Result<Value, String>,
+}
+
+impl Seen {
+    /// The node's summary if it counts in quorums, or else a predicate that says why not. One that is cut off from the others may
+    /// respond here but receives no writes.
+    pub(super) fn ready(&self) -> Result<&Value, String> {
+        let summary = self.summary.as_ref().map_err(|error| format!("is unreachable: {error}"))?;
+        let reason = match summary["ready"].as_bool() {
+            Some(true) => summary["engine_state"].as_str(),
+            Some(false) => summary["not_ready_reason"].as_str().or(Some("no reason reported")),
+            // Builds without readiness.
+            None => (summary["engine_state"].as_str().or(summary["filling"].as_str()))
+                .or((summary["can_write"] == false).then_some("it cannot write")),
+        };
+        reason.map_or(Ok(summary), |reason| Err(format!("is not ready: {reason}")))
+    }
 }
 
 /// Severity.
@@ -55,12 +73,16 @@ struct Trouble {
 }
 
 /// The health verdict, together with the summaries.
-pub(crate) fn overview(nodes: &[Seen], partitions: &[Value]) -> Value {
+pub(crate) fn overview(nodes: &[Seen], partitions: &[Value], demands: &[Demand]) -> Value {
     let summaries = || nodes.iter().filter_map(|seen| seen.summary.as_ref().ok());
     let newest = summaries().max_by_key(|summary| summary["epoch"].as_u64());
     let mut troubles: Vec<Trouble> = nodes.iter().flat_map(troubles_of).collect();
     troubles.sort_by_key(|trouble| std::cmp::Reverse(trouble.level));
-    let (level, headline) = writes(nodes, partitions);
+    let up: BTreeSet<NodeId> = nodes.iter().filter(|seen| seen.ready().is_ok()).map(|seen| seen.node).collect();
+    let (level, headline) = match (writes(&up, partitions), refused_keyspaces(&up, demands)) {
+        ((Level::Good | Level::Warning, _), Some(refused)) => (Level::Bad, refused),
+        (of_default_keyspace, _) => of_default_keyspace,
+    };
     let field = |name: &str| newest.map_or(Value::Null, |summary| summary[name].clone());
     let node = |seen: &Seen| {
         let (summary, error) = match &seen.summary {
@@ -94,14 +116,17 @@ pub(crate) fn overview(nodes: &[Seen], partitions: &[Value]) -> Value {
     })
 }
 
-/// Whether quorum writes can succeed on every partition.
-fn writes(nodes: &[Seen], partitions: &[Value]) -> (Level, String) {
-    // A node that is partitioned from the others may respond here but receives no writes.
-    let can_write = |seen: &&Seen| {
-        let takes_writes = |summary: &Value| summary["engine_state"].is_null() && summary["can_write"] != false;
-        seen.summary.as_ref().is_ok_and(takes_writes)
-    };
-    let up: BTreeSet<String> = nodes.iter().filter(can_write).map(|seen| seen.node.to_string()).collect();
+/// Describes the named keyspaces that refuse writes, if there are any.
+fn refused_keyspaces(up: &BTreeSet<NodeId>, demands: &[Demand]) -> Option<String> {
+    let shortfalls = demands.iter().filter_map(|demand| demand.shortfall(up));
+    let named: Vec<String> =
+        shortfalls.filter(|short| !short.keyspaces.is_empty()).map(|short| short.to_string()).collect();
+    (!named.is_empty()).then(|| format!("Some writes are refused: {}.", named.join("; ")))
+}
+
+/// Whether quorum writes can succeed on every partition of the default keyspace.
+fn writes(up: &BTreeSet<NodeId>, partitions: &[Value]) -> (Level, String) {
+    let up: BTreeSet<String> = up.iter().map(ToString::to_string).collect();
     let counted = partitions.iter().filter_map(|partition| {
         let replicas = partition["replicas"].as_array()?;
         let is_up = |replica: &&Value| replica.as_str().is_some_and(|replica| up.contains(replica));
@@ -152,9 +177,9 @@ fn troubles_of(seen: &Seen) -> Vec<Trouble> {
         found.push(trouble(
             Level::Bad,
             format!("rejects writes: {state}"),
-            "If the disk is full, free space; writes resume automatically. After an I/O error, fix the disk and restart the node.",
+            "Free space on the disk, or repair it; writes then resume automatically.",
         ));
-    } else if summary["can_write"] == false {
+    } else if summary["can_write"] == false && summary["ready"] != true {
         let obstacles = summary["obstacles"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let obstacles = obstacles.collect::<Vec<_>>().join("; ");
         found.push(trouble(Level::Bad, format!("cannot coordinate writes: {obstacles}"), ""));
@@ -254,7 +279,7 @@ mod tests {
             json!({ "partition": 0, "replicas": ["n1", "n2", "n3"] }),
             json!({ "partition": 1, "replicas": ["n2", "n3", "n4"] }),
         ];
-        overview(&nodes, &partitions)
+        overview(&nodes, &partitions, &[])
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //!   GET /v1/overview            cluster health, as `stormglass top --json`; cached for one second
 //!   GET /v1/system/levels       this node's rows, as `stormglass system levels --json`; ?node=n2 or ?node=all for other nodes
 //!   GET /v1/why/user1           where the time of a read goes, as `stormglass why user1 --json`
+//!   GET /v1/ok-to-stop/n2       200 if the cluster can do without n2, as `stormglass cluster ok-to-stop n2 --json`; or else 503
 //!   GET /v1/openapi.json        the description of all endpoints
 //!   GET /metrics /health /ready for monitoring
 //! ```
@@ -25,8 +26,8 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::endpoint::{Api, Endpoint, Media};
-use super::input::Input;
-use super::parameters::{CONSISTENCY, KEY, KEYSPACE, Parameter, TIMEOUT};
+use super::input::{Input, decoded};
+use super::parameters::{CONSISTENCY, KEY, KEYSPACE, Parameter, Shape, TIMEOUT};
 use super::problem::Problem;
 use super::response::Reply;
 use super::{Shared, schemas};
@@ -38,7 +39,7 @@ use crate::render::with_node;
 /// How long an overview is cached.
 const FRESH: Duration = Duration::from_secs(1);
 
-/// Timeout of the readiness check.
+/// How long the readiness check and a scrape wait for the other replicas.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The dashboard may load only its own script and style, and data from this node.
@@ -94,7 +95,16 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(why.takes(&[KEY, KEYSPACE, CONSISTENCY, TIMEOUT]), explain);
     api.add(get("/metrics", "get_metrics", "Prometheus metrics", Media::text(crate::metrics::CONTENT_TYPE)), metrics);
     api.add(get("/health", "get_health", "Check that the process responds", fields()), health);
-    api.add(get("/ready", "get_readiness", "Check that the node can write", fields()), ready);
+    api.add(get("/ready", "get_readiness", "Check that the node serves its replicas and can write", fields()), ready);
+    let summary = "Check that all keyspaces and the metadata group keep their quorums without a node; 503 if not";
+    api.add(
+        get("/v1/ok-to-stop/{node}", "check_ok_to_stop", summary, Media::json::<schemas::OkToStop>()).takes(&[
+            Parameter::path("node", "A member such as `n2`."),
+            Parameter::query("ignore_keyspace", "A keyspace that may become unavailable.").of(Shape::Texts),
+            TIMEOUT,
+        ]),
+        ok_to_stop,
+    );
     api.add(get("/v1/openapi.json", "get_openapi", "This document", fields()), openapi);
 }
 
@@ -170,7 +180,8 @@ async fn explain<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 }
 
 async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
-    let text = crate::metrics::text(crate::metrics::of(&served.node));
+    let vitals = served.node.vitals(PATIENCE).await;
+    let text = crate::metrics::text(crate::metrics::of(&served.node, &vitals));
     Ok(([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response())
 }
 
@@ -179,13 +190,22 @@ async fn health<W: Dial>(_: Shared<W>, _: Input) -> Reply {
     Ok(json_of(json!({ "status": "ok" }).to_string()))
 }
 
-/// Readiness: whether the node can write. A load balancer should route around it while it cannot.
+/// Readiness: whether the node serves its replicas and can write. A load balancer should route around it until then.
 async fn ready<W: Dial>(served: Shared<W>, _: Input) -> Reply {
-    let facts =
-        Client::within(&served.node).health(PATIENCE).await.map_err(|failure| Problem::of_read(failure, None))?;
-    let fact = |name: &str| facts.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str());
-    match fact("can_write") {
-        Some("yes") => Ok(json_of(json!({ "can_write": true }).to_string())),
-        _ => Err(Problem::new(ErrorCode::Unavailable, fact("cannot_write_reason").unwrap_or("no reason reported"))),
+    served.node.check_ready(PATIENCE).await.map_err(|reason| Problem::new(ErrorCode::Unavailable, reason))?;
+    Ok(json_of(json!({ "can_write": true }).to_string()))
+}
+
+async fn ok_to_stop<W: Dial>(served: Shared<W>, input: Input) -> Reply {
+    let node = input.parameters.parsed("node", |text| text.parse::<NodeId>().map_err(|error| error.to_string()))?;
+    let node = node.ok_or_else(|| Problem::bad_request("the path names no node"))?;
+    let ignored: Result<Vec<String>, _> = input.parameters.encoded("ignore_keyspace").map(decoded).collect();
+    let ignored = ignored.map_err(|reason| Problem::bad_request(format!("parameter `ignore_keyspace`: {reason}")))?;
+    let (mut client, connections) = (Client::within(&served.node), &served.console.connections);
+    let verdict = diagnostics::ok_to_stop(&mut client, connections, (node, &ignored), input.timeout).await?;
+    if !verdict.ok_to_stop {
+        let detail = format!("{node} cannot be stopped now: {}", verdict.reasons.join("; "));
+        return Err(Problem::new(ErrorCode::Unavailable, detail));
     }
+    Ok(json_of(json!(verdict).to_string()))
 }

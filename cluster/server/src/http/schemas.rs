@@ -27,6 +27,15 @@ pub(super) struct Problem {
     report: Option<Report>,
 }
 
+/// A node that can be stopped.
+#[derive(ToSchema)]
+pub(super) struct OkToStop {
+    node: String,
+    ok_to_stop: bool,
+    /// Empty: a refusal is a problem document, with the reasons in `detail`.
+    reasons: Vec<String>,
+}
+
 /// Whether a failed request may have changed something.
 #[derive(ToSchema)]
 #[schema(rename_all = "snake_case")]

@@ -5,7 +5,7 @@
 //!   system/0/repaired/...   ▶ the same passes, as they were at most ten minutes before the node stopped
 //! ```
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -52,6 +52,10 @@ struct State {
     partitions: u32,
     done: u32,
     kept_at: Instant,
+    /// The start of this process, until it has visited every partition once.
+    unvisited_since_micros: Option<u64>,
+    /// For each partition that was never verified, the end of the first attempt.
+    unverified_since_micros: BTreeMap<(u32, PartitionId), u64>,
 }
 
 impl Repairs {
@@ -113,6 +117,7 @@ impl Repairs {
         ordered.sort_unstable();
         state.passes.retain(|partition, _| ordered.binary_search(partition).is_ok());
         state.hasty.retain(|partition| ordered.binary_search(partition).is_ok());
+        state.unverified_since_micros.retain(|partition, _| ordered.binary_search(partition).is_ok());
         (state.partitions, state.done) = (partitions.len() as u32, 0);
         partitions
     }
@@ -126,17 +131,34 @@ impl Repairs {
         let mut state = self.state();
         if state.done >= state.partitions {
             state.ended = state.ended.max(begun);
+            state.unvisited_since_micros = None;
         }
     }
 
     pub(super) fn note(&self, keyspace: u32, partition: PartitionId, pass: Pass) {
         let mut state = self.state();
         state.hasty.remove(&(keyspace, partition));
+        if pass.equal_micros == 0 {
+            state.unverified_since_micros.entry((keyspace, partition)).or_insert(pass.ended_micros);
+        }
         state.passes.insert((keyspace, partition), pass);
     }
 
     pub(super) fn is_led_by_another(&self, keyspace: u32, partition: PartitionId) {
-        self.state().passes.remove(&(keyspace, partition));
+        let mut state = self.state();
+        state.passes.remove(&(keyspace, partition));
+        state.unverified_since_micros.remove(&(keyspace, partition));
+    }
+
+    /// The time up to which all partitions that this node leads are verified; `None` if it leads none. One that was never verified
+    /// counts from the time at which this node took it on.
+    pub(crate) fn verified_until_micros(&self) -> Option<u64> {
+        let state = self.state();
+        let until = |(partition, pass): (_, &Pass)| match pass.equal_micros {
+            0 => state.unverified_since_micros.get(partition).copied().unwrap_or(pass.ended_micros),
+            micros => micros,
+        };
+        state.passes.iter().map(until).chain(state.unvisited_since_micros).min()
     }
 
     /// The time up to which a partition's replicas were last verified to be in sync.
@@ -151,7 +173,8 @@ impl Repairs {
     }
 
     /// Loads the saved results, best effort.
-    pub(super) async fn load<W: World>(&self, db: &Db<W>) {
+    pub(super) async fn load<W: World>(&self, world: &W, db: &Db<W>) {
+        self.state().unvisited_since_micros = Some(world.clock().wall().micros);
         let records = (Bound::Included(system_key(NAME)), Bound::Excluded(system_key(BEHIND)));
         let limits = ScanLimits { entries: usize::MAX, bytes: usize::MAX };
         let Ok(stored) = db.scan(records, limits, &db.snapshot()).await else { return };
@@ -219,6 +242,19 @@ impl Status for Repairs {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn attempts_that_verify_nothing_do_not_make_a_repair_younger() {
+        let repairs = Repairs::default();
+        let note = |partition, ended_micros, equal_micros| {
+            repairs.note(1, PartitionId(partition), Pass { ended_micros, equal_micros, ..Pass::default() });
+            repairs.verified_until_micros()
+        };
+        assert_eq!(repairs.verified_until_micros(), None);
+        assert_eq!([note(0, 10, 0), note(0, 20, 0), note(1, 30, 28), note(0, 40, 38)], [10, 10, 10, 28].map(Some));
+        repairs.is_led_by_another(1, PartitionId(1));
+        assert_eq!(repairs.verified_until_micros(), Some(38));
+    }
 
     #[test]
     fn a_pass_that_was_interrupted_has_not_ended() {

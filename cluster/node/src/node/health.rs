@@ -1,0 +1,89 @@
+//! A node's health checks, and what a program needs to recover it from a disk failure.
+//!
+//! ```text
+//!   a write or sync fails ─▶ needs_reopening ─▶ check_reopening, until it passes ─▶ release ─▶ start the node again
+//! ```
+//!
+//! Recovery takes the path of a restart. After a failed sync neither the files nor the state in memory that was derived from them can be
+//! trusted, so nothing is resumed in place. The node starts no task for any of this: the program calls it, as `stormglass serve` does.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use engine::world::{DiskError, DiskErrorKind};
+use engine::{Db, Error, Options};
+
+use super::Node;
+use crate::metadata::{FOLDER, Group, Keyspaces};
+use crate::vitals::Vitals;
+use crate::world::ClusterWorld;
+
+impl<W: ClusterWorld> Node<W> {
+    /// The figures for monitoring. The node probes the other replicas, and waits up to `timeout` for them.
+    pub async fn vitals(&self, timeout: Duration) -> Vitals {
+        self.parts.service.handlers.monitor.vitals(timeout).await
+    }
+
+    /// Checks that the node serves its replicas and can write to the default keyspace. It waits up to `timeout` for the other replicas.
+    ///
+    /// # Errors
+    ///
+    /// The reason why it is not ready.
+    pub async fn check_ready(&self, timeout: Duration) -> Result<(), String> {
+        let health = self.parts.service.handlers.monitor.health(&Keyspaces::default(), timeout).await;
+        health.not_ready().map_or(Ok(()), Err)
+    }
+
+    /// Tests the disk with a small write. Call it every few seconds, so that the health of an idle node shows a hung or failed disk too.
+    pub async fn probe_disk(&self) {
+        // The engine keeps the result.
+        let _ = self.context().db().probe_disk().await;
+    }
+
+    /// Describes the disk if it hangs or has failed its last probe.
+    pub fn disk_fault(&self) -> Option<String> {
+        self.parts.service.handlers.monitor.disk_fault()
+    }
+
+    /// Reads the backup folder for [`Node::vitals`], if a minute has passed or a backup has ended. Call it every second.
+    pub async fn survey_backups(&self) {
+        self.parts.service.handlers.backups.survey().await;
+    }
+
+    /// Whether a disk failure has stopped the node's writes until its data is reopened.
+    pub fn needs_reopening(&self) -> bool {
+        self.engine_statistics().poisoned.is_some() || self.group().is_some_and(Group::has_disk_failed)
+    }
+
+    /// Checks that the disk accepts writes and that the data would open. Until then the node is more useful as it is, serving reads.
+    ///
+    /// # Errors
+    ///
+    /// The failure that reopening would meet.
+    pub async fn check_reopening(&self) -> Result<(), Error> {
+        let (context, data) = (self.context(), &self.context().config.data);
+        let metadata = self.group().map(|group| (group.db().clone(), data.join(FOLDER)));
+        for (db, directory) in [(context.db(), data.clone())].into_iter().chain(metadata) {
+            db.probe_disk().await?;
+            Db::open_read_only(context.world.clone(), &directory, Options::default()).await?.0.close().await?;
+        }
+        match self.parts.service.handlers.monitor.has_room().await {
+            true => Ok(()),
+            false => Err(DiskError::new(DiskErrorKind::NoSpace, "reopen", data).into()),
+        }
+    }
+
+    /// Closes both engines, whatever state they are in, and unlocks the data directory. The caller must then stop the node's tasks.
+    pub async fn release(&self) {
+        // A failed engine reports its failure again, and still releases its lock.
+        let _ = self.close().await;
+        if let Some(group) = self.group() {
+            let _ = group.db().close().await;
+        }
+    }
+
+    /// Sets how often this process has reopened the node's data, for its status and metrics.
+    pub fn set_reopenings(&self, count: u64) {
+        self.parts.service.handlers.monitor.reopenings.store(count, Ordering::Relaxed);
+    }
+}

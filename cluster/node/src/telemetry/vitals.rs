@@ -1,0 +1,38 @@
+//! The figures by which an operator judges a node: quorums, its disk, corruption, rebuilds, repair and backups.
+//! The server exports them as Prometheus metrics.
+
+use std::time::Duration;
+
+use engine::world::Space;
+
+/// A node's state at one moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Vitals {
+    /// Whether the node serves its replicas and can write to the default keyspace.
+    pub is_ready: bool,
+    /// Partitions that this node cannot write at their keyspace's level, counted once per keyspace.
+    pub partitions_without_quorum: usize,
+    /// Whether it knows a metadata leader; `None` with static membership.
+    pub has_metadata_leader: Option<bool>,
+    /// Whether its storage engine and disk accept writes.
+    pub accepts_writes: bool,
+    /// How long the oldest write in progress has been waiting for the disk.
+    pub disk_stalled_for: Duration,
+    /// The space of the data directory's file system; `None` if the disk does not report it.
+    pub disk_space: Option<Space>,
+    /// How often this process has reopened its data after a disk failure.
+    pub reopenings: u64,
+    /// Corrupt blocks in quarantine.
+    pub blocks_corrupt: usize,
+    /// Corrupt blocks that were healed.
+    pub blocks_healed: u64,
+    /// Whether its disk is being rebuilt.
+    pub is_rebuilding: bool,
+    /// The longest time for which a partition whose repair this node leads has not been verified.
+    pub repair_age: Duration,
+    /// The complete backups in its backup folder; `None` until the folder has been read.
+    pub backups: Option<usize>,
+    /// The age of the newest of them.
+    pub backup_age: Option<Duration>,
+}
