@@ -382,7 +382,8 @@ impl<W: ClusterWorld> Participant<W> {
         let members = &self.members;
         self.strangers.retain(|node, stranger| members.get(node).is_some_and(|member| member.disk != stranger.disk));
         let strangers = self.strangers.keys().copied().collect();
-        if let Some(next) = next_membership(&self.members, &strangers, &self.machine.status()) {
+        let is_silent = |node| self.is_silent(node);
+        if let Some(next) = next_membership(&self.members, &strangers, is_silent, &self.machine.status()) {
             // If a change is in progress or the leader is new, retry on the next tick.
             if let Ok(outputs) = self.machine.change(next) {
                 self.outputs.and_then(outputs);

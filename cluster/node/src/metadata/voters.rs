@@ -4,11 +4,15 @@
 //!   members   1 2   3 4   5 and more          a new member starts as a learner, and can vote once it has nearly caught up;
 //!   voters     1     3        5               a member that lost its disk must leave the group before it can rejoin
 //! ```
+//!
+//! Voters are spread over data centres, and then over zones, so that losing one costs as few votes as possible.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::records::Member;
+use super::version::SPEAKS_MIN;
 use crate::raft::{Membership, Status};
+use crate::ring::data_centre;
 use crate::world::NodeId;
 
 /// More voters would slow every change for little gain in fault tolerance.
@@ -22,10 +26,11 @@ const BEHIND_MAX: u64 = 64;
 
 /// The next membership change towards the desired voters; `None` if none is needed.
 ///
-/// `strangers` are the members that lost their disks.
+/// `strangers` are the members that lost their disks. A member that `is_silent` never replaces a voter for the sake of zones.
 pub(super) fn next_membership(
     members: &BTreeMap<NodeId, Member>,
     strangers: &BTreeSet<NodeId>,
+    is_silent: impl Fn(NodeId) -> bool,
     status: &Status,
 ) -> Option<Membership> {
     let now = &status.membership;
@@ -49,7 +54,11 @@ pub(super) fn next_membership(
         most = SAFE;
     }
     let count = most.min(odd(candidates.len()).max(voting.len()));
-    let mut voters: BTreeSet<NodeId> = candidates.into_iter().take(count).collect();
+    let mut spare = candidates.split_off(count.min(candidates.len()));
+    spare.retain(|node| stays(&node) && !is_silent(*node));
+    // Replacing the leader costs an election, so it goes last.
+    candidates.sort_by_key(|node| Some(*node) != status.leader);
+    let mut voters = spread(members, candidates, spare);
     if voters.is_empty() {
         // Draining voters stay until a successor has the log, which it gets only as a learner.
         voters = &now.voters & &usable;
@@ -62,6 +71,35 @@ pub(super) fn next_membership(
     (next != *now).then_some(next)
 }
 
+/// Exchanges voters for spare members while that spreads them better. Among equal choices, earlier nodes of both lists vote.
+fn spread(members: &BTreeMap<NodeId, Member>, mut voters: Vec<NodeId>, mut spare: Vec<NodeId>) -> BTreeSet<NodeId> {
+    loop {
+        let now = crowding(members, &voters);
+        let after = |(out, into): &(usize, usize)| {
+            let mut next = voters.clone();
+            next[*out] = spare[*into];
+            crowding(members, &next)
+        };
+        let exchanges = (0..voters.len()).rev().flat_map(|out| (0..spare.len()).map(move |into| (out, into)));
+        let Some((out, into)) = exchanges.min_by_key(after).filter(|best| after(best) < now) else { break };
+        std::mem::swap(&mut voters[out], &mut spare[into]);
+    }
+    voters.into_iter().collect()
+}
+
+/// How many pairs of voters share a data centre, and how many share a zone. Nodes without a zone share only a data centre.
+fn crowding(members: &BTreeMap<NodeId, Member>, voters: &[NodeId]) -> (usize, usize) {
+    let (mut centres, mut zones) = (0, 0);
+    for (place, one) in voters.iter().enumerate() {
+        for other in &voters[..place] {
+            let (one, other) = (&members[one].zone, &members[other].zone);
+            centres += usize::from(data_centre(one) == data_centre(other));
+            zones += usize::from(one == other && !one.is_empty());
+        }
+    }
+    (centres, zones)
+}
+
 /// Rounds down to odd. An even number of voters tolerates no more failures than one fewer, and only arises after a loss.
 fn odd(count: usize) -> usize {
     if count.is_multiple_of(2) { count.saturating_sub(1) } else { count }
@@ -70,7 +108,11 @@ fn odd(count: usize) -> usize {
 /// The Raft membership at bootstrap.
 pub(super) fn founders(members: &BTreeMap<NodeId, Member>) -> Membership {
     let count = odd(members.len().min(VOTERS_MAX));
-    let (voters, learners) = (members.keys().take(count).copied(), members.keys().skip(count).copied());
+    let first = members.keys().take(count).copied().collect();
+    // Every founder must compute the same voters, and older builds take the first. The leader then spreads them.
+    let may_spread = members.values().all(|member| member.speaks >= SPEAKS_MIN);
+    let voters = spread(members, first, members.keys().skip(count).filter(|_| may_spread).copied().collect());
+    let learners: Vec<NodeId> = members.keys().filter(|node| !voters.contains(node)).copied().collect();
     Membership::settled(voters, learners)
 }
 
@@ -103,7 +145,7 @@ mod tests {
     }
 
     fn next(members: &BTreeMap<NodeId, Member>, strangers: &[u16], status: &Status) -> Option<(Vec<u16>, Vec<u16>)> {
-        let next = next_membership(members, &set(strangers), status)?;
+        let next = next_membership(members, &set(strangers), |_| false, status)?;
         let numbers = |nodes: BTreeSet<NodeId>| nodes.into_iter().map(|node| node.0).collect();
         Some((numbers(next.voters), numbers(next.learners)))
     }
@@ -124,6 +166,48 @@ mod tests {
         let grown = status(&[1, 2, 3], &[4, 5, 6, 7], &held);
         assert_eq!(next(&seven, &[], &grown), Some((vec![1, 2, 3, 4, 5], vec![6, 7])));
         assert_eq!(next(&seven, &[], &status(&[3, 4, 5, 6, 7], &[1, 2], &held)), None, "existing voters are kept");
+    }
+
+    /// n1, n2, ... in these zones.
+    fn in_zones(zones: &[&str]) -> BTreeMap<NodeId, Member> {
+        let member = |zone: &&str| Member { disk: 7, speaks: SPEAKS_MIN, zone: zone.to_string(), ..Member::default() };
+        (1..).map(NodeId).zip(zones.iter().map(member)).collect()
+    }
+
+    #[test]
+    fn voters_are_spread_over_zones_at_bootstrap_and_later() {
+        let mut nine = in_zones(&["a", "a", "a", "b", "b", "b", "c", "c", "c"]);
+        assert_eq!(founders(&nine).voters, set(&[1, 2, 4, 5, 7]));
+        let held: Vec<(u16, u64)> = (1..=9).map(|node| (node, 1_000)).collect();
+        let crowded = Status { leader: Some(NodeId(3)), ..status(&[1, 2, 3, 4, 5], &[6, 7, 8, 9], &held) };
+        assert_eq!(next(&nine, &[], &crowded).unwrap().0, [1, 3, 4, 5, 7], "the leader stays");
+        let without_c = next_membership(&nine, &set(&[]), |node| node.0 >= 7, &crowded);
+        assert_eq!(without_c, None, "a zone that is down gets no vote");
+        nine.get_mut(&NodeId(9)).unwrap().speaks = SPEAKS_MIN - 1;
+        assert_eq!(founders(&nine).voters, set(&[1, 2, 3, 4, 5]), "as an older founder computes them");
+        let centres = in_zones(&["eu/a", "eu/b", "eu/c", "us", "us", "asia"]);
+        assert_eq!(founders(&centres).voters, set(&[1, 2, 4, 5, 6]), "no data centre has a majority");
+    }
+
+    #[test]
+    fn one_change_reaches_the_best_spread_of_any_layout() {
+        let mut rng = engine::world::Rng::from_seed(1);
+        for _ in 0..200 {
+            let names = ["", "eu/a", "eu/b", "eu/c", "us/a", "us/b", "asia"];
+            let zones: Vec<&str> = (0..rng.within(3..9)).map(|_| *rng.pick(&names).unwrap()).collect();
+            let (all, count) = (in_zones(&zones), odd(zones.len().min(VOTERS_MAX)));
+            let mut nodes: Vec<u16> = all.keys().map(|node| node.0).collect();
+            rng.shuffle(&mut nodes);
+            let held: Vec<(u16, u64)> = nodes.iter().map(|node| (*node, 1_000)).collect();
+            let (voters, learners) = nodes.split_at(count);
+            let (voters, learners) =
+                next(&all, &[], &status(voters, learners, &held)).unwrap_or((voters.to_vec(), learners.to_vec()));
+            assert_eq!(next(&all, &[], &status(&voters, &learners, &held)), None, "{zones:?}");
+            let subset = |bits: u32| all.keys().filter(|node| bits >> (node.0 - 1) & 1 == 1).copied().collect();
+            let subsets = (0..1 << zones.len()).map(subset).filter(|nodes: &Vec<NodeId>| nodes.len() == count);
+            let best = subsets.map(|nodes| crowding(&all, &nodes)).min();
+            assert_eq!(Some(crowding(&all, &Vec::from_iter(set(&voters)))), best, "{zones:?}");
+        }
     }
 
     #[test]

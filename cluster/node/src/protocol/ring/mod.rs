@@ -28,5 +28,6 @@ pub(crate) use partitioner::{Partitioner, has_partitioner, with_partitioner};
 pub(crate) use placement::{Arrangement, DATA_KEYSPACE, KeyspaceGroup};
 pub use placement::{KeyPlacement, MAX_PARTITIONS, Placement, PlacementError};
 pub use token::{PartitionId, Token};
+pub(crate) use zones::data_centre;
 pub use zones::is_zone_name;
 pub(crate) use zones::preference_lists;

@@ -28,7 +28,7 @@ pub fn is_zone_name(name: &str) -> bool {
 }
 
 /// The data centre that a zone belongs to.
-pub(super) fn data_centre(zone: &str) -> &str {
+pub(crate) fn data_centre(zone: &str) -> &str {
     zone.split_once('/').map_or(zone, |(centre, _)| centre)
 }
 
