@@ -251,6 +251,15 @@ fn restored_nodes_resume_without_a_lost_member_after_cluster_recover() {
 
     // The third node returns after all, with newer data than the backups.
     cluster.start(&[3]);
+    let recovered = cluster.number(1);
+    wait_until("n3 was found", || cluster.ask(3, "cluster recover").err.contains(&format!("rejoin {recovered}")));
+    assert_ne!(cluster.number(3), recovered, "only an operator moves it");
+    let mistyped = cluster.ask(3, "cluster rejoin 1234 --timeout 200ms");
+    assert!(mistyped.code == 2 && mistyped.err.contains("has not heard from"), "{mistyped:?}");
+    assert_eq!(cluster.ask(3, "cluster rejoin n1").code, 2);
+    cluster.does(3, &format!("cluster rejoin {recovered} --timeout 30s"));
+    cluster.servers[2].take().unwrap().kill();
+    cluster.start(&[3]);
     wait_until("n3 serves with them", || cluster.ask(3, "get plain --consistency all").out == "2");
 }
 

@@ -54,13 +54,22 @@ pub(crate) enum Cluster {
         after_help = "Without a majority of its voters, the metadata group can neither commit changes nor readmit nodes with lost \
         disks. If the voters will return, wait. If their disks are lost, run this against a node that still has its own. \
         That node becomes the metadata group, readmits the others with new disks, and rebuilds them from the surviving \
-        data. Membership and setting changes that only the lost nodes had are discarded.\n\n\
+        data. Membership and setting changes that only the lost nodes had are discarded. Run `cluster rejoin` \
+        against every other node that kept its disk.\n\n\
         If the nodes were restored from backups, the one with the latest metadata continues with those that are \
         running.\n\n\
         Example:\n  \
         stormglass cluster recover --node 10.0.0.1:7101"
     )]
     Recover(Asked),
+    /// Move a surviving node into the cluster that `cluster recover` formed on another node.
+    #[command(
+        after_help = "A node that kept its disk stays in the old cluster until you run this against it. It keeps its rows, and \
+        takes the new cluster's metadata. `cluster recover` prints the id, and so does the node's log.\n\n\
+        Example:\n  \
+        stormglass cluster rejoin 798f6b567a29b359 --node 10.0.0.2:7101"
+    )]
+    Rejoin(Rejoin),
     /// Set the zone of a node that holds no data. Replicas are spread across zones.
     #[command(
         after_help = "Nodes in one zone are likely to fail together. `eu/a` is zone a of data centre eu; `eu` alone names both. Zones \
@@ -279,6 +288,15 @@ pub(crate) struct OfNode {
     /// The node's name.
     #[arg(value_name = "NODE")]
     pub(crate) member: NodeId,
+    #[command(flatten)]
+    pub(crate) asked: Asked,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Rejoin {
+    /// The id of the recovered cluster.
+    #[arg(value_name = "CLUSTER", value_parser = super::rejoin::cluster_id)]
+    pub(crate) cluster: u64,
     #[command(flatten)]
     pub(crate) asked: Asked,
 }

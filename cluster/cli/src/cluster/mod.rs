@@ -6,6 +6,7 @@ mod backup;
 pub(crate) mod durability;
 pub(crate) mod metadata;
 mod rebalance;
+mod rejoin;
 pub(crate) mod repair;
 mod restore;
 mod status;
@@ -65,8 +66,12 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             let text =
                 format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
             print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
+            if !json {
+                say(&format!("on each other node that kept its disk, run `stormglass cluster rejoin {cluster}`"));
+            }
             Ok(ExitCode::SUCCESS)
         }
+        Cluster::Rejoin(rejoin) => rejoin::rejoin(rejoin, json).await,
         Cluster::Move(Move { member, to, asked }) => {
             let known: Option<Member> = document(&format!("member/{member}"), asked).await?;
             let instead_of = known.map_or_else(String::new, |known| known.address);

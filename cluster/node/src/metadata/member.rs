@@ -14,6 +14,7 @@ mod addresses;
 mod bootstrap;
 mod disk;
 mod recovery;
+mod rejoin;
 mod requests;
 mod restored;
 
@@ -28,6 +29,7 @@ use self::addresses::Addresses;
 use self::bootstrap::ByFile;
 pub(crate) use self::bootstrap::NodesOfFile;
 use self::disk::Writing;
+use self::rejoin::Successors;
 use self::requests::refused;
 pub(super) use self::restored::Restored;
 use super::outcome::RULES;
@@ -150,6 +152,7 @@ pub(super) struct Participant<W: ClusterWorld> {
     founding: Option<(Founding, oneshot::Sender<Reply>)>,
     /// A pending request to recover from quorum loss.
     recovering: Option<oneshot::Sender<Reply>>,
+    successors: Successors,
     /// A pending request to reset this disk, which is a stale copy.
     beginning_anew: Option<oneshot::Sender<u64>>,
     /// Callers waiting for all applied state to be persisted.
@@ -219,6 +222,7 @@ impl<W: ClusterWorld> Participant<W> {
             compared_every,
             founding: None,
             recovering: None,
+            successors: Successors::default(),
             beginning_anew: None,
             copying: Vec::new(),
             addresses: Addresses::default(),
@@ -278,9 +282,8 @@ impl<W: ClusterWorld> Participant<W> {
         if !message.address.is_empty() && (message.said.is_none() || !self.members.contains_key(&from)) {
             self.hear_address(from, message.from_disk, &message.address);
         }
-        if message.to_disk == self.identity.disk && message.follows != 0 && message.follows == self.identity.cluster {
-            // The sender recovered the cluster after quorum loss. Its state replaces this node's.
-            (self.identity.cluster, self.is_new) = (message.cluster, true);
+        if message.follows != 0 && message.follows == self.identity.cluster {
+            self.hear_successor(from, &message);
         }
         let is_known = message.cluster == self.identity.cluster || self.identity.cluster == 0;
         if message.to_disk != self.identity.disk || !is_known || message.said.is_none() {
@@ -327,7 +330,12 @@ impl<W: ClusterWorld> Participant<W> {
 
     fn meet(&mut self, from: NodeId, stranger: Stranger) {
         let Some(member) = self.members.get(&from) else { return };
-        if !self.machine.is_leader() || (member.disk == stranger.disk && stranger.cluster == self.identity.cluster) {
+        if !self.machine.is_leader() {
+            return;
+        }
+        if member.disk == stranger.disk && stranger.cluster == self.identity.cluster {
+            // The member is back at its address.
+            self.strangers.remove(&from);
             return;
         }
         if member.disk == 0 && self.is_free(&stranger) {
@@ -338,11 +346,22 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// Whether a node may join: it supports the cluster version and belongs to no other cluster. A node from the cluster that this
-    /// one was recovered from may join; it was down during the recovery, or restored from an earlier backup.
-    fn is_free(&self, stranger: &Stranger) -> bool {
+    /// Whether a node belongs to no other cluster. The cluster that this one was recovered from counts as its own: the node may have
+    /// been restored from an earlier backup.
+    fn is_related(&self, stranger: &Stranger) -> bool {
         [0, self.identity.cluster, self.metadata.follows()].contains(&stranger.cluster)
-            && self.metadata.admits_build(stranger.speaks)
+    }
+
+    /// Whether a node may join.
+    fn is_free(&self, stranger: &Stranger) -> bool {
+        self.is_related(stranger) && self.metadata.admits_build(stranger.speaks)
+    }
+
+    /// The members that returned with another disk. A node of another cluster at a member's address says nothing about that member.
+    fn new_disks(&self) -> impl Iterator<Item = (NodeId, Stranger)> {
+        self.strangers.iter().map(|(node, stranger)| (*node, *stranger)).filter(|(node, stranger)| {
+            self.is_related(stranger) && self.members.get(node).is_some_and(|member| member.disk != stranger.disk)
+        })
     }
 
     /// Proposes a change on the leader's own behalf. Callers retry until it is applied, so the reply is discarded.
@@ -379,9 +398,11 @@ impl<W: ClusterWorld> Participant<W> {
                 self.world.network().send(Peer::Node(*node), frame);
             }
         }
-        let members = &self.members;
-        self.strangers.retain(|node, stranger| members.get(node).is_some_and(|member| member.disk != stranger.disk));
-        let strangers = self.strangers.keys().copied().collect();
+        let (members, cluster) = (&self.members, self.identity.cluster);
+        self.strangers.retain(|node, stranger| {
+            members.get(node).is_some_and(|member| (member.disk, cluster) != (stranger.disk, stranger.cluster))
+        });
+        let strangers = self.new_disks().map(|(node, _)| node).collect();
         let is_silent = |node| self.is_silent(node);
         if let Some(next) = next_membership(&self.members, &strangers, is_silent, &self.machine.status()) {
             // If a change is in progress or the leader is new, retry on the next tick.
@@ -414,10 +435,10 @@ impl<W: ClusterWorld> Participant<W> {
     /// Readmits a member with a new disk, once its old disk has left the Raft membership.
     fn take_back(&mut self) {
         let (last, membership) = (self.machine.status().last_index, self.machine.status().membership);
-        let is_out = |node| !membership.nodes().contains(node);
-        let mut free = self.strangers.iter().filter(|(node, new)| self.is_free(new) && is_out(node));
+        let is_out = |node| !membership.nodes().contains(&node);
+        let free = self.new_disks().find(|(node, new)| self.is_free(new) && is_out(*node));
         if self.has_heard_its_own()
-            && let Some((node, Stranger { disk, speaks, .. })) = free.next().map(|(node, new)| (*node, *new))
+            && let Some((node, Stranger { disk, speaks, .. })) = free
         {
             self.asked = last + 1;
             let instead_of = self.members.get(&node).map_or(0, |member| member.disk);
@@ -432,6 +453,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.found().await?;
         self.keep_address().await?;
         self.recover().await?;
+        self.rejoin().await?;
         self.go_on_restored().await?;
         self.begin_anew().await?;
         self.keep_applied().await?;

@@ -48,6 +48,7 @@ impl<W: ClusterWorld> Participant<W> {
             self.applied = snapshot.index;
             // The node has rejoined a cluster.
             self.restored = None;
+            self.is_new |= std::mem::take(&mut self.successors.is_joining);
             self.meet_members();
             self.hashes.clear();
         }

@@ -2,8 +2,8 @@
 //!
 //! ```text
 //!   before   cluster 51: voters n1 n2 n3; n1 and n2 are lost        no leader can be elected
-//!   after    cluster 87, follows 51: voter n3                       n1 and n2 rejoin with new disks; other survivors learn
-//!                                                                   that 87 follows 51, and join it
+//!   after    cluster 87, follows 51: voter n3                       n1 and n2 rejoin with new disks; an operator tells other
+//!                                                                   survivors to join 87 (`rejoin.rs`)
 //! ```
 //!
 //! Changes known only to the lost voters are lost. The new log starts far beyond any index that a survivor may have, so that it
@@ -98,15 +98,21 @@ impl<W: ClusterWorld> Participant<W> {
         let alive = voters.iter().filter(|voter| !self.is_silent(**voter)).count();
         let now = self.world.clock().now();
         let led = self.led_by.map_or(self.began, |(_, at)| at);
+        let successor = self.successors.forbids_recovery(now);
         match () {
             () if self.identity.cluster == 0 => Some((
                 ErrorCode::NoCluster,
                 "this node does not belong to a cluster; run the command on a member".to_string(),
             )),
+            () if self.successors.is_joining => Some((
+                ErrorCode::InvalidState,
+                "this node is joining a recovered cluster; restart it to cancel that".to_string(),
+            )),
             () if self.machine.is_leader() || alive > voters.len() / 2 => Some((
                 ErrorCode::InvalidState,
                 format!("the metadata group does not need recovery: {alive} of {} voters are up", voters.len()),
             )),
+            () if successor.is_some() => successor.map(|reason| (ErrorCode::InvalidState, reason)),
             () if now.saturating_since(led) < ELECTION => Some((
                 ErrorCode::Conflict,
                 "a leader election may still be in progress; retry in a few seconds".to_string(),

@@ -33,6 +33,10 @@ impl<W: ClusterWorld> Participant<W> {
         let Ask { request, client, sequence, since, reply } = ask;
         let answer = match request {
             Request::Status => Reply::Done(Answer::Status(Box::new(self.status()))),
+            Request::Found(founding) if founding.members.is_empty() => {
+                self.successors.asked = Some((founding.cluster, reply));
+                return;
+            }
             Request::Found(founding) => {
                 self.founding = Some((founding, reply));
                 return;
