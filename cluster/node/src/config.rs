@@ -14,6 +14,7 @@
 //! partitions: 64                # equal ring ranges, a power of two; immutable      (default 64)
 //!
 //! # in both:
+//! advertise: db1.example:7101   # where other nodes reach this one                  (optional)
 //! durability: always            # always | interval 10ms | none                     (default always)
 //! wal_segment_bytes: 64MiB      # approximate size of a WAL segment                 (default 64MiB, at least 1024)
 //! memory_bytes: 256MiB          # memtables, cached blocks, filters and indexes together   (default 256MiB)
@@ -24,6 +25,7 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -42,6 +44,9 @@ pub const WAL_SEGMENT_BYTES_MIN: u64 = 1024;
 /// Minimum memtable size.
 pub const MEMTABLE_BYTES_MIN: usize = 4096;
 
+/// The longest DNS name.
+const HOST_BYTES_MAX: usize = 253;
+
 /// A validated `node.yaml`.
 #[derive(Debug, Clone)]
 pub struct NodeConfig {
@@ -52,7 +57,7 @@ pub struct NodeConfig {
     /// Whether membership comes from the metadata group. If so, `replication` and `partitions` are ignored and `nodes` only supplies this
     /// node's listen address.
     pub is_in_group: bool,
-    /// Every member, and the `host:port` where it listens.
+    /// Every member, and its `host:port`. This node's is the one under `advertise`, if that is set.
     pub nodes: BTreeMap<NodeId, String>,
     /// The replication factor, N.
     pub replication: usize,
@@ -74,6 +79,18 @@ pub struct NodeConfig {
     pub request_timeout: Duration,
 }
 
+/// A validated `node.yaml`, with the address to bind.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct ServeConfig {
+    /// The node's settings.
+    pub node: NodeConfig,
+    /// The `host:port` to listen on.
+    pub listen: String,
+    /// Whether `advertise` is set; see [`Node::advertise`](crate::node::Node::advertise).
+    pub is_advertised: bool,
+}
+
 /// An invalid `node.yaml`, with the location and the reason.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{file}{}: {reason}", .line.map(|line| format!(":{line}")).unwrap_or_default())]
@@ -86,10 +103,11 @@ pub struct ConfigError {
     pub reason: String,
 }
 
-const KEYS: [&str; 13] = [
+const KEYS: [&str; 14] = [
     "node",
     "data",
     "listen",
+    "advertise",
     "nodes",
     "replication",
     "partitions",
@@ -108,6 +126,7 @@ struct RawConfig {
     node: String,
     data: PathBuf,
     listen: Option<String>,
+    advertise: Option<String>,
     nodes: Option<Members>,
     replication: Option<Size>,
     partitions: Option<Size>,
@@ -159,8 +178,8 @@ impl<'d> Deserialize<'d> for Members {
     }
 }
 
-impl NodeConfig {
-    /// Reads and validates the text of a `node.yaml`. A relative `data` is relative to the file's folder.
+impl ServeConfig {
+    /// Like [`NodeConfig::parse`].
     pub fn parse(file: &Path, text: &str) -> Result<Self, ConfigError> {
         let at = |line, reason| ConfigError { file: file.display().to_string(), line, reason };
         let text = without_mark(text);
@@ -203,9 +222,14 @@ impl NodeConfig {
             check_address(&address).map_err(|reason| field(&name, reason))?;
             nodes.insert(member, address);
         }
-        if !nodes.contains_key(&node) {
+        let Some(listen) = nodes.get(&node).cloned() else {
             let known = nodes.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
             return Err(field("node", format!("{node} is not listed in `nodes` ({known}); add its address there")));
+        };
+        let is_advertised = raw.advertise.is_some();
+        if let Some(address) = raw.advertise {
+            check_advertised(&address).map_err(|reason| field("advertise", reason))?;
+            nodes.insert(node, address);
         }
         let duration = |name: &str, text: Option<String>, default: Duration| match text {
             None => Ok(default),
@@ -235,7 +259,7 @@ impl NodeConfig {
             Some(text) => parse_compaction(&text).map_err(|reason| field("compaction", reason))?,
         };
         let folder = file.parent().unwrap_or(Path::new(""));
-        let config = Self {
+        let config = NodeConfig {
             node,
             data: folder.join(raw.data),
             is_in_group,
@@ -257,7 +281,14 @@ impl NodeConfig {
             };
             field(name, error.to_string())
         })?;
-        Ok(config)
+        Ok(Self { node: config, listen, is_advertised })
+    }
+}
+
+impl NodeConfig {
+    /// Reads and validates the text of a `node.yaml`. A relative `data` is relative to the file's folder.
+    pub fn parse(file: &Path, text: &str) -> Result<Self, ConfigError> {
+        ServeConfig::parse(file, text).map(|config| config.node)
     }
 
     /// Computes the placement from the configured members, replication factor and partition count.
@@ -332,6 +363,31 @@ fn check_address(address: &str) -> Result<(), String> {
     }
 }
 
+/// An advertised address is stored in the metadata and dialled by every node, so it is checked more strictly than one to bind.
+fn check_advertised(address: &str) -> Result<(), String> {
+    check_address(address)?;
+    let (host, port) = address.rsplit_once(':').unwrap_or_default();
+    let is_name = host.len() <= HOST_BYTES_MAX
+        && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-' | b'_'));
+    if !is_name && address.parse::<SocketAddr>().is_err() {
+        return Err(format!(
+            "invalid host `{host}`: expected a host name, an IPv4 address or an IPv6 address in brackets"
+        ));
+    }
+    if is_wildcard(address) || port.parse() == Ok(0_u16) {
+        return Err(format!(
+            "other nodes cannot connect to `{address}`; give this machine's name or address, and its port"
+        ));
+    }
+    Ok(())
+}
+
+/// Whether `host:port` stands for all interfaces of the machine that binds it, as `0.0.0.0:7101` does.
+pub(crate) fn is_wildcard(address: &str) -> bool {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+    host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
+}
+
 /// Adds the nearest valid key to serde's message about an unknown one.
 fn with_nearest_key(message: &str) -> String {
     let Some(unknown) = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next()) else {
@@ -371,6 +427,21 @@ mod tests {
         assert!(more.starts_with("etc/node.yaml:4: replication: this is a cluster-wide setting"), "{more}");
         let nowhere = refused("node: n4\ndata: n4\n");
         assert!(nowhere.contains("such as `listen: 127.0.0.1:7101`"), "{nowhere}");
+    }
+
+    #[test]
+    fn a_node_binds_one_address_and_advertises_another() {
+        for (text, listen) in [("node: n1\ndata: d\nlisten: 0.0.0.0:7101\n", "0.0.0.0:7101"), (GOOD, "127.0.0.1:7101")]
+        {
+            for address in ["db-1.example:9", "[2001:db8::1]:9"] {
+                let config = ServeConfig::parse(Path::new("n"), &format!("{text}advertise: '{address}'\n")).unwrap();
+                assert_eq!((&*config.listen, &*config.node.nodes[&NodeId(1)]), (listen, address));
+            }
+        }
+        for address in ["0.0.0.0:1", "[::]:1", "h:0", "h", "", "http://h:1", "a b:1", "::1:7101", "${POD_IP}:1"] {
+            let error = refused(&format!("{GOOD}advertise: '{address}'\n"));
+            assert!(error.starts_with("etc/node.yaml:6: advertise: "), "{error}");
+        }
     }
 
     #[test]

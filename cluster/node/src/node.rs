@@ -191,6 +191,12 @@ impl<W: ClusterWorld> Node<W> {
         self.parts.service.handlers.backups.set_folder(folder);
     }
 
+    /// Declares that the other nodes can reach this node at its address in the configuration, as with `advertise` in
+    /// [`ServeConfig`](crate::config::ServeConfig). That address then replaces the one in the metadata. Call before [`Node::serve`].
+    pub fn advertise(&self) {
+        self.group().into_iter().for_each(Group::advertise);
+    }
+
     /// Sets the tombstone GC grace period (default: one hour). Requests may take at most a quarter of it. It must be the same on all nodes.
     pub fn keep_deletions_for(&self, time: Duration) {
         self.context().coordinator().replica().floors().keep_for(time);

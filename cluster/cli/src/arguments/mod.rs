@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use stormglass_node::config::NodeConfig;
+use stormglass_node::config::{NodeConfig, ServeConfig};
 use stormglass_node::coordinator::Level;
 use stormglass_server::parse::timeout;
 
@@ -67,8 +67,12 @@ pub(crate) struct Asked {
 
 /// Reads and validates a node.yaml.
 pub(crate) fn load_config(file: &Path) -> Result<NodeConfig, Failed> {
+    load_serve_config(file).map(|config| config.node)
+}
+
+pub(crate) fn load_serve_config(file: &Path) -> Result<ServeConfig, Failed> {
     let wrong = |why: String| Failed::usage(format!("{}: {why}", file.display()));
     let bytes = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
     let text = stormglass_node::text::decode(bytes).map_err(wrong)?;
-    NodeConfig::parse(file, &text).map_err(|error| Failed::usage(error.to_string()))
+    ServeConfig::parse(file, &text).map_err(|error| Failed::usage(error.to_string()))
 }

@@ -20,7 +20,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use engine::Recovery;
-use stormglass_node::config::NodeConfig;
+use stormglass_node::config::{NodeConfig, ServeConfig};
 use stormglass_node::node::Node;
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
@@ -30,7 +30,7 @@ use tokio::task::JoinHandle;
 use self::arguments::Serve;
 use self::monitor::Watch;
 use self::signals::Signals;
-use crate::arguments::load_config;
+use crate::arguments::load_serve_config;
 use crate::error::Failed;
 
 /// Polling interval and timeout for sending the last responses at shutdown.
@@ -50,7 +50,7 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
 }
 
 async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
-    let config = load_config(&serve.config)?;
+    let ServeConfig { node: config, listen, is_advertised, .. } = load_serve_config(&serve.config)?;
     let unheard = |error| Failed::environment(format!("cannot install signal handlers: {error}"));
     let mut signals = Signals::listen().map_err(unheard)?;
     if serve.end_with_input {
@@ -60,7 +60,7 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
     let fixed = config.nodes.clone();
     // Bind the port first: a node that cannot listen should not touch its data.
-    let world = crate::serve::network::listen(&config).await?;
+    let world = crate::serve::network::listen(&config, &listen).await?;
     let http_server = match &serve.http {
         Some(address) => Some(stormglass_server::http::listen(address, &serve.http_origin).await?),
         None => None,
@@ -75,7 +75,11 @@ async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
     };
     serve.backups.iter().for_each(|folder| node.keep_backups_in(folder));
     node.keep_hints_within(serve.hints);
-    tracing::info!("{name} serves on {address}, data in {}; {}", data.display(), recovered(node.recovery()));
+    if is_advertised {
+        node.advertise();
+        tracing::info!("{name} advertises {address}");
+    }
+    tracing::info!("{name} serves on {listen}, data in {}; {}", data.display(), recovered(node.recovery()));
     let mut watch = Watch::default();
     let serving = async { tokio::join!(node.serve(), watch.run(&node)).0 };
     tokio::pin!(serving);

@@ -10,10 +10,9 @@ use stormglass_node::world::real::{Ending, NetworkEvent, RealClusterWorld, TcpNe
 
 use crate::error::Failed;
 
-/// A node's world: listens where the configuration says, and knows its peers.
-pub(crate) async fn listen(config: &NodeConfig) -> Result<RealClusterWorld, Failed> {
+/// A node's world: listens on `address`, and knows its peers.
+pub(crate) async fn listen(config: &NodeConfig, address: &str) -> Result<RealClusterWorld, Failed> {
     let world = RealWorld::new();
-    let address = &config.nodes[&config.node];
     let refused = |error: std::io::Error| Failed::environment(format!("cannot listen on {address}: {error}"));
     let mut resolved = tokio::net::lookup_host(address).await.map_err(refused)?;
     let socket =

@@ -307,7 +307,11 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Delivers the identity that a node returned for a probe or a misaddressed message.
     pub fn meet(&self, from: NodeId, stranger: wire::Stranger) {
-        let _ = self.shared.inbox.try_send(Event::Stranger(from, stranger));
+        self.meet_responder(from, stranger, wire::Responder::default());
+    }
+
+    pub(crate) fn meet_responder(&self, from: NodeId, stranger: wire::Stranger, responder: wire::Responder) {
+        let _ = self.shared.inbox.try_send(Event::Stranger(from, stranger, responder));
     }
 
     /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.
@@ -319,6 +323,11 @@ impl<W: ClusterWorld> Group<W> {
     /// Supplies the addresses from the configuration file, including this node's own.
     pub(crate) fn read_addresses(&self, addresses: BTreeMap<NodeId, String>) {
         let _ = self.shared.inbox.try_send(Event::Addresses(addresses));
+    }
+
+    /// Makes this node's configured address replace the one in the metadata, whatever that is.
+    pub(crate) fn advertise(&self) {
+        let _ = self.shared.inbox.try_send(Event::Advertise);
     }
 
     /// The current listen address and the one in the metadata, if the node has moved.

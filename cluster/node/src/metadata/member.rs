@@ -17,6 +17,7 @@ mod recovery;
 mod rejoin;
 mod requests;
 mod restored;
+mod routes;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -57,13 +58,15 @@ pub(super) enum Event {
     /// A message from another member.
     Message(NodeId, Box<GroupMessage>),
     /// A node's identity, returned for a probe or a misaddressed message.
-    Stranger(NodeId, wire::Stranger),
+    Stranger(NodeId, wire::Stranger, wire::Responder),
     /// This disk is a stale copy: discard its state and return a new disk id.
     BeginAnew(oneshot::Sender<u64>),
     /// The cluster's members, from the configuration file.
     File(NodesOfFile),
     /// The addresses from the configuration file, including this node's own.
     Addresses(BTreeMap<NodeId, String>),
+    /// This node's configured address is one that its peers can reach.
+    Advertise,
     /// A metadata request.
     Ask(Box<Ask>),
     /// Persist all applied state, before a backup copies the disk.
@@ -256,8 +259,11 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn take(&mut self, event: Event) {
         match event {
             Event::Message(from, message) => self.hear(from, *message),
-            Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }) => {
+            // The response is for another process with this node's name.
+            Event::Stranger(_, _, responder) if ![0, self.identity.disk].contains(&responder.to_disk) => {}
+            Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }, responder) => {
                 let stranger = Stranger { cluster, disk, speaks };
+                self.hear_response(from, disk, responder.address);
                 match self.identity.cluster {
                     _ if self.restored.is_some() => self.meet_restored(from, stranger, restored),
                     0 => self.meet_of_file(from, stranger, &founding),
@@ -271,6 +277,7 @@ impl<W: ClusterWorld> Participant<W> {
                 self.found_by_file();
             }
             Event::Addresses(addresses) => self.read_file(addresses),
+            Event::Advertise => self.addresses.is_advertised = true,
             Event::Ask(ask) => self.ask(*ask),
             Event::Keep(done) => self.copying.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),
@@ -278,9 +285,8 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn hear(&mut self, from: NodeId, message: GroupMessage) {
-        // A probe carries the sender's current address. Other messages only repeat the address in the metadata.
-        if !message.address.is_empty() && (message.said.is_none() || !self.members.contains_key(&from)) {
-            self.hear_address(from, message.from_disk, &message.address);
+        if !self.hear_address(from, &message) {
+            return;
         }
         if message.follows != 0 && message.follows == self.identity.cluster {
             self.hear_successor(from, &message);
@@ -296,7 +302,8 @@ impl<W: ClusterWorld> Participant<W> {
             }
             let stranger = wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
             let frame = wire::encode(0, 0, wire::Body::Stranger(stranger));
-            return self.world.network().send(Peer::Node(from), frame);
+            let responder = wire::Responder { to_disk: message.from_disk, address: self.address() };
+            return self.world.network().send(Peer::Node(from), responder.append_to(&frame));
         }
         if let Some(own) = &mut self.restored {
             own.hear_living(from);
@@ -385,17 +392,7 @@ impl<W: ClusterWorld> Participant<W> {
         // Probe members that were never contacted or that reported a different disk.
         for (node, member) in &self.members {
             if *node != self.node && (member.disk == 0 || self.strangers.contains_key(node)) {
-                let ask = GroupMessage {
-                    cluster: self.identity.cluster,
-                    from_disk: self.identity.disk,
-                    to_disk: member.disk,
-                    term: 0,
-                    address: self.address(),
-                    follows: self.metadata.follows(),
-                    said: None,
-                };
-                let frame = wire::encode(0, 0, wire::Body::Group(Box::new(ask)));
-                self.world.network().send(Peer::Node(*node), frame);
+                self.probe(*node, self.address(), self.metadata.follows());
             }
         }
         let (members, cluster) = (&self.members, self.identity.cluster);
@@ -537,9 +534,12 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// This node's address in the metadata.
-    fn address(&self) -> String {
-        self.members.get(&self.node).map(|member| member.address.clone()).unwrap_or_default()
+    /// Asks a member for its identity. `address` is this node's, or empty.
+    fn probe(&self, node: NodeId, address: String, follows: u64) {
+        let Identity { cluster, disk: from_disk } = self.identity;
+        let to_disk = self.members.get(&node).map_or(0, |member| member.disk);
+        let ask = GroupMessage { cluster, from_disk, to_disk, term: 0, address, follows, said: None };
+        self.world.network().send(Peer::Node(node), wire::encode(0, 0, wire::Body::Group(Box::new(ask))));
     }
 
     /// Applies the entries that are committed and locally durable.

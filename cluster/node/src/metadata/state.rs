@@ -434,7 +434,10 @@ impl Metadata {
         if member.address != instead_of {
             return Err(Refused::OtherAddress(node));
         }
-        if let Some((taken_by, _)) = self.members().into_iter().find(|(_, member)| member.address == address) {
+        // Members that swap addresses move one after the other. The leader refuses an address at which another member still runs.
+        let is_taken = |other: NodeId| other == node || self.rules() < CLUSTER_VERSION;
+        let mut members = self.members().into_iter();
+        if let Some((taken_by, _)) = members.find(|(other, member)| member.address == address && is_taken(*other)) {
             return Err(Refused::AddressTaken(taken_by, address.to_string()));
         }
         self.table.put(format!("member/{node}"), &Member { address: address.to_string(), ..member });

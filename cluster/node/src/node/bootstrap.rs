@@ -13,7 +13,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::config::NodeConfig;
+use crate::config::{NodeConfig, is_wildcard};
 use crate::context::NodeContext;
 use crate::metadata::{Answer, Command, Founding, Group, Member, NodesOfFile, Request};
 use crate::ring::Token;
@@ -88,15 +88,16 @@ impl<W: ClusterWorld> Worker for AddressReporter<W> {
 fn lost_members(documents: &BTreeMap<String, serde_json::Value>, config: &NodeConfig) -> Vec<NodeId> {
     let lost = documents.iter().filter(|(_, member)| member["address"] == "");
     let nodes = lost.filter_map(|(name, _)| name.strip_prefix(MEMBER)?.parse().ok());
-    let is_one_machine = config.nodes.values().all(|address| is_loopback(address));
-    let is_for_all = |node: &NodeId, address| *node != config.node && (is_one_machine || !is_loopback(address));
+    let is_one_machine = config.nodes.values().all(|address| is_local(address));
+    let is_for_all = |node: &NodeId, address| *node != config.node && (is_one_machine || !is_local(address));
     let is_alone = documents.len() == 1;
     nodes.filter(|node| config.nodes.get(node).is_some_and(|address| is_alone || is_for_all(node, address))).collect()
 }
 
-fn is_loopback(address: &str) -> bool {
+/// Whether an address reaches only the machine that uses it.
+fn is_local(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
-    host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+    host == "localhost" || is_wildcard(address) || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 #[cfg(test)]

@@ -31,9 +31,9 @@ pub(super) struct Inbox<W: ClusterWorld> {
 
 impl<W: ClusterWorld> Inbox<W> {
     pub(super) fn receive(&self, from: Peer, frame: Bytes) {
-        match (from, wire::decode(frame)) {
+        match (from, wire::decode(frame.clone())) {
             (Peer::Client(client), Ok(message)) => self.receive_from_client(client, message),
-            (Peer::Node(node), Ok(message)) => self.receive_from_node(node, message),
+            (Peer::Node(node), Ok(message)) => self.receive_from_node(node, message, &frame),
             (_, Err(_)) => Metrics::add(&self.context.metrics.frames_malformed, 1),
         }
     }
@@ -48,9 +48,10 @@ impl<W: ClusterWorld> Inbox<W> {
         self.service.submit((client, message.request), message.body, ReplyTo::Network);
     }
 
-    fn receive_from_node(&self, node: NodeId, message: Message) {
+    fn receive_from_node(&self, node: NodeId, message: Message, frame: &[u8]) {
         let context = &self.context;
-        if context.down.has(node) {
+        // A node of another cluster may have the same name.
+        if context.down.has(node) && [0, context.cluster_and_epoch().0].contains(&message.cluster) {
             context.down.is_there(node, context.world.clock().now());
         }
         match message.body {
@@ -98,18 +99,18 @@ impl<W: ClusterWorld> Inbox<W> {
             | Body::ReplicaVote(_)
             | Body::ReplicaCells(_) => self.replicas.submit(node, message),
             _ => match &context.group {
-                Some(group) => self.serve_group(group, node, message),
+                Some(group) => self.serve_group(group, node, message, frame),
                 None => Metrics::add(&context.metrics.frames_malformed, 1),
             },
         }
     }
 
     /// Passes a message to this node's member of the metadata group.
-    fn serve_group(&self, group: &Group<W>, node: NodeId, message: Message) {
+    fn serve_group(&self, group: &Group<W>, node: NodeId, message: Message, frame: &[u8]) {
         let metrics = &self.context.metrics;
         match message.body {
             Body::Group(said) => group.hear(node, said),
-            Body::Stranger(stranger) => group.meet(node, stranger),
+            Body::Stranger(stranger) => group.meet_responder(node, stranger, wire::Responder::of(frame)),
             Body::MetadataReply(reply) => {
                 if !group.hear_reply(message.request, node, reply) {
                     Metrics::add(&metrics.replies_late, 1);

@@ -1,56 +1,45 @@
 //! Member addresses. The metadata records them, and a member that has moved announces its new address itself.
 //!
 //! ```text
-//!   n3, once at h:7103, listens at h:7113 ─▶ n1, n2: I am n3, disk 9, at h:7113 ─▶ the leader's heartbeats reach it there
-//!   n3 ─▶ the leader: move n3 to h:7113, instead of h:7103 ─▶ all members
+//!   n3, once at h:7103, listens at h:7113 ─▶ n1, n2: I am n3, disk 9, at h:7113 ─▶ h:7103 is silent (`routes.rs`)
+//!   the leader's heartbeats reach it ─▶ n3 to the leader: move n3 to h:7113, instead of h:7103 ─▶ all members
 //! ```
 //!
-//! A node announces a move only if the recorded address equals its previous listen address. The two differ behind a mapped port or
-//! an alias, and then the operator runs `stormglass cluster move`. If all nodes have moved, no recorded address works, so a member
-//! without a leader alternates between the recorded addresses and those in its configuration file.
+//! A node announces the address under `advertise`. Without one, it announces its listen address, and only if the recorded address
+//! equals its previous one: the two differ behind a mapped port or an alias. If all nodes have moved, no recorded address works, so
+//! a member without a leader also tries those in its configuration file.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use engine::world::{Clock, Instant};
+use engine::world::Clock;
 
 use super::Participant;
-use crate::raft::Status;
-use crate::wire::{self, GroupMessage};
-use crate::world::{ClusterWorld, Network, NodeId, Peer};
+use super::routes::{Routes, Source};
+use crate::config::is_wildcard;
+use crate::metadata::CLUSTER_VERSION;
+use crate::wire::GroupMessage;
+use crate::world::{ClusterWorld, Network, NodeId};
 
-/// How long a member goes without hearing from a leader before each switch between recorded and configured addresses.
-const LOST: Duration = Duration::from_secs(3);
+/// How long a member goes without hearing from a leader before it considers the configured addresses.
+const LOST: Duration = Duration::from_secs(1);
 
 /// Addresses known from sources other than the metadata.
 #[derive(Debug, Default)]
 pub(super) struct Addresses {
-    /// From the configuration file. This node's entry is its listen address.
+    /// From the configuration file. This node's entry is its advertised address, or else its listen address.
     of_file: BTreeMap<NodeId, String>,
-    /// The address that each member announced, and its recorded address at that time.
-    told: BTreeMap<NodeId, (String, String)>,
-    /// This node's previous listen address.
+    routes: Routes,
+    /// This node's entry at its previous start.
     listened: String,
-    tries_file: bool,
-    turned: Option<Instant>,
+    /// Whether this node's entry is from `advertise`, and the metadata has not had it since the start.
+    pub(super) is_advertised: bool,
 }
 
-impl Addresses {
-    /// The address to use for a member whose recorded address is `known`.
-    fn of<'a>(&'a self, node: NodeId, known: &'a str) -> Option<&'a str> {
-        if let Some((told, _)) = self.told.get(&node).filter(|(_, instead_of)| instead_of == known) {
-            return Some(told);
-        }
-        match self.of_file.get(&node) {
-            Some(of_file) if self.tries_file || known.is_empty() => Some(of_file),
-            _ => Some(known).filter(|known| !known.is_empty()),
-        }
-    }
-}
-
-/// A node with no recorded address is found through its peers' files: its own listen address may be unreachable for them.
+/// A node with no recorded address is found through its peers' files: its own listen address may be unreachable for them. A wildcard
+/// reaches only its own machine, so it replaces only another wildcard.
 fn has_moved(known: &str, listened: &str, listens: &str) -> bool {
-    !known.is_empty() && known == listened && known != listens
+    !known.is_empty() && known == listened && known != listens && (is_wildcard(known) || !is_wildcard(listens))
 }
 
 impl<W: ClusterWorld> Participant<W> {
@@ -65,67 +54,112 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     /// Tells the network where to reach each member.
-    pub(super) fn reach_members(&self) {
-        for (node, member) in &self.members {
-            if let Some(address) = self.addresses.of(*node, &member.address) {
+    pub(super) fn reach_members(&mut self) {
+        let (members, Addresses { of_file, routes, .. }) = (&self.members, &mut self.addresses);
+        routes.keep_current(|node| members.get(&node).map(|member| member.address.as_str()));
+        for (node, member) in members {
+            let recorded = Some(&member.address).filter(|address| !address.is_empty()).or(of_file.get(node));
+            if let Some(address) = routes.detour(*node).or(recorded.map(String::as_str)) {
                 self.world.network().know(*node, address);
             }
         }
     }
 
-    /// Handles the address that a member announces, which may differ from the recorded one.
-    pub(super) fn hear_address(&mut self, from: NodeId, disk: u64, address: &str) {
-        let Some(member) = self.members.get(&from) else { return self.world.network().know(from, address) };
-        // After a restore, every node may have a new address and a new disk.
-        if (member.disk == disk || self.restored.is_some()) && member.address != address {
-            self.addresses.told.insert(from, (address.to_string(), member.address.clone()));
-            self.world.network().know(from, address);
+    /// Handles the sender's address in a message. Returns false if the message may come from a copy of a member, and must be dropped.
+    pub(super) fn hear_address(&mut self, from: NodeId, message: &GroupMessage) -> bool {
+        let (address, cluster) = (message.address.as_str(), self.identity.cluster);
+        if address.is_empty() {
+            return true;
+        }
+        let Some(member) = self.members.get(&from) else {
+            let is_foreign = cluster != 0 && ![0, cluster].contains(&message.cluster) && message.follows != cluster;
+            // Before the bootstrap, a node knows only what it calls itself, which may be `localhost`.
+            let is_local = message.cluster == 0 || is_wildcard(address);
+            if !(is_foreign || is_local && self.addresses.of_file.contains_key(&from)) {
+                self.world.network().know(from, address);
+            }
+            return true;
+        };
+        // After a restore, every node has a new disk.
+        let is_member = member.disk == message.from_disk
+            || (self.restored.is_some() && ([0, cluster].contains(&message.cluster) || message.follows == cluster));
+        if !is_member || member.address == address {
+            return true;
+        }
+        let routes = &mut self.addresses.routes;
+        routes.offer(from, (address, Source::Member), &member.address, self.world.clock().now());
+        // A copy of a sole voter elects itself. Older builds do not say which process responds, so they cannot be told apart.
+        message.said.is_none() || routes.reaches(from, address) || self.metadata.version() < CLUSTER_VERSION
+    }
+
+    /// Handles a response to a probe, from the process with this disk that announces `address`.
+    pub(super) fn hear_response(&mut self, from: NodeId, disk: u64, address: String) {
+        if (self.restored.is_some() || self.members.get(&from).is_some_and(|member| member.disk == disk))
+            && let Some(copy) = self.addresses.routes.hear(from, address, self.world.clock().now())
+        {
+            tracing::warn!("ignoring a second {from} at {copy}, because the first still responds; stop the copy");
         }
     }
 
-    /// This node's listen address, from its configuration file or else from the metadata.
-    pub(super) fn listens(&self) -> String {
-        self.addresses.of_file.get(&self.node).cloned().unwrap_or_else(|| self.address())
+    /// Whether a member is known to run at its recorded address.
+    pub(super) fn is_at_its_address(&self, node: NodeId) -> bool {
+        let has_moved =
+            if node == self.node { self.moved().is_some() } else { self.addresses.routes.detour(node).is_some() };
+        !has_moved && !self.is_silent(node)
     }
 
-    /// The current listen address and the recorded one, if the node has moved away from the recorded one.
+    /// The address that this node announces.
+    pub(super) fn address(&self) -> String {
+        let recorded = || Some(self.members.get(&self.node)?.address.clone());
+        self.moved().map(|(address, _)| address).or_else(recorded).unwrap_or_default()
+    }
+
+    /// The current address and the recorded one, if the node has moved away from the recorded one.
     pub(in crate::metadata) fn moved(&self) -> Option<(String, String)> {
         let (own, listens) = (self.members.get(&self.node)?, self.addresses.of_file.get(&self.node)?);
-        has_moved(&own.address, &self.addresses.listened, listens).then(|| (listens.clone(), own.address.clone()))
+        let is_advertised = self.addresses.is_advertised && own.address != *listens;
+        (is_advertised || has_moved(&own.address, &self.addresses.listened, listens))
+            .then(|| (listens.clone(), own.address.clone()))
     }
 
     /// Persists the listen address once there is no move left to announce.
     pub(super) async fn keep_address(&mut self) -> Result<(), engine::Error> {
-        match self.addresses.of_file.get(&self.node) {
-            Some(listens) if self.addresses.listened != *listens && self.moved().is_none() => {
-                self.addresses.listened = listens.clone();
-                self.store.keep_address(&self.addresses.listened).await
-            }
-            _ => Ok(()),
+        let Some(listens) = self.addresses.of_file.get(&self.node) else { return Ok(()) };
+        if self.members.get(&self.node).is_some_and(|own| own.address == *listens) {
+            // From now on, `cluster move` decides.
+            self.addresses.is_advertised = false;
         }
+        if self.addresses.listened == *listens || self.moved().is_some() {
+            return Ok(());
+        }
+        self.addresses.listened = listens.clone();
+        self.store.keep_address(&self.addresses.listened).await
     }
 
-    /// Announces a move of this node, and switches peer addresses if no leader has been heard from.
+    /// Announces a move of this node, and probes the members that may have moved.
     pub(super) fn look_for_members(&mut self) {
-        let (now, Status { role, .. }) = (self.world.clock().now(), self.machine.status());
-        let heard = self.led_by.map_or(self.began, |(_, at)| at).max(self.addresses.turned.unwrap_or(self.began));
-        if role != "leader" && !self.addresses.of_file.is_empty() && now.saturating_since(heard) > LOST {
-            self.addresses.turned = Some(now);
-            self.addresses.tries_file = !self.addresses.tries_file;
+        let now = self.world.clock().now();
+        let led = self.led_by.map_or(self.began, |(_, at)| at);
+        let Addresses { of_file, routes, .. } = &mut self.addresses;
+        if !self.machine.is_leader() && now.saturating_since(led) > LOST {
+            for (node, address) in of_file.iter().filter(|(node, _)| **node != self.node) {
+                if let Some(member) = self.members.get(node)
+                    && !["", address].contains(&member.address.as_str())
+                {
+                    routes.offer(*node, (address, Source::File), &member.address, now);
+                }
+            }
+        }
+        if routes.in_doubt().next().is_some() {
+            routes.tick(now);
             self.reach_members();
         }
-        let Some((address, _)) = self.moved() else { return };
-        for (node, member) in self.members.iter().filter(|(node, _)| **node != self.node) {
-            let ask = GroupMessage {
-                cluster: self.identity.cluster,
-                from_disk: self.identity.disk,
-                to_disk: member.disk,
-                term: 0,
-                address: address.clone(),
-                follows: 0,
-                said: None,
-            };
-            self.world.network().send(Peer::Node(*node), wire::encode(0, 0, wire::Body::Group(Box::new(ask))));
+        match self.moved() {
+            Some((address, _)) => {
+                let others = self.members.keys().filter(|node| **node != self.node);
+                others.for_each(|node| self.probe(*node, address.clone(), 0));
+            }
+            None => self.addresses.routes.in_doubt().for_each(|node| self.probe(node, String::new(), 0)),
         }
     }
 }
@@ -135,23 +169,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reported_address_overrides_the_metadata_which_overrides_the_file() {
-        let mut addresses = Addresses { of_file: [(NodeId(2), "file:2".to_string())].into(), ..Addresses::default() };
-        assert_eq!(addresses.of(NodeId(2), "group:2"), Some("group:2"));
-        assert_eq!(addresses.of(NodeId(2), ""), Some("file:2"));
-        assert_eq!(addresses.of(NodeId(3), ""), None);
-        addresses.tries_file = true;
-        assert_eq!(addresses.of(NodeId(2), "group:2"), Some("file:2"));
-        assert_eq!(addresses.of(NodeId(3), "group:3"), Some("group:3"));
-        addresses.told.insert(NodeId(2), ("told:2".to_string(), "group:2".to_string()));
-        assert_eq!(addresses.of(NodeId(2), "group:2"), Some("told:2"));
-        assert_eq!(addresses.of(NodeId(2), "newer:2"), Some("file:2"), "the metadata has a newer address");
-    }
-    #[test]
     fn a_node_has_moved_only_if_the_metadata_had_its_previous_address() {
         assert!(has_moved("h:1", "h:1", "h:2"));
         assert!(!has_moved("h:1", "h:1", "h:1"));
         assert!(!has_moved("mapped:9", "h:1", "h:2"));
         assert!(!has_moved("", "", "localhost:1"));
+    }
+
+    #[test]
+    fn a_wildcard_never_replaces_the_address_of_a_host() {
+        assert!(!has_moved("h:1", "h:1", "0.0.0.0:1") && !has_moved("h:1", "h:1", "[::]:1"));
+        assert!(has_moved("0.0.0.0:1", "0.0.0.0:1", "0.0.0.0:2") && has_moved("0.0.0.0:1", "0.0.0.0:1", "h:1"));
     }
 }

@@ -14,6 +14,7 @@ use bytes::Bytes;
 use tokio::sync::oneshot;
 
 use super::{Participant, Stopped};
+use crate::config::is_wildcard;
 use crate::metadata::group::begin;
 use crate::metadata::records::{Answer, Founding, Member, Reply, Stranger};
 use crate::metadata::store::Identity;
@@ -82,7 +83,10 @@ impl ByFile {
             let (disk, speaks) =
                 self.others.get(node).map_or((disk, SPEAK_VERSION), |other| (other.disk, other.speaks));
             let zone = self.file.zones.get(node).cloned().unwrap_or_default();
-            (*node, Member { address: address.clone(), disk, speaks, zone, ..Member::default() })
+            // Other machines cannot reach a wildcard. The peers report the address that their files have instead.
+            let is_unknown = is_wildcard(address) && !self.file.addresses.values().all(|other| is_wildcard(other));
+            let address = if is_unknown { String::new() } else { address.clone() };
+            (*node, Member { address, disk, speaks, zone, ..Member::default() })
         };
         Step::Found(self.file.addresses.iter().map(member).collect())
     }
@@ -226,6 +230,14 @@ mod tests {
         assert_eq!(members.values().map(|member| member.disk).collect::<Vec<_>>(), [10, 20, 30]);
         waits(&by_file(&[(1, 0), (3, 0)]), 2, "n1 is about to bootstrap");
         waits(&by_file(&[(3, 0)]), 1, "no response yet from n2");
+    }
+
+    #[test]
+    fn the_wildcard_that_the_founder_listens_on_is_not_recorded() {
+        let mut by_file = by_file(&[(2, 0), (3, 0)]);
+        by_file.file.addresses.insert(NodeId(1), "0.0.0.0:1".to_string());
+        let Step::Found(members) = by_file.decide(NodeId(1), 10) else { panic!("expected a bootstrap") };
+        assert_eq!(members.values().map(|member| &member.address).collect::<Vec<_>>(), ["", "h2:1", "h3:1"]);
     }
 
     #[test]

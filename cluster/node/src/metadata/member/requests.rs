@@ -10,7 +10,8 @@ use std::time::Duration;
 use engine::world::Clock;
 
 use super::{Ask, Participant, Read};
-use crate::metadata::outcome::told;
+use crate::metadata::CLUSTER_VERSION;
+use crate::metadata::outcome::{Refused, told};
 use crate::metadata::records::{Answer, Command, GroupStatus, Proposal, Reply, Request};
 use crate::outcome::ErrorCode;
 use crate::raft::Refusal;
@@ -121,6 +122,16 @@ impl<W: ClusterWorld> Participant<W> {
                     ));
                 }
                 Ok(())
+            }
+            Command::MoveNode { node, address, .. } if self.metadata.version() >= CLUSTER_VERSION => {
+                let mut others = self.members.iter().filter(|(other, _)| *other != node);
+                match others.find(|(other, member)| member.address == *address && self.is_at_its_address(**other)) {
+                    Some((other, _)) => {
+                        let taken = Refused::AddressTaken(*other, address.clone());
+                        Err((taken.code(), taken.to_string()))
+                    }
+                    None => Ok(()),
+                }
             }
             Command::KnowDisk { node, instead_of, .. } | Command::ReplaceDisk { node, instead_of, .. }
                 if *instead_of != 0 && membership.nodes().contains(node) =>

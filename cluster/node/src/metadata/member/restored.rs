@@ -180,7 +180,7 @@ impl<W: ClusterWorld> Participant<W> {
             from_disk: self.identity.disk,
             to_disk: 0,
             term: 0,
-            address: self.listens(),
+            address: self.address(),
             follows: 0,
             said: None,
         };

@@ -224,6 +224,28 @@ pub struct Stranger {
     pub restored: Option<Restored>,
 }
 
+/// Further envelope fields of a [`Stranger`] frame. They are appended to it, because the released types cannot gain fields. Older
+/// builds neither send nor read them.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct Responder {
+    /// The disk whose message is answered; 0 if unknown. Frames are routed by name, so a response to a copy reaches the original.
+    #[prost(fixed64, tag = "100")]
+    pub(crate) to_disk: u64,
+    /// The address that the responding process announces.
+    #[prost(string, tag = "101")]
+    pub(crate) address: String,
+}
+
+impl Responder {
+    pub(crate) fn append_to(&self, frame: &[u8]) -> Bytes {
+        [frame, &prost::Message::encode_to_vec(self)].concat().into()
+    }
+
+    pub(crate) fn of(frame: &[u8]) -> Self {
+        prost::Message::decode(frame).unwrap_or_default()
+    }
+}
+
 /// The state of a node restored from a backup.
 #[derive(Clone, Copy, PartialEq, prost::Message)]
 pub struct Restored {
@@ -435,6 +457,15 @@ mod tests {
             assert_eq!((read.cluster, read.from_disk, read.to_disk), (1, 2, 3));
             assert_eq!(read.into_message(NodeId(1), NodeId(2)), Some(message));
         }
+    }
+
+    #[test]
+    fn responder_fields_do_not_disturb_the_frame_that_carries_them() {
+        let plain = crate::wire::encode(0, 0, crate::wire::Body::Stranger(Stranger { disk: 9, ..Stranger::default() }));
+        let responder = Responder { to_disk: 7, address: "h:1".to_string() };
+        let frame = responder.append_to(&plain);
+        assert_eq!((Responder::of(&frame), Responder::of(&plain)), (responder, Responder::default()));
+        assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
     }
 
     #[test]
