@@ -80,6 +80,9 @@ struct Shared<W: ClusterWorld> {
     waits_for: ArcSwapOption<String>,
     /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
+    /// Whether this node's disk has lost log entries that it acknowledged.
+    is_rolled_back: AtomicBool,
+    rollback_bell: Notify,
     /// Incarnation number of this node's disk.
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
@@ -144,6 +147,8 @@ impl<W: ClusterWorld> Group<W> {
             has_file: AtomicBool::new(false),
             waits_for: ArcSwapOption::empty(),
             moved: ArcSwapOption::empty(),
+            is_rolled_back: AtomicBool::new(false),
+            rollback_bell: Notify::new(),
             starts: AtomicU64::new(starts),
             is_restored,
         });
@@ -340,6 +345,18 @@ impl<W: ClusterWorld> Group<W> {
         self.shared.starts.load(Ordering::Acquire)
     }
 
+    /// Whether this node's disk has lost log entries that it acknowledged, and so may have lost rows too.
+    pub(crate) fn is_rolled_back(&self) -> bool {
+        self.shared.is_rolled_back.load(Ordering::Acquire)
+    }
+
+    /// Waits until [`Self::is_rolled_back`]. Only one task may wait.
+    pub(crate) async fn rolled_back(&self) {
+        while !self.is_rolled_back() {
+            self.shared.rollback_bell.notified().await;
+        }
+    }
+
     /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
     /// may be far out of date.
     pub(crate) async fn begin_anew(&self) -> Option<u64> {
@@ -347,6 +364,7 @@ impl<W: ClusterWorld> Group<W> {
         self.shared.inbox.send(Event::BeginAnew(done)).await.ok()?;
         let disk = disk.await.ok()?;
         self.shared.starts.store(1, Ordering::Release);
+        self.shared.is_rolled_back.store(false, Ordering::Release);
         Some(disk)
     }
 
@@ -564,6 +582,10 @@ async fn run<W: ClusterWorld>(
         let moved = participant.moved();
         if moved.as_ref() != shared.moved.load().as_deref() {
             shared.moved.store(moved.map(Arc::new));
+        }
+        if participant.is_rolled_back {
+            shared.is_rolled_back.store(true, Ordering::Release);
+            shared.rollback_bell.notify_one();
         }
         next.status.stopped = done.err().map(|stopped| stopped.reason());
         let is_over = next.status.stopped.is_some();

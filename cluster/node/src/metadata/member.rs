@@ -156,6 +156,8 @@ pub(super) struct Participant<W: ClusterWorld> {
     /// A pending request to recover from quorum loss.
     recovering: Option<oneshot::Sender<Reply>>,
     successors: Successors,
+    /// Whether this disk has lost log entries that it acknowledged.
+    pub(super) is_rolled_back: bool,
     /// A pending request to reset this disk, which is a stale copy.
     beginning_anew: Option<oneshot::Sender<u64>>,
     /// Callers waiting for all applied state to be persisted.
@@ -226,6 +228,7 @@ impl<W: ClusterWorld> Participant<W> {
             founding: None,
             recovering: None,
             successors: Successors::default(),
+            is_rolled_back: false,
             beginning_anew: None,
             copying: Vec::new(),
             addresses: Addresses::default(),
@@ -329,7 +332,7 @@ impl<W: ClusterWorld> Participant<W> {
             Some(Said::Campaign(_)) => self.is_called = true,
             _ => {}
         }
-        if let Some(message) = message.into_message(from, self.node) {
+        if let Some(message) = message.into_message(from, self.node).and_then(|message| self.screen(message)) {
             let outputs = self.machine.receive(message);
             self.outputs.and_then(outputs);
         }

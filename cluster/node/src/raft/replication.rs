@@ -8,7 +8,7 @@
 
 use super::log::Entry;
 use super::machine::{Leadership, Machine, Role};
-use super::message::MessageBody;
+use super::message::{Message, MessageBody};
 use super::progress::{Mode, Progress};
 use crate::world::NodeId;
 
@@ -91,6 +91,12 @@ impl Machine {
         for (node, committed) in heartbeats {
             self.send(node, MessageBody::Heartbeat { committed, round });
         }
+    }
+
+    /// Whether `message` proves that this node has lost entries that it acknowledged: a heartbeat commits no further than that.
+    pub(crate) fn is_rolled_back(&self, message: &Message) -> bool {
+        matches!(message.body, MessageBody::Heartbeat { committed, .. } if committed > self.log.last_index())
+            && message.term >= self.hard_state.term
     }
 
     pub(super) fn on_append(

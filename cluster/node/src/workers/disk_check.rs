@@ -7,15 +7,20 @@
 //! ```
 //!
 //! Requests wait briefly for the confirmation and are then rejected until it arrives, because a stale copy must not count in any quorum.
+//!
+//! A snapshot taken since the last start has the current incarnation. It is replaced likewise, at any time, if the metadata leader shows
+//! that it lacks log entries that the disk acknowledged.
 
 use std::sync::Arc;
 use std::time::Duration;
+
+use engine::world::Clock;
 
 use super::incarnation::Incarnation;
 use super::{Next, Worker};
 use crate::context::NodeContext;
 use crate::metadata::{Answer, Command, Group, Request, Started};
-use crate::outcome::FailureKind;
+use crate::outcome::{Failure, FailureKind};
 use crate::wire::SPEAK_VERSION;
 use crate::world::ClusterWorld;
 
@@ -37,7 +42,6 @@ const MOVE: u64 = 1;
 
 /// Chooses the incarnation to announce, and persists it first.
 async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, token: u64) -> Incarnation {
-    group.knows_epoch(1).await;
     let db = context.coordinator().replica().db().clone();
     let opening = Incarnation { disk: group.view().status.disk, number: group.starts(), token, is_recorded: false };
     let start = opening.after(Incarnation::load(&db).await, group.placement().handover().is_none());
@@ -57,21 +61,23 @@ pub(crate) struct DiskCheck<W: ClusterWorld> {
     moves: u64,
     pause: Duration,
     start: Option<Incarnation>,
+    /// Whether the group has recorded this incarnation and address.
+    is_done: bool,
 }
 
 impl<W: ClusterWorld> DiskCheck<W> {
     pub(crate) fn new(context: Arc<NodeContext<W>>, group: Group<W>) -> Self {
         let client = context.world.rng("started").next_u64();
-        Self { context, group, client, number: 1, moves: 0, pause: PAUSE, start: None }
+        Self { context, group, client, number: 1, moves: 0, pause: PAUSE, start: None, is_done: false }
     }
 
-    /// Reports a changed listen address. Returns whether the group has the current one.
-    async fn report_address(&mut self) -> bool {
+    /// Reports a changed listen address, if there is one.
+    async fn report_address(&mut self) -> Result<(), Failure> {
         // Each address change is a new request: it may be refused while another node is still registered at that address.
         self.moves += 1;
-        let Some((address, instead_of)) = self.group.moved().as_deref().cloned() else { return true };
+        let Some((address, instead_of)) = self.group.moved().as_deref().cloned() else { return Ok(()) };
         let command = Command::MoveNode { node: self.context.config.node, address, instead_of };
-        self.group.request(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.is_ok()
+        self.group.request(Request::Change(command), (self.client ^ MOVE, self.moves), REQUEST_TIMEOUT).await.map(drop)
     }
 
     /// Takes a new disk id if the group has recorded a later incarnation of this disk.
@@ -86,13 +92,34 @@ impl<W: ClusterWorld> DiskCheck<W> {
             tracing::warn!(
                 "the data directory is an old copy; it gets a new disk id and is rebuilt from the other replicas"
             );
-            // Stop serving as the old disk before the new id is known.
-            self.context.coordinator().replica().becomes(NO_DISK);
-            if let Some(disk) = self.group.begin_anew().await {
-                self.context.coordinator().replica().becomes(disk);
-                self.number += 1;
-            }
+            self.take_new_disk().await;
         }
+    }
+
+    async fn take_new_disk(&mut self) {
+        // Stop serving as the old disk before the new id is known.
+        self.context.coordinator().replica().becomes(NO_DISK);
+        if let Some(disk) = self.group.begin_anew().await {
+            self.context.coordinator().replica().becomes(disk);
+            self.number += 1;
+        }
+    }
+
+    async fn replace_rolled_back(&mut self) -> Next {
+        let coordinator = self.context.coordinator();
+        coordinator.replica().epochs().wait_for_group(self.context.world.clock().now());
+        if self.group.view().status.stopped.is_some() {
+            return Next::Stop;
+        }
+        // The group looks for the new disk at the recorded address. A refusal means that an earlier attempt has changed it.
+        if !self.report_address().await.is_err_and(|failure| failure.kind == FailureKind::Timeout) {
+            tracing::warn!(
+                "the data directory was rolled back; it gets a new disk id and is rebuilt from the other replicas"
+            );
+            self.take_new_disk().await;
+            (self.is_done, self.pause) = (false, PAUSE);
+        }
+        Next::Sleep(PAUSE)
     }
 }
 
@@ -100,11 +127,19 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
     const NAME: &str = "disk check";
 
     async fn step(&mut self) -> Next {
+        tokio::select! {
+            biased;
+            () = self.group.rolled_back() => {}
+            () = self.group.knows_epoch(1), if !self.is_done => {}
+        }
+        if self.group.is_rolled_back() {
+            return self.replace_rolled_back().await;
+        }
         let start = match self.start.filter(|start| start.disk == self.group.view().status.disk) {
             Some(start) => start,
             None => *self.start.insert(begin(&self.context, &self.group, self.client).await),
         };
-        let is_known_here = self.report_address().await;
+        let is_known_here = self.report_address().await.is_ok();
         let (node, Incarnation { disk, number: starts, token: by, .. }) = (self.context.config.node, start);
         // Reuse the request number on retry, so that a lost reply does not count as another start.
         let command = Command::DiskStarted { node, disk, starts, by, speaks: SPEAK_VERSION };
@@ -112,13 +147,17 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
         let is_answered = !answer.as_ref().is_err_and(|failure| failure.kind == FailureKind::Timeout);
         // The group caches refusals, which may predate its knowledge of this disk, so use a new number after any reply.
         self.number += u64::from(is_answered);
+        if self.group.is_rolled_back() {
+            return Next::Continue;
+        }
         if answer.is_ok() {
             self.context.coordinator().replica().epochs().is_known();
             // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;
             // The node may have learned its listen address only just now.
             if is_known_here && self.group.moved().is_none() {
-                return Next::Stop;
+                self.is_done = true;
+                return Next::Continue;
             }
         }
         self.replace_if_stale(start).await;

@@ -18,7 +18,7 @@ use crate::metadata::records::{Answer, Reply};
 use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
-use crate::raft::{HardState, Machine, Membership, Snapshot, Stored};
+use crate::raft::{HardState, Machine, Membership, Message, MessageBody, Outputs, Snapshot, Stored};
 use crate::world::ClusterWorld;
 
 /// Time allowed for an election. Recovering sooner could replace a healthy group.
@@ -73,6 +73,19 @@ impl<W: ClusterWorld> Participant<W> {
         Ok(self.keep_founding().await?)
     }
 
+    /// Notices a rollback of this disk. From then on the member neither votes nor commits. It only tracks the leader, through which
+    /// the node reports its address before it takes a new disk id.
+    pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
+        self.is_rolled_back |= self.machine.is_rolled_back(&message);
+        match message.body {
+            _ if !self.is_rolled_back => Some(message),
+            MessageBody::Heartbeat { round, .. } => {
+                Some(Message { body: MessageBody::Heartbeat { committed: 0, round }, ..message })
+            }
+            _ => None,
+        }
+    }
+
     /// Discards the Raft state and rejoins as a new disk. The original may have voted or acknowledged entries since it was copied.
     pub(super) async fn begin_anew(&mut self) -> Result<(), Stopped> {
         let Some(done) = self.beginning_anew.take() else { return Ok(()) };
@@ -82,7 +95,10 @@ impl<W: ClusterWorld> Participant<W> {
         let documents = self.metadata.documents("", "").map(|(name, _)| name.to_string()).collect();
         let disk = self.rng.next_u64().max(1);
         self.store.begin_anew(disk, documents).await?;
-        (self.identity, self.is_new) = (Identity { cluster: 0, disk }, false);
+        (self.identity, self.is_new, self.is_rolled_back) = (Identity { cluster: 0, disk }, false, false);
+        // What the old disk was about to store or send must not reach the new one's log.
+        self.outputs = Outputs::default();
+        self.reads.clear();
         self.machine = Machine::new(self.node, self.settings, Stored::default());
         (self.metadata, self.applied, self.asked, self.compared) = (Metadata::default(), 0, 0, 0);
         self.hashes.clear();
