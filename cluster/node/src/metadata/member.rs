@@ -266,7 +266,7 @@ impl<W: ClusterWorld> Participant<W> {
             Event::Stranger(_, _, responder) if ![0, self.identity.disk].contains(&responder.to_disk) => {}
             Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }, responder) => {
                 let stranger = Stranger { cluster, disk, speaks };
-                self.hear_response(from, disk, responder.address);
+                self.hear_response(from, disk, responder);
                 match self.identity.cluster {
                     _ if self.restored.is_some() => self.meet_restored(from, stranger, restored),
                     0 => self.meet_of_file(from, stranger, &founding),
@@ -305,7 +305,7 @@ impl<W: ClusterWorld> Participant<W> {
             }
             let stranger = wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
             let frame = wire::encode(0, 0, wire::Body::Stranger(stranger));
-            let responder = wire::Responder { to_disk: message.from_disk, address: self.address() };
+            let responder = self.responder(from, &message);
             return self.world.network().send(Peer::Node(from), responder.append_to(&frame));
         }
         if let Some(own) = &mut self.restored {

@@ -7,7 +7,8 @@
 //!
 //! A node announces the address under `advertise`. Without one, it announces its listen address, and only if the recorded address
 //! equals its previous one: the two differ behind a mapped port or an alias. If all nodes have moved, no recorded address works, so
-//! a member without a leader also tries those in its configuration file.
+//! a member without a leader also tries those in its configuration file. Two members that have moved cannot reach each other, so
+//! the response to an announcement lists the addresses that the responder uses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,8 +18,8 @@ use engine::world::Clock;
 use super::Participant;
 use super::routes::{Routes, Source};
 use crate::config::is_wildcard;
-use crate::metadata::CLUSTER_VERSION;
-use crate::wire::GroupMessage;
+use crate::metadata::{CLUSTER_VERSION, Member};
+use crate::wire::{GroupMessage, Responder};
 use crate::world::{ClusterWorld, Network, NodeId};
 
 /// How long a member goes without hearing from a leader before it considers the configured addresses.
@@ -72,10 +73,9 @@ impl<W: ClusterWorld> Participant<W> {
             return true;
         }
         let Some(member) = self.members.get(&from) else {
-            let is_foreign = cluster != 0 && ![0, cluster].contains(&message.cluster) && message.follows != cluster;
             // Before the bootstrap, a node knows only what it calls itself, which may be `localhost`.
             let is_local = message.cluster == 0 || is_wildcard(address);
-            if !(is_foreign || is_local && self.addresses.of_file.contains_key(&from)) {
+            if !(is_local && self.addresses.of_file.contains_key(&from)) {
                 self.world.network().know(from, address);
             }
             return true;
@@ -92,12 +92,35 @@ impl<W: ClusterWorld> Participant<W> {
         message.said.is_none() || routes.reaches(from, address) || self.metadata.version() < CLUSTER_VERSION
     }
 
-    /// Handles a response to a probe, from the process with this disk that announces `address`.
-    pub(super) fn hear_response(&mut self, from: NodeId, disk: u64, address: String) {
-        if (self.restored.is_some() || self.members.get(&from).is_some_and(|member| member.disk == disk))
-            && let Some(copy) = self.addresses.routes.hear(from, address, self.world.clock().now())
-        {
+    /// What this node adds to its identity in response to `message`.
+    pub(super) fn responder(&self, from: NodeId, message: &GroupMessage) -> Responder {
+        let has_moved =
+            |member: &Member| member.disk == message.from_disk && !["", &member.address].contains(&&*message.address);
+        let peer = |(node, member): (&NodeId, &Member)| {
+            (u32::from(node.0), self.addresses.routes.detour(*node).unwrap_or(&member.address).to_string())
+        };
+        let peers = match self.members.get(&from).is_some_and(has_moved) {
+            true => self.members.iter().map(peer).collect(),
+            false => BTreeMap::new(),
+        };
+        Responder { to_disk: message.from_disk, address: self.address(), peers }
+    }
+
+    /// Handles a response to a probe, from the process with this disk.
+    pub(super) fn hear_response(&mut self, from: NodeId, disk: u64, responder: Responder) {
+        if self.restored.is_none() && self.members.get(&from).is_none_or(|member| member.disk != disk) {
+            return;
+        }
+        let (routes, now) = (&mut self.addresses.routes, self.world.clock().now());
+        if let Some(copy) = routes.hear(from, responder.address, now) {
             tracing::warn!("ignoring a second {from} at {copy}, because the first still responds; stop the copy");
+        }
+        for (node, member) in self.members.iter().filter(|(node, _)| ![self.node, from].contains(node)) {
+            if let Some(address) = responder.peers.get(&u32::from(node.0))
+                && !["", &member.address].contains(&address.as_str())
+            {
+                routes.offer(*node, (address, Source::Peer), &member.address, now);
+            }
         }
     }
 

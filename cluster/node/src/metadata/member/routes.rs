@@ -21,11 +21,13 @@ const CHALLENGE: Duration = Duration::from_secs(3);
 /// How long a candidate in use may be silent. Two members that have both moved must overlap in trying each other's candidates.
 const TRIAL: Duration = Duration::from_secs(10);
 
-/// Where a candidate address comes from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// Where a candidate address comes from, the least reliable first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     /// This node's configuration file.
     File,
+    /// A third member.
+    Peer,
     /// A message from the member, or from a copy of it.
     Member,
 }
@@ -51,11 +53,11 @@ pub(super) struct Routes {
 }
 
 impl Routes {
-    /// Offers an address that differs from the `recorded` one. An announcement replaces the file's candidate; otherwise the first stays.
+    /// Offers an address that differs from the `recorded` one. It replaces only a candidate from a less reliable source.
     pub(super) fn offer(&mut self, node: NodeId, (address, source): (&str, Source), recorded: &str, now: Instant) {
         match self.candidates.get_mut(&node) {
             Some(known) if known.address == address => known.offered = now,
-            Some(known) if known.source == Source::Member || source == Source::File => {}
+            Some(known) if known.source >= source => {}
             _ => {
                 let candidate = Candidate {
                     address: address.to_string(),

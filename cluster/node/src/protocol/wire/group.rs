@@ -7,7 +7,7 @@
 //!
 //! A message with a missing field or an unknown variant is dropped, as if the network had lost it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
@@ -234,6 +234,9 @@ pub(crate) struct Responder {
     /// The address that the responding process announces.
     #[prost(string, tag = "101")]
     pub(crate) address: String,
+    /// For a member that has moved: where the responder reaches each member, by number.
+    #[prost(btree_map = "uint32, string", tag = "102")]
+    pub(crate) peers: BTreeMap<u32, String>,
 }
 
 impl Responder {
@@ -462,7 +465,7 @@ mod tests {
     #[test]
     fn responder_fields_do_not_disturb_the_frame_that_carries_them() {
         let plain = crate::wire::encode(0, 0, crate::wire::Body::Stranger(Stranger { disk: 9, ..Stranger::default() }));
-        let responder = Responder { to_disk: 7, address: "h:1".to_string() };
+        let responder = Responder { to_disk: 7, address: "h:1".to_string(), peers: [(2, "h:2".to_string())].into() };
         let frame = responder.append_to(&plain);
         assert_eq!((Responder::of(&frame), Responder::of(&plain)), (responder, Responder::default()));
         assert_eq!(crate::wire::decode(frame), crate::wire::decode(plain));
