@@ -99,6 +99,7 @@ impl<W: ClusterWorld> Participant<W> {
         // What the old disk was about to store or send must not reach the new one's log.
         self.outputs = Outputs::default();
         self.reads.clear();
+        self.restored = None;
         self.machine = Machine::new(self.node, self.settings, Stored::default());
         (self.metadata, self.applied, self.asked, self.compared) = (Metadata::default(), 0, 0, 0);
         self.hashes.clear();
