@@ -1,4 +1,4 @@
-//! Membership changes on real processes: initialization, adding and removing nodes, and recovery from lost disks.
+//! Membership changes on real processes: initialization, adding and removing nodes, recovery from lost disks, and node identity.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a failed step is a failed test")]
 
 mod support;
@@ -34,6 +34,26 @@ impl<'f> Nodes<'f> {
     fn serve(&self, node: usize) -> Server {
         let config = self.folder.join(format!("n{node}.yaml"));
         Server::start(std::process::Command::new(STORMGLASS).args(["serve", "--config"]).arg(config))
+    }
+
+    /// Starts a node from another directory, or with other address settings.
+    fn serve_as(&self, node: usize, data: &str, addresses: &str) -> Server {
+        let config = self.folder.join(format!("{data}.yaml"));
+        std::fs::write(&config, format!("node: n{node}\ndata: {data}\n{addresses}\n")).unwrap();
+        Server::start(std::process::Command::new(STORMGLASS).args(["serve", "--config"]).arg(config))
+    }
+
+    /// Copies the directory of a running node, as a snapshot of its volume does.
+    fn snapshot(&self, node: usize, server: &Server, to: &str) {
+        server.signal("STOP");
+        let mut copy = std::process::Command::new("cp");
+        assert!(copy.current_dir(self.folder).args(["-a", &format!("data-n{node}"), to]).status().unwrap().success());
+        server.signal("CONT");
+    }
+
+    /// Whether the metadata has every node's current address.
+    fn are_known(&self) -> bool {
+        (1..=self.ports.len()).all(|node| self.document(&format!("member/n{node}"))["address"] == self.address(node))
     }
 
     fn found(&self, nodes: &[usize]) -> Printed {
@@ -201,7 +221,7 @@ fn a_node_of_another_cluster_rejects_rows_and_is_not_readmitted() {
     done(&nodes.ask("put a b --consistency all --timeout 5s"));
     // Reinitialize the third node as another cluster, at the same address and epoch.
     servers.pop().unwrap().kill();
-    std::fs::remove_dir_all(folder.path().join("data-n3")).unwrap();
+    std::fs::rename(folder.path().join("data-n3"), folder.path().join("original")).unwrap();
     // It must not be readmitted before that.
     servers.drain(..).for_each(Server::kill);
     servers.push(nodes.serve(3));
@@ -219,6 +239,58 @@ fn a_node_of_another_cluster_rejects_rows_and_is_not_readmitted() {
     assert_eq!(own.code, 1, "it has no such row: {own:?}");
     wait_until("the others know", || nodes.ask("cluster status").out.contains("belongs to cluster"));
     refused(&nodes.ask("cluster readmit n3"), 2, "has not lost its disk");
+
+    // The member kept its vote, and is well as soon as it has its address back.
+    servers.remove(0).kill();
+    servers.push(nodes.serve_as(3, "original", &format!("listen: {}", nodes.address(3))));
+    wait_until("n3 is well", || nodes.ask("cluster status").out.matches("well").count() == 3);
+}
+
+#[test]
+fn copies_of_a_member_displace_nothing_until_it_is_gone() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut nodes = Nodes::new(folder.path(), 3);
+    let mut servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
+    done(&nodes.found(&[1, 2, 3]));
+    done(&nodes.ask("cluster transfer-leader n1"));
+    done(&nodes.ask("put a old --consistency all --timeout 5s"));
+    wait_until("every start is known", || nodes.ask("metadata get start/").out.lines().count() == 3);
+    done(&nodes.ask("cluster backup"));
+    ["copy", "snapshot"].into_iter().for_each(|to| nodes.snapshot(3, &servers[2], to));
+    let (cluster, member) = (nodes.document("cluster"), nodes.document("member/n3"));
+
+    // A copy of n3 runs beside it, and a backup of n2 is recovered as a cluster of its own.
+    let ports = free_ports(2);
+    let [of_copy, of_drill] = [0, 1].map(|place| format!("127.0.0.1:{}", ports[place]));
+    let copy = nodes.serve_as(3, "copy", &format!("listen: {of_copy}"));
+    let [backups, drill] = ["backups/n2", "drill"].map(|name| folder.path().join(name));
+    done(&stormglass(&["restore", backups.to_str().unwrap(), drill.to_str().unwrap()]));
+    let drill = nodes.serve_as(2, "drill", &format!("listen: {of_drill}"));
+    done(&stormglass(&["cluster", "recover", "--node", &of_drill]));
+    wait_until("both were noticed", || {
+        let log = servers[0].log();
+        log.contains(&format!("ignoring a second n3 at {of_copy}")) && log.contains("if it is a restore drill")
+    });
+    done(&nodes.ask("put a new --consistency all --timeout 5s"));
+    done(&nodes.ask("metadata set motd hello"));
+    assert_eq!((nodes.document("cluster"), nodes.document("member/n3")), (cluster, member.clone()));
+    [copy, drill].into_iter().for_each(Server::kill);
+
+    // n3 is rolled back to its snapshot, on another machine. It lacks an entry that it acknowledged, and so it is rebuilt.
+    wait_until("n3 has acknowledged every entry", || {
+        let status: Value = serde_json::from_str(&nodes.ask("cluster status --json").out).unwrap();
+        status["asked"]["held"]["n3"] == status["asked"]["last"]
+    });
+    servers.pop().unwrap().kill();
+    nodes.ports[2] = ports[0];
+    servers.push(nodes.serve_as(3, "snapshot", &format!("listen: {of_copy}")));
+    wait_until("n3 is rebuilt", || {
+        let read = stormglass(&["get", "a", "--consistency", "one", "--timeout", "200ms", "--node", &of_copy]);
+        assert!(read.code != 0 || read.out == "new", "{read:?}");
+        nodes.document("placement-disk/n3")["instead_of"] == 0
+    });
+    assert!(nodes.are_known() && nodes.document("member/n3")["disk"] != member["disk"]);
+    wait_until("n3 votes again", || nodes.ask("cluster transfer-leader n3").code == 0);
 }
 
 #[test]
@@ -278,11 +350,19 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
         let members: String = (1..).zip(ports).map(|(node, port)| format!("  n{node}: 127.0.0.1:{port}\n")).collect();
         format!("nodes:\n{members}")
     });
-    let _servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
-    wait_until("all have new addresses", || {
-        (1..=3).all(|node| nodes.document(&format!("member/n{node}"))["address"] == nodes.address(node))
-    });
+    let mut servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
+    wait_until("all have new addresses", || nodes.are_known());
     done(&nodes.ask("put a c --consistency all"));
+
+    // Two nodes swap addresses, which leaves n1's file out of date. One of them listens at an alias of the address that it advertises.
+    servers.drain(1..).for_each(Server::kill);
+    nodes.ports.swap(1, 2);
+    let alias = format!("listen: 127.1:{}\nadvertise: {}", nodes.ports[1], nodes.address(2));
+    servers.push(nodes.serve_as(2, "data-n2", &alias));
+    servers.push(nodes.serve_as(3, "data-n3", &format!("listen: {}", nodes.address(3))));
+    wait_until("both are known at their new addresses", || nodes.are_known());
+    wait_until("all serve", || nodes.ask("put a d --consistency all").code == 0);
+    refused(&nodes.ask(&format!("cluster move n3 {}", nodes.address(2))), 2, "already used by n2");
 
     // An operator can set an address that is in no file.
     done(&nodes.ask("cluster move n3 elsewhere.example:7101"));
