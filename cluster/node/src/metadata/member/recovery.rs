@@ -19,13 +19,20 @@ use crate::metadata::state::Metadata;
 use crate::metadata::store::Identity;
 use crate::outcome::ErrorCode;
 use crate::raft::{HardState, Machine, Membership, Message, MessageBody, Outputs, Snapshot, Stored};
-use crate::world::ClusterWorld;
+use crate::world::{ClusterWorld, NodeId};
 
 /// Time allowed for an election. Recovering sooner could replace a healthy group.
 const ELECTION: Duration = Duration::from_secs(5);
 
 /// How many entries a survivor may be ahead of this node. Small enough that the change history is not swept.
 const GAP: u64 = 1 << 13;
+
+/// How many voters are up, how many there are, and whether they can elect a leader. During a change, the outgoing voters count too.
+fn count_voters(membership: &Membership, is_up: impl Fn(NodeId) -> bool) -> (usize, usize, bool) {
+    let voters = &membership.voters | &membership.outgoing;
+    let alive = voters.iter().filter(|voter| is_up(**voter)).count();
+    (alive, voters.len(), alive > 0 && membership.is_quorum(is_up))
+}
 
 impl<W: ClusterWorld> Participant<W> {
     /// Handles a pending recovery request.
@@ -111,8 +118,7 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn needs_no_recovery(&self) -> Option<(ErrorCode, String)> {
-        let voters = &self.machine.status().membership.voters;
-        let alive = voters.iter().filter(|voter| !self.is_silent(**voter)).count();
+        let (alive, voters, has_quorum) = count_voters(&self.machine.status().membership, |node| !self.is_silent(node));
         let now = self.world.clock().now();
         let led = self.led_by.map_or(self.began, |(_, at)| at);
         let successor = self.successors.forbids_recovery(now);
@@ -125,9 +131,9 @@ impl<W: ClusterWorld> Participant<W> {
                 ErrorCode::InvalidState,
                 "this node is joining a recovered cluster; restart it to cancel that".to_string(),
             )),
-            () if self.machine.is_leader() || alive > voters.len() / 2 => Some((
+            () if self.machine.is_leader() || has_quorum => Some((
                 ErrorCode::InvalidState,
-                format!("the metadata group does not need recovery: {alive} of {} voters are up", voters.len()),
+                format!("the metadata group does not need recovery: {alive} of {voters} voters are up"),
             )),
             () if successor.is_some() => successor.map(|reason| (ErrorCode::InvalidState, reason)),
             () if now.saturating_since(led) < ELECTION => Some((
@@ -136,5 +142,18 @@ impl<W: ClusterWorld> Participant<W> {
             )),
             () => None,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_group_that_lost_its_quorum_while_removing_the_lost_voters_needs_recovery() {
+        let survivors = Membership::settled([NodeId(1), NodeId(2)], []);
+        let joint = Membership { outgoing: (1..=5).map(NodeId).collect(), ..survivors.clone() };
+        assert_eq!(count_voters(&joint, |node| node.0 <= 2), (2, 5, false));
+        assert_eq!(count_voters(&survivors, |node| node.0 <= 2), (2, 2, true));
     }
 }
