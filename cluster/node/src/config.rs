@@ -126,6 +126,7 @@ struct RawConfig {
     node: String,
     data: PathBuf,
     listen: Option<String>,
+    #[serde(default, deserialize_with = "even_if_empty")]
     advertise: Option<String>,
     nodes: Option<Members>,
     replication: Option<Size>,
@@ -137,6 +138,11 @@ struct RawConfig {
     compaction: Option<String>,
     max_clock_offset: Option<String>,
     request_timeout: Option<String>,
+}
+
+/// Reads a key without a value, as an unset template variable leaves it, as empty text instead of as absent.
+fn even_if_empty<'d, D: Deserializer<'d>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    Ok(Some(Option::deserialize(deserializer)?.unwrap_or_default()))
 }
 
 /// A number or a quantity string: `3`, `"3"`, `64MiB`.
@@ -438,6 +444,7 @@ mod tests {
                 assert_eq!((&*config.listen, &*config.node.nodes[&NodeId(1)]), (listen, address));
             }
         }
+        assert!(refused(&format!("{GOOD}advertise:\n")).contains("advertise: invalid address"));
         for address in ["0.0.0.0:1", "[::]:1", "h:0", "h", "", "http://h:1", "a b:1", "::1:7101", "${POD_IP}:1"] {
             let error = refused(&format!("{GOOD}advertise: '{address}'\n"));
             assert!(error.starts_with("etc/node.yaml:6: advertise: "), "{error}");
