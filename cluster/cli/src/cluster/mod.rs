@@ -7,6 +7,7 @@ pub(crate) mod durability;
 pub(crate) mod metadata;
 mod ok_to_stop;
 mod rebalance;
+mod rejoin;
 pub(crate) mod repair;
 mod restore;
 mod status;
@@ -67,8 +68,12 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             let text =
                 format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
             print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
+            if !json {
+                say(&format!("on each other node that kept its disk, run `stormglass cluster rejoin {cluster}`"));
+            }
             Ok(ExitCode::SUCCESS)
         }
+        Cluster::Rejoin(rejoin) => rejoin::rejoin(rejoin, json).await,
         Cluster::Move(Move { member, to, asked }) => {
             let known: Option<Member> = document(&format!("member/{member}"), asked).await?;
             let instead_of = known.map_or_else(String::new, |known| known.address);

@@ -10,6 +10,8 @@
 //! A change is applied at most once, however often it is retried. If the request times out after a leader may have accepted it,
 //! the outcome is `unknown`.
 
+mod task;
+
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::path::Path;
@@ -29,7 +31,7 @@ use super::error_codes::failure_of_reply;
 use super::handover::PLACEMENT_PREFIX;
 use super::keyspaces::Keyspaces;
 use super::kinds::Kind;
-use super::member::{Ask, Event, NodesOfFile, Participant, Restored, Stopped, TICK};
+use super::member::{Ask, Event, NodesOfFile, Participant, Restored};
 use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
@@ -80,6 +82,9 @@ struct Shared<W: ClusterWorld> {
     waits_for: ArcSwapOption<String>,
     /// The current listen address and the one in the metadata, if the node has moved.
     moved: ArcSwapOption<(String, String)>,
+    /// Whether this node's disk has lost log entries that it acknowledged.
+    is_rolled_back: AtomicBool,
+    rollback_bell: Notify,
     /// Incarnation number of this node's disk.
     starts: AtomicU64,
     /// Whether the node started from a restored backup that had not rejoined a cluster yet.
@@ -146,11 +151,13 @@ impl<W: ClusterWorld> Group<W> {
             has_file: AtomicBool::new(false),
             waits_for: ArcSwapOption::empty(),
             moved: ArcSwapOption::empty(),
+            is_rolled_back: AtomicBool::new(false),
+            rollback_bell: Notify::new(),
             starts: AtomicU64::new(starts),
             is_restored,
             has_disk_failed: AtomicBool::new(false),
         });
-        drop(world.tasks().spawn("metadata group", run(shared.clone(), participant, events)));
+        drop(world.tasks().spawn("metadata group", task::run(shared.clone(), participant, events)));
         Ok(Self { shared })
     }
 
@@ -315,7 +322,11 @@ impl<W: ClusterWorld> Group<W> {
 
     /// Delivers the identity that a node returned for a probe or a misaddressed message.
     pub fn meet(&self, from: NodeId, stranger: wire::Stranger) {
-        let _ = self.shared.inbox.try_send(Event::Stranger(from, stranger));
+        self.meet_responder(from, stranger, wire::Responder::default());
+    }
+
+    pub(crate) fn meet_responder(&self, from: NodeId, stranger: wire::Stranger, responder: wire::Responder) {
+        let _ = self.shared.inbox.try_send(Event::Stranger(from, stranger, responder));
     }
 
     /// Bootstraps a cluster from these nodes once all are reachable, unless one already belongs to a cluster.
@@ -329,6 +340,11 @@ impl<W: ClusterWorld> Group<W> {
         let _ = self.shared.inbox.try_send(Event::Addresses(addresses));
     }
 
+    /// Makes this node's configured address replace the one in the metadata, whatever that is.
+    pub(crate) fn advertise(&self) {
+        let _ = self.shared.inbox.try_send(Event::Advertise);
+    }
+
     /// The current listen address and the one in the metadata, if the node has moved.
     pub(crate) fn moved(&self) -> Option<Arc<(String, String)>> {
         self.shared.moved.load_full()
@@ -339,6 +355,18 @@ impl<W: ClusterWorld> Group<W> {
         self.shared.starts.load(Ordering::Acquire)
     }
 
+    /// Whether this node's disk has lost log entries that it acknowledged, and so may have lost rows too.
+    pub(crate) fn is_rolled_back(&self) -> bool {
+        self.shared.is_rolled_back.load(Ordering::Acquire)
+    }
+
+    /// Waits until [`Self::is_rolled_back`]. Only one task may wait.
+    pub(crate) async fn rolled_back(&self) {
+        while !self.is_rolled_back() {
+            self.shared.rollback_bell.notified().await;
+        }
+    }
+
     /// Discards the cluster state and takes a new disk id, which it returns. Used when the disk is a stale copy, whose metadata
     /// may be far out of date.
     pub(crate) async fn begin_anew(&self) -> Option<u64> {
@@ -346,6 +374,7 @@ impl<W: ClusterWorld> Group<W> {
         self.shared.inbox.send(Event::BeginAnew(done)).await.ok()?;
         let disk = disk.await.ok()?;
         self.shared.starts.store(1, Ordering::Release);
+        self.shared.is_rolled_back.store(false, Ordering::Release);
         Some(disk)
     }
 
@@ -501,83 +530,4 @@ pub(super) fn begin(
 
 fn view<W: ClusterWorld>(participant: &Participant<W>) -> View {
     View { status: participant.status(), hash: participant.metadata().hash() }
-}
-
-async fn run<W: ClusterWorld>(
-    shared: Arc<Shared<W>>,
-    mut participant: Participant<W>,
-    mut events: mpsc::Receiver<Event>,
-) {
-    let clock = shared.world.clock().clone();
-    let mut next_tick = clock.now() + TICK;
-    loop {
-        let mut written = Ok(());
-        tokio::select! {
-            biased;
-            done = participant.written() => written = done,
-            () = clock.sleep_until(next_tick) => {}
-            event = events.recv() => match event {
-                Some(Event::Close(closed)) => {
-                    let _ = closed.send(participant.close().await);
-                    return;
-                }
-                Some(event) => participant.take(event),
-                None => return,
-            },
-        }
-        // Drain the inbox so that all queued events share one sync.
-        let mut closing = None;
-        while let Ok(event) = events.try_recv() {
-            match event {
-                Event::Close(closed) => closing = Some(closed),
-                event => participant.take(event),
-            }
-        }
-        let is_tick = clock.now() >= next_tick;
-        if is_tick {
-            participant.tick();
-            next_tick = clock.now() + TICK;
-        }
-        if participant.is_held_up() {
-            written = participant.written().await;
-        }
-        let done = match written {
-            Ok(()) => participant.carry_out(is_tick).await,
-            Err(error) => Err(error.into()),
-        };
-        let mut next = view(&participant);
-        if done.is_ok() && next.status.epoch > shared.placement.load().epoch() {
-            participant.placement().into_iter().for_each(|placement| shared.advance(placement));
-        }
-        if done.is_ok() {
-            let keyspaces = participant.metadata().keyspaces();
-            if !Arc::ptr_eq(&shared.keyspaces.load(), keyspaces) {
-                shared.keyspaces.store(keyspaces.clone());
-                shared.keyspaces_bell.notify_waiters();
-            }
-        }
-        let waits_for = participant.waits_for();
-        if waits_for.as_ref() != shared.waits_for.load().as_deref() {
-            shared.waits_for.store(waits_for.map(Arc::new));
-        }
-        let moved = participant.moved();
-        if moved.as_ref() != shared.moved.load().as_deref() {
-            shared.moved.store(moved.map(Arc::new));
-        }
-        let has_disk_failed = matches!(&done, Err(Stopped::Disk(error)) if !error.is_corruption());
-        shared.has_disk_failed.store(has_disk_failed, Ordering::Release);
-        next.status.stopped = done.err().map(|stopped| stopped.reason());
-        let is_over = next.status.stopped.is_some();
-        if let Some(leader) = next.status.leader.filter(|leader| shared.view.load().status.leader != Some(*leader)) {
-            tracing::info!("{leader} is the metadata leader in term {}", next.status.term);
-        }
-        shared.view.store(Arc::new(next));
-        if let Some(closed) = closing {
-            let _ = closed.send(participant.close().await);
-            return;
-        }
-        if is_over {
-            return;
-        }
-    }
 }

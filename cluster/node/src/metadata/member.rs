@@ -14,8 +14,11 @@ mod addresses;
 mod bootstrap;
 mod disk;
 mod recovery;
+mod rejoin;
 mod requests;
 mod restored;
+mod routes;
+mod strangers;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,6 +31,7 @@ use self::addresses::Addresses;
 use self::bootstrap::ByFile;
 pub(crate) use self::bootstrap::NodesOfFile;
 use self::disk::Writing;
+use self::rejoin::Successors;
 use self::requests::refused;
 pub(super) use self::restored::Restored;
 use super::outcome::RULES;
@@ -55,13 +59,15 @@ pub(super) enum Event {
     /// A message from another member.
     Message(NodeId, Box<GroupMessage>),
     /// A node's identity, returned for a probe or a misaddressed message.
-    Stranger(NodeId, wire::Stranger),
+    Stranger(NodeId, wire::Stranger, wire::Responder),
     /// This disk is a stale copy: discard its state and return a new disk id.
     BeginAnew(oneshot::Sender<u64>),
     /// The cluster's members, from the configuration file.
     File(NodesOfFile),
     /// The addresses from the configuration file, including this node's own.
     Addresses(BTreeMap<NodeId, String>),
+    /// This node's configured address is one that its peers can reach.
+    Advertise,
     /// A metadata request.
     Ask(Box<Ask>),
     /// Persist all applied state, before a backup copies the disk.
@@ -150,6 +156,9 @@ pub(super) struct Participant<W: ClusterWorld> {
     founding: Option<(Founding, oneshot::Sender<Reply>)>,
     /// A pending request to recover from quorum loss.
     recovering: Option<oneshot::Sender<Reply>>,
+    successors: Successors,
+    /// Whether this disk has lost log entries that it acknowledged.
+    pub(super) is_rolled_back: bool,
     /// A pending request to reset this disk, which is a stale copy.
     beginning_anew: Option<oneshot::Sender<u64>>,
     /// Callers waiting for all applied state to be persisted.
@@ -219,6 +228,8 @@ impl<W: ClusterWorld> Participant<W> {
             compared_every,
             founding: None,
             recovering: None,
+            successors: Successors::default(),
+            is_rolled_back: false,
             beginning_anew: None,
             copying: Vec::new(),
             addresses: Addresses::default(),
@@ -252,8 +263,11 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) fn take(&mut self, event: Event) {
         match event {
             Event::Message(from, message) => self.hear(from, *message),
-            Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }) => {
+            // The response is for another process with this node's name.
+            Event::Stranger(_, _, responder) if ![0, self.identity.disk].contains(&responder.to_disk) => {}
+            Event::Stranger(from, wire::Stranger { cluster, disk, speaks, founding, restored }, responder) => {
                 let stranger = Stranger { cluster, disk, speaks };
+                self.hear_response(from, disk, responder);
                 match self.identity.cluster {
                     _ if self.restored.is_some() => self.meet_restored(from, stranger, restored),
                     0 => self.meet_of_file(from, stranger, &founding),
@@ -267,6 +281,7 @@ impl<W: ClusterWorld> Participant<W> {
                 self.found_by_file();
             }
             Event::Addresses(addresses) => self.read_file(addresses),
+            Event::Advertise => self.addresses.is_advertised = true,
             Event::Ask(ask) => self.ask(*ask),
             Event::Keep(done) => self.copying.push(done),
             Event::Close(_) => unreachable!("the group task handles `Close`"),
@@ -274,13 +289,11 @@ impl<W: ClusterWorld> Participant<W> {
     }
 
     fn hear(&mut self, from: NodeId, message: GroupMessage) {
-        // A probe carries the sender's current address. Other messages only repeat the address in the metadata.
-        if !message.address.is_empty() && (message.said.is_none() || !self.members.contains_key(&from)) {
-            self.hear_address(from, message.from_disk, &message.address);
+        if !self.hear_address(from, &message) {
+            return;
         }
-        if message.to_disk == self.identity.disk && message.follows != 0 && message.follows == self.identity.cluster {
-            // The sender recovered the cluster after quorum loss. Its state replaces this node's.
-            (self.identity.cluster, self.is_new) = (message.cluster, true);
+        if message.follows != 0 && message.follows == self.identity.cluster {
+            self.hear_successor(from, &message);
         }
         let is_known = message.cluster == self.identity.cluster || self.identity.cluster == 0;
         if message.to_disk != self.identity.disk || !is_known || message.said.is_none() {
@@ -293,7 +306,8 @@ impl<W: ClusterWorld> Participant<W> {
             }
             let stranger = wire::Stranger { cluster, disk, speaks: SPEAK_VERSION, founding, restored };
             let frame = wire::encode(0, 0, wire::Body::Stranger(stranger));
-            return self.world.network().send(Peer::Node(from), frame);
+            let responder = self.responder(from, &message);
+            return self.world.network().send(Peer::Node(from), responder.append_to(&frame));
         }
         if let Some(own) = &mut self.restored {
             own.hear_living(from);
@@ -319,30 +333,10 @@ impl<W: ClusterWorld> Participant<W> {
             Some(Said::Campaign(_)) => self.is_called = true,
             _ => {}
         }
-        if let Some(message) = message.into_message(from, self.node) {
+        if let Some(message) = message.into_message(from, self.node).and_then(|message| self.screen(message)) {
             let outputs = self.machine.receive(message);
             self.outputs.and_then(outputs);
         }
-    }
-
-    fn meet(&mut self, from: NodeId, stranger: Stranger) {
-        let Some(member) = self.members.get(&from) else { return };
-        if !self.machine.is_leader() || (member.disk == stranger.disk && stranger.cluster == self.identity.cluster) {
-            return;
-        }
-        if member.disk == 0 && self.is_free(&stranger) {
-            let Stranger { disk, speaks, .. } = stranger;
-            self.propose_own(Command::KnowDisk { node: from, disk, instead_of: 0, speaks });
-        } else {
-            self.strangers.insert(from, stranger);
-        }
-    }
-
-    /// Whether a node may join: it supports the cluster version and belongs to no other cluster. A node from the cluster that this
-    /// one was recovered from may join; it was down during the recovery, or restored from an earlier backup.
-    fn is_free(&self, stranger: &Stranger) -> bool {
-        [0, self.identity.cluster, self.metadata.follows()].contains(&stranger.cluster)
-            && self.metadata.admits_build(stranger.speaks)
     }
 
     /// Proposes a change on the leader's own behalf. Callers retry until it is applied, so the reply is discarded.
@@ -366,23 +360,16 @@ impl<W: ClusterWorld> Participant<W> {
         // Probe members that were never contacted or that reported a different disk.
         for (node, member) in &self.members {
             if *node != self.node && (member.disk == 0 || self.strangers.contains_key(node)) {
-                let ask = GroupMessage {
-                    cluster: self.identity.cluster,
-                    from_disk: self.identity.disk,
-                    to_disk: member.disk,
-                    term: 0,
-                    address: self.address(),
-                    follows: self.metadata.follows(),
-                    said: None,
-                };
-                let frame = wire::encode(0, 0, wire::Body::Group(Box::new(ask)));
-                self.world.network().send(Peer::Node(*node), frame);
+                self.probe(*node, self.address(), self.metadata.follows());
             }
         }
-        let members = &self.members;
-        self.strangers.retain(|node, stranger| members.get(node).is_some_and(|member| member.disk != stranger.disk));
-        let strangers = self.strangers.keys().copied().collect();
-        if let Some(next) = next_membership(&self.members, &strangers, &self.machine.status()) {
+        let (members, cluster) = (&self.members, self.identity.cluster);
+        self.strangers.retain(|node, stranger| {
+            members.get(node).is_some_and(|member| (member.disk, cluster) != (stranger.disk, stranger.cluster))
+        });
+        let strangers = self.new_disks().map(|(node, _)| node).collect();
+        let is_silent = |node| self.is_silent(node);
+        if let Some(next) = next_membership(&self.members, &strangers, is_silent, &self.machine.status()) {
             // If a change is in progress or the leader is new, retry on the next tick.
             if let Ok(outputs) = self.machine.change(next) {
                 self.outputs.and_then(outputs);
@@ -410,20 +397,6 @@ impl<W: ClusterWorld> Participant<W> {
         self.applied >= self.asked.min(self.machine.status().last_index)
     }
 
-    /// Readmits a member with a new disk, once its old disk has left the Raft membership.
-    fn take_back(&mut self) {
-        let (last, membership) = (self.machine.status().last_index, self.machine.status().membership);
-        let is_out = |node| !membership.nodes().contains(node);
-        let mut free = self.strangers.iter().filter(|(node, new)| self.is_free(new) && is_out(node));
-        if self.has_heard_its_own()
-            && let Some((node, Stranger { disk, speaks, .. })) = free.next().map(|(node, new)| (*node, *new))
-        {
-            self.asked = last + 1;
-            let instead_of = self.members.get(&node).map_or(0, |member| member.disk);
-            self.propose_own(Command::ReplaceDisk { node, disk, instead_of, speaks });
-        }
-    }
-
     /// Performs all work that results from the processed events.
     ///
     /// If `is_due`, applied state is persisted now instead of with the next write.
@@ -431,6 +404,7 @@ impl<W: ClusterWorld> Participant<W> {
         self.found().await?;
         self.keep_address().await?;
         self.recover().await?;
+        self.rejoin().await?;
         self.go_on_restored().await?;
         self.begin_anew().await?;
         self.keep_applied().await?;
@@ -514,9 +488,12 @@ impl<W: ClusterWorld> Participant<W> {
         }
     }
 
-    /// This node's address in the metadata.
-    fn address(&self) -> String {
-        self.members.get(&self.node).map(|member| member.address.clone()).unwrap_or_default()
+    /// Asks a member for its identity. `address` is this node's, or empty.
+    fn probe(&self, node: NodeId, address: String, follows: u64) {
+        let Identity { cluster, disk: from_disk } = self.identity;
+        let to_disk = self.members.get(&node).map_or(0, |member| member.disk);
+        let ask = GroupMessage { cluster, from_disk, to_disk, term: 0, address, follows, said: None };
+        self.world.network().send(Peer::Node(node), wire::encode(0, 0, wire::Body::Group(Box::new(ask))));
     }
 
     /// Applies the entries that are committed and locally durable.

@@ -68,7 +68,7 @@ impl Session {
             cluster: cluster.clone(),
             findings: Findings::default(),
             has_true_clocks: plan.clocks_in_step(),
-            clients: cluster.nodes().map(client).collect(),
+            clients: cluster.machines().keys().copied().map(client).collect(),
             node: NodeId(1),
             is_current: Box::new(move |catalog| catalog.get(&name).is_some()),
             is_uncertain: false,

@@ -1,0 +1,95 @@
+//! The task that runs the local member of the metadata group.
+//! It feeds the member its events and ticks, and publishes the resulting state to the handle.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use engine::world::Clock;
+use tokio::sync::mpsc;
+
+use super::{Shared, view};
+use crate::metadata::member::{Event, Participant, Stopped, TICK};
+use crate::world::ClusterWorld;
+
+pub(super) async fn run<W: ClusterWorld>(
+    shared: Arc<Shared<W>>,
+    mut participant: Participant<W>,
+    mut events: mpsc::Receiver<Event>,
+) {
+    let clock = shared.world.clock().clone();
+    let mut next_tick = clock.now() + TICK;
+    loop {
+        let mut written = Ok(());
+        tokio::select! {
+            biased;
+            done = participant.written() => written = done,
+            () = clock.sleep_until(next_tick) => {}
+            event = events.recv() => match event {
+                Some(Event::Close(closed)) => {
+                    let _ = closed.send(participant.close().await);
+                    return;
+                }
+                Some(event) => participant.take(event),
+                None => return,
+            },
+        }
+        // Drain the inbox so that all queued events share one sync.
+        let mut closing = None;
+        while let Ok(event) = events.try_recv() {
+            match event {
+                Event::Close(closed) => closing = Some(closed),
+                event => participant.take(event),
+            }
+        }
+        let is_tick = clock.now() >= next_tick;
+        if is_tick {
+            participant.tick();
+            next_tick = clock.now() + TICK;
+        }
+        if participant.is_held_up() {
+            written = participant.written().await;
+        }
+        let done = match written {
+            Ok(()) => participant.carry_out(is_tick).await,
+            Err(error) => Err(error.into()),
+        };
+        let mut next = view(&participant);
+        if done.is_ok() && next.status.epoch > shared.placement.load().epoch() {
+            participant.placement().into_iter().for_each(|placement| shared.advance(placement));
+        }
+        if done.is_ok() {
+            let keyspaces = participant.metadata().keyspaces();
+            if !Arc::ptr_eq(&shared.keyspaces.load(), keyspaces) {
+                shared.keyspaces.store(keyspaces.clone());
+                shared.keyspaces_bell.notify_waiters();
+            }
+        }
+        let waits_for = participant.waits_for();
+        if waits_for.as_ref() != shared.waits_for.load().as_deref() {
+            shared.waits_for.store(waits_for.map(Arc::new));
+        }
+        let moved = participant.moved();
+        if moved.as_ref() != shared.moved.load().as_deref() {
+            shared.moved.store(moved.map(Arc::new));
+        }
+        let has_disk_failed = matches!(&done, Err(Stopped::Disk(error)) if !error.is_corruption());
+        shared.has_disk_failed.store(has_disk_failed, Ordering::Release);
+        if participant.is_rolled_back {
+            shared.is_rolled_back.store(true, Ordering::Release);
+            shared.rollback_bell.notify_one();
+        }
+        next.status.stopped = done.err().map(|stopped| stopped.reason());
+        let is_over = next.status.stopped.is_some();
+        if let Some(leader) = next.status.leader.filter(|leader| shared.view.load().status.leader != Some(*leader)) {
+            tracing::info!("{leader} is the metadata leader in term {}", next.status.term);
+        }
+        shared.view.store(Arc::new(next));
+        if let Some(closed) = closing {
+            let _ = closed.send(participant.close().await);
+            return;
+        }
+        if is_over {
+            return;
+        }
+    }
+}
