@@ -46,6 +46,31 @@ fn documents_survive_a_swap_and_counters_survive_contention() {
     wait_until("the cluster serves", || nodes.ask(1, "scan --consistency all").code == 0);
     swap_restore_and_undo(&nodes, &folder.path().join("backups").display().to_string());
     increment_through_all_nodes(&nodes);
+    restore_an_older_schema_version(&nodes, &folder.path().join("backups").display().to_string());
+}
+
+fn restore_an_older_schema_version(nodes: &Nodes, backups: &str) {
+    nodes.run("keyspace create p --kind document");
+    nodes.run(r#"document put k {"a":1,"b":2} --keyspace p"#);
+    nodes.run("cluster backup");
+    nodes.run(&format!("keyspace migration begin p {SWAP}"));
+    nodes.run("document delete k --keyspace p");
+    let into = nodes.0.address(1);
+    let restore = || {
+        stormglass(&[
+            "cluster",
+            "restore",
+            "--into",
+            &into,
+            "--backups",
+            backups,
+            "--keyspace",
+            "p",
+            "--existing",
+            "overwrite",
+        ])
+    };
+    assert_eq!((restore().code, nodes.get("p", "k")), (0, json!({ "a": 2, "b": 1 })));
 }
 
 fn swap_restore_and_undo(nodes: &Nodes, backups: &str) {

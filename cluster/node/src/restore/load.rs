@@ -10,13 +10,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use engine::world::Clock;
 
-use super::plan::Plan;
+use super::plan::{Plan, StatedVersions};
 use super::rows::LiveRow;
 use super::target::{Retry, first_cell};
 use super::{Existing, Progress, describe_keyspace};
 use crate::cells::{Address, Column, Rows, Selection};
 use crate::client::{Changed, Client, Condition, Values};
-use crate::documents::Side;
 use crate::metadata::{Conflict, Kind};
 use crate::outcome::{Failure, FailureKind, Level};
 use crate::rpc::together;
@@ -71,7 +70,7 @@ pub(super) struct Loader<'a, C> {
     overwrites: bool,
     is_wide: bool,
     is_linearizable: bool,
-    schema_versions: Option<(u32, u32)>,
+    schema_versions: Option<StatedVersions>,
 }
 
 impl<'a, C: Clock> Loader<'a, C> {
@@ -130,8 +129,7 @@ impl<'a, C: Clock> Loader<'a, C> {
     async fn load_row<W: ClusterWorld>(&self, client: &mut Client<W>, row: &LiveRow) -> Result<Outcome, Failure> {
         let rejected = |reason: String| Ok(Outcome::Rejected(format!("key `{}`: {reason}", row.key.escape_ascii())));
         let (began, values) = (self.retry.clock.now(), writable(&row.values));
-        let version = |(side, (old, new))| if side == Side::Old { old } else { new };
-        client.set_schema_version(row.side.zip(self.schema_versions).map(version));
+        client.set_schema_version(self.schema_versions.and_then(|versions| versions.of(row.side)));
         client.set_expiry(row.expires.map(|_| Expiry::of_stored(row.expires)));
         loop {
             match self.attempt(client, row, values).await {

@@ -60,6 +60,26 @@ impl Definition {
         })
     }
 
+    /// The schema versions in which this keyspace takes the documents of `source`. Fails if they would be mistaken for another version.
+    fn versions_for(&self, source: &Self) -> Result<Option<StatedVersions>, String> {
+        let Some(own) = &self.versions else { return Ok(None) };
+        let number = |side| source.versions.as_ref().map_or(0, |versions| versions.number(side));
+        let changes = |keyspace: &Self| keyspace.migration.as_ref().map(|open| open.changes.clone());
+        // An earlier restore may have created this keyspace, and renumbered its migration.
+        let may_be_same = self.settings.id != source.settings.id || own.number(Side::New) == number(Side::New);
+        if may_be_same && self.migration.is_some() && changes(self) == changes(source) {
+            return Ok(Some(StatedVersions { old: own.number(Side::Old), new: own.number(Side::New), served: None }));
+        }
+        let served = source.versions.as_ref().map_or(0, |versions| versions.number(versions.target));
+        if !own.accepts(served) {
+            let has = own.number(own.target);
+            return Err(format!(
+                "has schema version {has}, but the backup's documents have version {served}; restore under a new name with `--as`"
+            ));
+        }
+        Ok(Some(StatedVersions { old: number(Side::Old), new: number(Side::New), served: Some(served) }))
+    }
+
     /// Checks that this keyspace can hold the rows of `source`.
     fn check_accepts(&self, source: &Self) -> Result<(), String> {
         match (&self.kind, &source.kind) {
@@ -76,6 +96,22 @@ impl Definition {
             }
             _ => Err("exists with another kind or conflict mode; restore under a new name with `--as`".into()),
         }
+    }
+}
+
+/// The schema versions that a restore states for its documents.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct StatedVersions {
+    old: u32,
+    new: u32,
+    /// `None` if the keyspace has the backup's open migration, and can therefore infer the version.
+    served: Option<u32>,
+}
+
+impl StatedVersions {
+    /// `side` is that of a document whose content does not tell.
+    pub(super) fn of(self, side: Option<Side>) -> Option<u32> {
+        side.map(|side| if side == Side::Old { self.old } else { self.new }).or(self.served)
     }
 }
 
@@ -170,8 +206,7 @@ pub(super) struct Plan {
     pub(super) settings: Keyspace,
     pub(super) record: Record,
     pub(super) notices: Vec<String>,
-    /// The old and new version, if the keyspace has or gets the backup's open migration.
-    pub(super) schema_versions: Option<(u32, u32)>,
+    pub(super) schema_versions: Option<StatedVersions>,
 }
 
 impl Plan {
@@ -220,14 +255,13 @@ impl Plan {
         if record.creates && source.versions.as_ref().is_some_and(|it| it.number(Side::New) != last) {
             notices.push("starts again at schema version 0; update the writers that state a version".into());
         }
-        let schema_versions = source.migration.as_ref().and_then(|open| {
-            let own = found
-                .keyspace
-                .as_ref()
-                .filter(|it| it.migration.as_ref().is_some_and(|own| own.changes == open.changes));
-            let own = own.and_then(|own| own.versions.as_ref()).map(|it| (it.number(Side::Old), it.number(Side::New)));
-            own.or((record.creates && Reshape::check_new(&open.changes).is_ok()).then_some((0, 1)))
-        });
+        let schema_versions = match &found.keyspace {
+            Some(own) if !record.creates && record.stage != Stage::Done => {
+                own.versions_for(&source).map_err(refused)?
+            }
+            _ => (source.migration.as_ref().filter(|open| Reshape::check_new(&open.changes).is_ok()))
+                .map(|_| StatedVersions { old: 0, new: 1, served: None }),
+        };
         let notices = notices.iter().map(|notice| format!("{described} {notice}")).collect();
         Ok(Self { name, source, settings, record, notices, schema_versions })
     }
@@ -321,6 +355,23 @@ mod tests {
             let restarted = Record { partitions_done: 0, existing, ..halfway() };
             assert_eq!(fresh(existing).resume(&found(2, has_rows, halfway())), Ok(restarted));
         }
+    }
+
+    #[test]
+    fn documents_are_restored_only_into_a_keyspace_that_accepts_their_schema_version() {
+        let keyspace = |number, is_open: bool| {
+            let changes = Vec::from_iter(is_open.then(|| Reshape::Wrap { at: "a".into() }));
+            let migration = Migration { number, changes, ..Migration::default() };
+            let versions = Some(SchemaVersions::of_migration(&migration, None));
+            Definition { versions, migration: is_open.then_some(migration), ..Definition::default() }
+        };
+        let stated = |own: Definition, source| own.versions_for(&source).map(|versions| versions.unwrap().of(None));
+        assert_eq!(stated(keyspace(1, true), Definition::default()), Ok(Some(0)));
+        assert_eq!(stated(keyspace(1, false), keyspace(1, true)), Ok(Some(1)));
+        assert_eq!(stated(keyspace(2, true), keyspace(1, true)), Ok(Some(1)));
+        assert_eq!(stated(keyspace(1, true), keyspace(1, true)), Ok(None));
+        assert!(stated(keyspace(1, false), Definition::default()).is_err());
+        assert!(stated(keyspace(3, true), keyspace(1, false)).is_err());
     }
 
     #[test]

@@ -36,7 +36,7 @@ impl SchemaVersions {
         Self::of_migration(migration, origin)
     }
 
-    fn of_migration(migration: &Migration, origin: Option<MigrationOrigin>) -> Self {
+    pub(crate) fn of_migration(migration: &Migration, origin: Option<MigrationOrigin>) -> Self {
         let syntax = if origin.is_some() { Syntax::Arrays } else { Syntax::Plain };
         Self {
             conversion: (!migration.changes.is_empty()).then(|| Conversion::with_syntax(&migration.changes, syntax)),
@@ -48,6 +48,11 @@ impl SchemaVersions {
 
     pub(crate) fn number(&self, side: Side) -> u32 {
         if side == Side::Old { self.numbers.0 } else { self.numbers.1 }
+    }
+
+    /// Whether a writer may state this version.
+    pub(crate) fn accepts(&self, number: u32) -> bool {
+        self.stated_side(Stated::Version(number)).is_ok()
     }
 
     /// The document that clients see, and its version if that would not be inferred when it is written again.
