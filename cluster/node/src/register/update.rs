@@ -31,7 +31,9 @@ pub(crate) struct Written {
 }
 
 impl Written {
-    pub(crate) fn expiring(self, expires: Expires) -> Self {
+    /// Sets the expiry. Without one, the value keeps that of `current`.
+    pub(crate) fn expiring(self, expires: Option<Expires>, current: &Current) -> Self {
+        let expires = expires.unwrap_or(current.value.as_ref().and_then(|value| value.expires));
         Self { value: self.value.map(|value| Tagged { expires, ..value }), ..self }
     }
 }

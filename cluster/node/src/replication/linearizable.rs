@@ -100,15 +100,15 @@ fn wanted(command: &RegisterCommand, rules: Rules) -> Result<Wanted, Failure> {
         RegisterOperation::Write(value) => {
             value.as_deref().map_or(Ok(()), limits::check_value)?;
             let written = value.map(|value| rules.accept(value, stated)).transpose()?.unwrap_or_default();
-            let written = written.expiring(expires.flatten());
-            Box::new(move |_| Effect::Write(written.clone()))
+            // An older client patches by writing the whole document with the revision that it read.
+            let expires = expires.or(command.revision.is_none().then_some(None));
+            Box::new(move |current| Effect::Write(written.clone().expiring(expires, current)))
         }
         RegisterOperation::Modify(modification) => {
             let rules = rules.clone();
             Box::new(move |current| {
-                let expires = expires.unwrap_or(current.value.as_ref().and_then(|value| value.expires));
                 let modified = rules.modify(current.value.as_ref(), &modification, stated);
-                modified.map_or_else(Effect::Reject, |written| Effect::Write(written.expiring(expires)))
+                modified.map_or_else(Effect::Reject, |written| Effect::Write(written.expiring(expires, current)))
             })
         }
     };
