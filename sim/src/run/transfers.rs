@@ -47,6 +47,7 @@ pub(super) async fn finish(
     cluster: &Cluster,
     deadline_micros: u64,
 ) -> Result<Vec<NodeId>, Blocked> {
+    await_confirmations(laboratory, cluster).await;
     let Err(reason) = wait(laboratory, cluster, deadline_micros).await else { return Ok(Vec::new()) };
     let corrupt: Vec<NodeId> = cluster.nodes().filter(|node| is_corrupt(cluster, *node)).collect();
     if corrupt.is_empty() {
@@ -73,6 +74,15 @@ pub(super) async fn finish(
     let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
     cluster.wait_until_started(laboratory, deadline_micros).await;
     wait(laboratory, cluster, deadline_micros).await.map(|()| corrupt).map_err(Blocked::Stuck)
+}
+
+/// An old copy of a disk looks like a healthy member until the group rejects it. Only then does its rebuild begin.
+async fn await_confirmations(laboratory: &Laboratory, cluster: &Cluster) {
+    let is_unconfirmed = |node: &NodeId| cluster.member(*node).serving().is_some_and(|node| !node.is_disk_confirmed());
+    let deadline_micros = laboratory.now_micros() + STANDSTILL_MICROS;
+    while cluster.placement().members().iter().any(is_unconfirmed) && laboratory.now_micros() < deadline_micros {
+        laboratory.sleep_micros(LOOK_MICROS).await;
+    }
 }
 
 /// Runs `scrub --accept-loss` on the damaged nodes if another node has lost its disk. Returns whether that removed a corrupt block.

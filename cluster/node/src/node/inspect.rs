@@ -133,4 +133,9 @@ impl<W: ClusterWorld> Node<W> {
     pub fn is_leader(&self) -> bool {
         self.context().group.as_ref().is_some_and(|group: &Group<W>| group.view().status.role == "leader")
     }
+
+    /// Whether the metadata group has confirmed that this node's disk is not an old copy.
+    pub fn is_disk_confirmed(&self) -> bool {
+        self.context().coordinator().replica().epochs().is_confirmed()
+    }
 }
