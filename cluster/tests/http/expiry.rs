@@ -70,6 +70,13 @@ fn a_batch_has_an_outcome_for_each_item_and_a_query_filters_projects_and_counts(
     served.expect(400, "POST /v1/batch/put?keyspace=d", r#"{"items":[{"key":"a"}]}"#);
     served.expect(404, "POST /v1/batch/get?keyspace=nowhere", r#"{"items":[]}"#);
 
+    served.expect(201, "POST /v1/keyspaces/d/indexes", r#"{"name":"both","on":["n","age"]}"#);
+    wait_until("the compound index is built", || {
+        served.json("GET /v1/documents/d?on=both&equals=[1,30]", b"").1["documents"][0]["key"] == "c"
+    });
+    served.expect(400, "POST /v1/keyspaces/d/indexes", r#"{"name":"each","on":"items[].n","each":true}"#);
+    served.expect(400, "GET /v1/documents/d?on=n&equals=1&where=items[].n=1", "");
+
     let query = |more: &str| served.json(&format!("GET /v1/documents/d?on=n&equals=1&{more}"), b"");
     wait_until("the index is built", || query("count").0 == 200);
     assert_eq!(query("where=age%3E%3D18&field=age").1["documents"], json!([{ "key": "c", "document": { "age": 30 } }]));

@@ -82,6 +82,18 @@ pub(super) struct WriteArguments {
 }
 
 impl WriteArguments {
+    /// Refuses an option with which every row would fail.
+    pub(super) fn check(self, model: Model) -> Result<(), Failed> {
+        let reason = match model {
+            Model::Siblings | Model::Cells if self.ttl.is_some() => "--ttl cannot be used with siblings or cells",
+            _ if self.schema_version.is_some() && model != Model::Documents => {
+                "--schema-version needs a document keyspace"
+            }
+            _ => return Ok(()),
+        };
+        Err(Failed::new(ErrorCode::UnsupportedOperation, reason))
+    }
+
     pub(super) fn apply_to(self, client: &mut Client<RealClusterWorld>) {
         client.set_expiry(self.ttl);
         client.set_schema_version(self.schema_version);

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use engine::world::{Clock, Instant};
 
 use super::{Client, Values, malformed};
-use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, check_batch};
+use crate::api::{Base64, GetBatch, GetItem, GetItemReply, PutBatch, PutItem, PutItemReply, WriteOptions, check_batch};
 use crate::cells::Address;
 use crate::limits::{check_key, check_value};
 use crate::outcome::{ErrorCode, Failure, FailureKind, Level};
@@ -140,11 +140,12 @@ impl<W: ClusterWorld> Client<W> {
         time: (Instant, Duration),
     ) -> Result<Written, Failure> {
         let (BatchPut { key, value, context, expiry }, left) = (item.clone(), self.time_left(time)?);
-        let own = self.options.expiry;
-        self.set_expiry(expiry.or(own));
-        let written = self.put_knowing(key, value, context, level, left).await;
-        self.set_expiry(own);
-        Ok(Written { version: written.result?, warnings: self.take_warnings() })
+        if expiry.is_some() || self.options != WriteOptions::default() {
+            let reason = format!("{} runs an older build, which has no TTLs or schema versions; upgrade it", self.node);
+            return Err(Failure::not_applied(FailureKind::Refused, reason).with_code(ErrorCode::UpgradeRequired));
+        }
+        let version = self.put_knowing(key, value, context, level, left).await.result?;
+        Ok(Written { version, warnings: self.take_warnings() })
     }
 
     /// Reads several keys as [`Client::get_all`] does, and returns an outcome for each, in order. The reads are not a snapshot.

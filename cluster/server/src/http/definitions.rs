@@ -24,6 +24,14 @@ use crate::render::{index_json, migration_json};
 
 const INDEX: Parameter = Parameter::path("index", "The index's name.");
 
+/// The path of a field: `address.city`, or `/address/city` if a name contains dots. A compound index has a list of paths.
+#[derive(Deserialize, ToSchema)]
+#[serde(untagged, expecting = "`on` must be a path or a list of paths")]
+enum IndexPaths {
+    One(String),
+    Several(Vec<String>),
+}
+
 /// A new index.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -31,8 +39,7 @@ struct NewIndex {
     /// 1 to 255 bytes, without a slash.
     #[schema(min_length = 1, pattern = "^[^/]+$")]
     name: String,
-    /// The path of the field: `address.city`, or `/address/city` if a name contains dots.
-    on: String,
+    on: IndexPaths,
     /// Also support ordered range queries.
     #[serde(default)]
     range: bool,
@@ -124,7 +131,15 @@ async fn get_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn create_index<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let NewIndex { name, on, range, each } = input.json()?;
-    let on = IndexOn { path: on, range, each };
+    let path = match on {
+        IndexPaths::One(path) => path,
+        IndexPaths::Several(mut paths) if paths.len() < 2 => paths.pop().unwrap_or_default(),
+        IndexPaths::Several(paths) => {
+            input.admin(&served).require_upgrade().await?;
+            IndexOn::compound(&paths, range).map_err(Problem::bad_request)?.path
+        }
+    };
+    let on = IndexOn { path, range, each };
     on.check().map_err(Problem::bad_request)?;
     let command = Command::CreateIndex { keyspace: input.keyspace.clone(), name: name.clone(), on };
     Ok(created(commit(&served, &input, command).await?, &[&input.keyspace, "indexes", &name]))

@@ -22,6 +22,9 @@ use super::text::utf8;
 use super::{BadRow, Model, ROW_BYTES_MAX, quoted};
 use crate::error::Failed;
 
+/// Early 1973, in microseconds since 1970.
+const DATE_MICROS_MIN: u64 = 10_u64.pow(14);
+
 pub(super) enum Mapping {
     Exported { model: Model, now_micros: u64 },
     Whole { key: String },
@@ -107,7 +110,7 @@ impl Mapping {
             Self::Cells { key, family, time, now_micros } => {
                 let row = key_of(&mut record, key)?;
                 let timestamp = match time {
-                    Some(name) => timestamp(&required(&mut record, name)?)?,
+                    Some(name) => date(&required(&mut record, name)?)?,
                     None => *now_micros,
                 };
                 cells(record, &Address { row, family: family.clone(), qualifier: Bytes::new(), timestamp })?
@@ -125,7 +128,7 @@ fn exported(mut record: Record, model: Model, now_micros: u64) -> Result<BatchPu
     }
     decode_base64(&mut record)?;
     let expires = optional(&mut record, "expires")?.filter(|time| !time.is_empty());
-    let expiry = expires.map(|time| timestamp(&time)).transpose()?.map(|micros| Expiry::At(WallTime { micros }));
+    let expiry = expires.map(|time| date(&time)).transpose()?.map(|micros| Expiry::At(WallTime { micros }));
     let put = match model {
         Model::Values | Model::Siblings => BatchPut::new(key_of(&mut record, "key")?, required(&mut record, "value")?),
         Model::Documents => BatchPut::new(key_of(&mut record, "key")?, document(&mut record)?),
@@ -217,10 +220,8 @@ fn address(record: &mut Record, now_micros: u64) -> Result<Address, BadRow> {
         text.parse().map_err(|_| format!("`timestamp_micros` must be a whole number, found {}", quoted(text)))?
     } else {
         // `cell scan --json` prints both, for the same instant.
-        let mut times = Vec::new();
-        for name in ["timestamp", "time"] {
-            times.extend(optional(record, name)?.map(|time| timestamp(&time)).transpose()?);
-        }
+        let mut times = Vec::from_iter(optional(record, "timestamp")?.map(|time| timestamp(&time)).transpose()?);
+        times.extend(optional(record, "time")?.map(|time| date(&time)).transpose()?);
         if times.first() != times.last() {
             return Err("`timestamp` and `time` differ; remove one of them".to_string().into());
         }
@@ -232,11 +233,25 @@ fn address(record: &mut Record, now_micros: u64) -> Result<Address, BadRow> {
 /// A time as on the command line, but not an age: that would change when the import resumes.
 fn timestamp(field: &[u8]) -> Result<u64, BadRow> {
     let text = utf8(field)?.trim();
-    if !(text.bytes().all(|byte| byte.is_ascii_digit()) || text.as_bytes().get(4) == Some(&b'-')) || text.len() > 64 {
-        let expected = "expected 2026-12-22T12:00:00Z, or microseconds since 1970";
-        return Err(format!("invalid time {}: {expected}", quoted(text)).into());
+    let is_number = text.bytes().all(|byte| byte.is_ascii_digit());
+    let invalid =
+        || format!("invalid time {}: expected 2026-12-22T12:00:00Z, or a count such as @1797940800s", quoted(text));
+    if !(is_number || text.starts_with('@') || text.as_bytes().get(4) == Some(&b'-')) || text.len() > 64 {
+        return Err(invalid().into());
     }
-    Ok(moment(text)?)
+    Ok(moment(text).map_err(|reason| if is_number { reason } else { invalid() })?)
+}
+
+/// Like [`timestamp`], for a field that holds dates. A small number there is a spreadsheet's serial day or a duration, not 1970.
+fn date(field: &[u8]) -> Result<u64, BadRow> {
+    let micros = timestamp(field)?;
+    if micros < DATE_MICROS_MIN && field.trim_ascii().iter().all(u8::is_ascii_digit) {
+        return Err(format!(
+            "ambiguous time `{micros}`: expected 2026-12-22T12:00:00Z, or @{micros}us for microseconds since 1970"
+        )
+        .into());
+    }
+    Ok(micros)
 }
 
 /// One cell for each field that is not null.

@@ -238,3 +238,9 @@ proptest! {
         read(&[start.as_bytes(), &rest.concat()].concat(), "-", Model::Values);
     }
 }
+
+#[test]
+fn a_small_number_is_no_expiry_time() {
+    let file = "key,value,expires\na,1,46388\nb,2,1830000000\nc,3,@1830000000s\nd,4,";
+    assert_starts(listed(file, "-", Model::Values), &["2: ambiguous time", "3: ambiguous time", "4 c=3", "5 d=4"]);
+}

@@ -90,6 +90,7 @@ pub(crate) async fn import(import: &Import, json: bool) -> Result<ExitCode, Fail
         return Err(Failed::usage("to resume an import from a pipe, both runs need --checkpoint PATH"));
     }
     let keyspace = import.target.look_up().await?;
+    import.write.check(keyspace.model)?;
     let nodes = Nodes::find(&import.target, &import.nodes, &keyspace).await?;
     let state = first_state(import, checkpoint.as_ref(), keyspace.identity, json)?;
     let lanes =

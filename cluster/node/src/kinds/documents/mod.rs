@@ -131,7 +131,7 @@ impl DataModel for Documents {
     }
 }
 
-/// Rejects an invalid schema or migration step before it reaches the metadata log.
+/// Rejects an invalid schema, index or migration step before it reaches the metadata log.
 pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<(), Failure> {
     match request {
         Request::Change(Command::SetSchema { schema: Some(schema), .. }) => {
@@ -145,6 +145,7 @@ pub(crate) fn check_command(request: &Request, stores_versions: bool) -> Result<
                 if stores_versions { Ok(()) } else { Err(failure) }
             })
         }
+        Request::Change(Command::CreateIndex { on, .. }) => on.check_new().map_err(Failure::bad_request),
         _ => Ok(()),
     }
 }

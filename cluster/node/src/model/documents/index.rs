@@ -58,7 +58,9 @@ impl IndexOn {
     /// An index on several paths, ordered by the first, then by the second, and so on. Needs cluster version 3. The values of a query
     /// are arrays; with `range`, they may be shorter than the list of paths.
     pub fn compound(paths: &[impl AsRef<str>], range: bool) -> Result<Self, DocumentError> {
-        let pointers = paths.iter().map(|path| Ok(Pointer::of_path(path.as_ref())?.to_string()));
+        let pointers = paths.iter().map(|path| {
+            Pointer::check_has_no_arrays(path.as_ref()).and(Ok(Pointer::of_path(path.as_ref())?.to_string()))
+        });
         let path = pointers.collect::<Result<Vec<_>, DocumentError>>()?.join(SEPARATOR);
         let on = Self { path, range, each: false };
         on.check().map(|()| on)
@@ -71,6 +73,11 @@ impl IndexOn {
     /// Validates the path.
     pub fn check(&self) -> Result<(), DocumentError> {
         self.pointers().map(drop)
+    }
+
+    /// Validates an index before it is proposed. Members apply only [`IndexOn::check`], which must never change.
+    pub(crate) fn check_new(&self) -> Result<(), DocumentError> {
+        Pointer::check_has_no_arrays(&self.path)
     }
 
     /// Whether changing the value at `path` can change this index's entries.

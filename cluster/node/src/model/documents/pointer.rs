@@ -39,6 +39,17 @@ impl Pointer {
         }
     }
 
+    /// Refuses `[]`, which only migrations understand. Elsewhere it would be part of a name, and match nothing.
+    pub(crate) fn check_has_no_arrays(path: &str) -> Result<(), DocumentError> {
+        if path.starts_with('/') || !path.contains("[]") {
+            return Ok(());
+        }
+        let plain = path.replace("[]", "");
+        Err(DocumentError::Malformed(format!(
+            "invalid path `{path}`: only migrations use `[]`; write `{plain}`, for an index with `--each`"
+        )))
+    }
+
     pub(super) fn steps(&self) -> &[String] {
         &self.0
     }

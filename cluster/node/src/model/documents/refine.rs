@@ -96,6 +96,7 @@ impl Refinement {
 }
 
 fn pointer(path: &str, earlier: usize) -> Result<Pointer, DocumentError> {
+    Pointer::check_has_no_arrays(path)?;
     let pointer = Pointer::of_path(path)?;
     if earlier >= PARTS_MAX || pointer.steps().len() > DEPTH_MAX {
         let why =
