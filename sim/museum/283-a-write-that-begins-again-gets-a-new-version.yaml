@@ -17,9 +17,14 @@ edits:
       let stamped = match &mut self.stamped
   - item: TimestampedWrite::attempt
     replace: |-
-      std::mem::take(key), value.take()
+      std::mem::take(key)
     with: |-
-      key.clone(), value.clone()
+      key.clone()
+  - item: TimestampedWrite::attempt
+    replace: |-
+      value.take()
+    with: |-
+      value.clone()
   - item: TimestampedWrite::attempt
     replace: |-
       Tried::refused(failure)

@@ -6,6 +6,7 @@
 //!   transactions   isolation levels hold, and write skew is observed where it is allowed
 //!   soundness      a disk image is verified, and a flipped bit is located
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
+//!   expiry         expired values are purged from the disk
 //!   shrinking      a plan with its random choices made explicit gives the same run
 //!   amplification  the model's write and space amplification match the engine's
 //!   cap            the runs of the CAP report do not depend on the number of jobs
@@ -17,6 +18,7 @@
 mod amplification;
 mod cap;
 mod crashes;
+mod expiry;
 mod faults;
 mod ledger;
 mod predictions;

@@ -99,7 +99,8 @@ impl Structure {
             _ => json!(format!("v{serial} f{field}")),
         };
         let fields = |range: std::ops::Range<usize>, first: usize, rng: &mut Rng| -> Fields {
-            range.filter_map(|field| rng.chance(4, 5).then(|| (field, value(first + field, rng)))).collect()
+            let present: Vec<usize> = range.filter(|_| rng.chance(4, 5)).collect();
+            present.into_iter().map(|field| (field, value(first + field, rng))).collect()
         };
         let count = rng.chance(2, 3).then(|| rng.below(3));
         let items =
