@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::served::{Served, header};
-use crate::support::wait_until;
+use crate::support::{stormglass, wait_until};
 
 fn expires(served: &Served, keyspace: &str, key: &str) -> Value {
     serde_json::from_str::<Value>(&served.must(&format!("get {key} --keyspace {keyspace}"))).unwrap()["expires"].clone()
@@ -28,11 +28,8 @@ fn a_ttl_survives_patches_migrations_exports_and_restores_and_then_ends_the_valu
     served.must("cluster backup");
     served.must(r#"document patch long --merge {} --ttl none --keyspace d"#);
     assert!(time.is_string() && expires(&served, "d", "long").is_null());
-    served.must(&format!(
-        "cluster restore --into {} --backups {} --keyspace d --existing overwrite",
-        served.node,
-        file("backups")
-    ));
+    let restore = format!("cluster restore --into {} --backups {} --keyspace d", served.node, file("backups"));
+    assert_eq!(stormglass(&Vec::from_iter(restore.split(' ').chain(["--existing", "overwrite"]))).code, 0);
     assert_eq!([expires(&served, "d", "long"), expires(&served, "copy", "long")], [time.clone(), time]);
 
     for keyspace in ["d", "copy"] {

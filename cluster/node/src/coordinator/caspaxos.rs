@@ -255,7 +255,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                     return Some(Round::Failed(refused(report)));
                 }
                 _ if heard == Standing::InVain => {}
-                Some((Some(row), true)) if self.has_expired(row.expires) => return None,
+                Some((Some(row), true)) if self.has_expired(&agreement.key, row.expires) => return None,
                 Some((row, true)) => {
                     let seen = agreement.pending.state().proposer.seen(row.as_ref());
                     return seen.map(|ended| Round::Ended(Some(ended), None));
@@ -303,7 +303,7 @@ impl<W: ClusterWorld> Coordinator<W> {
             Ok(prepared) => prepared,
             Err(round) => return round,
         };
-        let has_expired = newest.as_ref().is_some_and(|row| self.has_expired(row.expires));
+        let has_expired = newest.as_ref().is_some_and(|row| self.has_expired(&agreement.key, row.expires));
         let newest = Newest { row: newest.as_ref(), is_chosen, has_expired };
         let (batch, Decision { row, results }) = decide(&waiting, agreement.level, ballot, newest);
         let Some(row) = row else { return Round::Ended(answer(&batch, results, report), None) };

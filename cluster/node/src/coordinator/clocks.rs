@@ -90,10 +90,11 @@ impl<W: ClusterWorld> Coordinator<W> {
         self.watch.lock().unwrap_or_else(PoisonError::into_inner).as_most_say(now, wall)
     }
 
-    /// Whether a value has expired. That always holds below a GC watermark, where other replicas may have purged it.
-    pub(crate) fn has_expired(&self, expires: Expires) -> bool {
+    /// Whether a value has expired. That always holds below the key's GC watermark, where other replicas may have purged it.
+    pub(crate) fn has_expired(&self, key: &[u8], expires: Expires) -> bool {
         has_expired(expires, || {
-            let watermark = Stamp { time: self.replica.floors().highest(), node: self.node };
+            let floor = self.replica.floors().of((self.placement.keyspace(), self.placement.partition_of(key)));
+            let watermark = Stamp { time: floor.closed, node: self.node };
             self.time_of_most().max(WallTime { micros: watermark.wall_micros() })
         })
     }

@@ -145,7 +145,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         for row in merged {
             match row {
                 // In a linearizable keyspace, only a proposal can decide that a value has expired.
-                Merged::Agreed(at, Some(value)) if self.has_expired(value.expires) => {
+                Merged::Agreed(at, Some(value)) if self.has_expired(&listing.key(&at), value.expires) => {
                     differing.extend(listing.is_agreed.then(|| listing.key(&at)));
                 }
                 Merged::Agreed(at, value) => rows.extend(value.map(|value| (at, value))),
@@ -214,10 +214,10 @@ impl<W: ClusterWorld> Coordinator<W> {
                 other => unreachable!("a read ended with {other:?}"),
             }
         } else {
-            let (read, late) = self.get(key, level, timeout, None).await;
+            let (read, late) = self.get(key.clone(), level, timeout, None).await;
             drop(late);
             *newer_epoch = read.newer_epoch;
-            read.completed.result?.filter(|row| !self.has_expired(row.expires)).and_then(|row| row.tagged())
+            read.completed.result?.filter(|row| !self.has_expired(&key, row.expires)).and_then(|row| row.tagged())
         })
     }
 

@@ -18,7 +18,9 @@ impl Replication for LastWriteWins {
     async fn read<W: ClusterWorld>(context: &NodeContext<W>, target: &Target<W>, read: Read) -> Outcome<GetReply, W> {
         let key = read.key.clone();
         context.across_epochs(target, read).await.map(|row| match get_reply(row, &target.keyspace, &key) {
-            reply if target.coordinator.has_expired(reply.expires) => GetReply { value: None, expires: None, ..reply },
+            reply if target.coordinator.has_expired(&key, reply.expires) => {
+                GetReply { value: None, expires: None, ..reply }
+            }
             reply => reply,
         })
     }

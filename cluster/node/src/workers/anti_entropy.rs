@@ -173,7 +173,9 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         let before_time = Stamp::time_of_wall(before);
         let mut comparison = Comparison { partition, before: before_time, others, silent, pass };
         let floor = if leads { self.next_floor(coordinator, partition) } else { 0 };
-        let is_promised = floor > 0 && coordinator.settle(&mut comparison, floor, 0).await;
+        // With a fast clock this node would promise a watermark from the future, and then reject every write below it.
+        let is_promised =
+            floor > 0 && coordinator.knows_time().await && coordinator.settle(&mut comparison, floor, 0).await;
         let mut from = Some(Bytes::new());
         while let Some(next) = from.take() {
             let began = clock.now();
