@@ -80,7 +80,7 @@ fn nodes_report_what_clients_would_find() {
     assert!(cluster.metric(1, "partitions_without_quorum").unwrap() > 0.0);
     assert_eq!(cluster.get(1, "/ready").0, 200, "the other keyspaces stay online");
     let (status, refusal) = cluster.get(1, "/v1/ok-to-stop/n2?ignore_keyspace=single");
-    assert!(status == 503 && refusal.contains("n3 is unreachable"), "{refusal}");
+    assert!(status == 409 && refusal.contains("n3 is unreachable"), "{refusal}");
 
     // The only replica of some keys is lost, so this rebuild cannot finish.
     fs::remove_dir_all(cluster.files.data(3)).unwrap();

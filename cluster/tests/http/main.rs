@@ -251,7 +251,7 @@ fn the_dashboard_and_the_commands_say_the_same() {
     assert!(metrics.contains("stormglass_request_seconds_count{kind=\"write\"} 50\n"), "{metrics}");
     assert_eq!((served.ask("GET /ready", b"").0, served.ask("GET /health", b"").0), (200, 200));
     let stop = |node: &str| served.ask(&format!("GET /v1/ok-to-stop/{node}"), b"").0;
-    assert_eq!(["n1", "n2", "one", "n1?ignore_keyspace=none"].map(stop), [503, 404, 400, 404]);
+    assert_eq!(["n1", "n2", "one", "n1?ignore_keyspace=none"].map(stop), [409, 404, 400, 404]);
 }
 
 #[test]

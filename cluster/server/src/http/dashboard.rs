@@ -5,7 +5,7 @@
 //!   GET /v1/overview            cluster health, as `stormglass top --json`; cached for one second
 //!   GET /v1/system/levels       this node's rows, as `stormglass system levels --json`; ?node=n2 or ?node=all for other nodes
 //!   GET /v1/why/user1           where the time of a read goes, as `stormglass why user1 --json`
-//!   GET /v1/ok-to-stop/n2       200 if the cluster can do without n2, as `stormglass cluster ok-to-stop n2 --json`; or else 503
+//!   GET /v1/ok-to-stop/n2       200 if the cluster can do without n2, as `stormglass cluster ok-to-stop n2 --json`; or else 409
 //!   GET /v1/openapi.json        the description of all endpoints
 //!   GET /metrics /health /ready for monitoring
 //! ```
@@ -96,13 +96,19 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(get("/metrics", "get_metrics", "Prometheus metrics", Media::text(crate::metrics::CONTENT_TYPE)), metrics);
     api.add(get("/health", "get_health", "Check that the process responds", fields()), health);
     api.add(get("/ready", "get_readiness", "Check that the node serves its replicas and can write", fields()), ready);
-    let summary = "Check that all keyspaces and the metadata group keep their quorums without a node; 503 if not";
+    let summary = "Check that all keyspaces and the metadata group keep their quorums without a node; 409 if not";
     api.add(
-        get("/v1/ok-to-stop/{node}", "check_ok_to_stop", summary, Media::json::<schemas::OkToStop>()).takes(&[
-            Parameter::path("node", "A member such as `n2`."),
-            Parameter::query("ignore_keyspace", "A keyspace that may become unavailable.").of(Shape::Texts),
-            TIMEOUT,
-        ]),
+        get("/v1/ok-to-stop/{node}", "check_ok_to_stop", summary, Media::json::<schemas::OkToStop>())
+            .takes(&[
+                Parameter::path("node", "A member such as `n2`."),
+                Parameter::query("ignore_keyspace", "A keyspace that may become unavailable.").of(Shape::Texts),
+                TIMEOUT,
+            ])
+            .returns(
+                409,
+                "Not now; `detail` says why.",
+                [Media::json::<schemas::Problem>().named("application/problem+json")],
+            ),
         ok_to_stop,
     );
     api.add(get("/v1/openapi.json", "get_openapi", "This document", fields()), openapi);
@@ -205,7 +211,7 @@ async fn ok_to_stop<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let verdict = diagnostics::ok_to_stop(&mut client, connections, (node, &ignored), input.timeout).await?;
     if !verdict.ok_to_stop {
         let detail = format!("{node} cannot be stopped now: {}", verdict.reasons.join("; "));
-        return Err(Problem::new(ErrorCode::Unavailable, detail));
+        return Err(Problem::new(ErrorCode::InvalidState, detail));
     }
     Ok(json_of(json!(verdict).to_string()))
 }
