@@ -1,7 +1,8 @@
 name: what a node has no room for is kept until it has
 about: >-
   A node returns with a full disk and rejects its hints. The hints must be kept, and replayed once the node has space
-  again. The repair that runs afterwards must find no missing rows.
+  again. Background repair races with the replay and may send a page or two of about 40 rows; without the hints it
+  sends over 300.
 seed: 1
 cluster: { nodes: 5, replication: 3, partitions: 32, metadata: true }
 network: { latency: { median: 1ms, p99: 10ms } }
@@ -14,5 +15,5 @@ workload:
 faults:
   - { at: 5s, crash: { node: n2, power: kept, down: 8s } }
   - { at: 12s, for: 10s, full_disk: { node: n2 } }
-expect: { lost_writes: 0, missing_rows: "<= 60", converged: true }
+expect: { lost_writes: 0, missing_rows: "<= 150", converged: true }
 at_least: { write: 2000 }
