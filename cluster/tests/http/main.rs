@@ -77,6 +77,9 @@ fn any_bytes_go_in_and_come_out() {
     assert_eq!(page["rows"][0]["key_base64"], "AP9hL2I=");
     let (status, fields) = served.json("GET /v1/keys/%00%ffa/b\nAccept: application/json", b"");
     assert_eq!((status, fields["value_base64"].as_str().unwrap().len()), (200, 344));
+    served.keyspace("plain", "lww");
+    assert_eq!(served.ask("PUT /v1/keys/a?keyspace=plain", &value).0, 200);
+    assert!(served.ask("GET /v1/documents/plain/a", b"").1.contains("application/octet-stream"));
 }
 
 #[test]

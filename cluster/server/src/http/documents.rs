@@ -39,7 +39,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     api.add(
         of_one(Method::GET, "get_document", "Read a document as it was written")
             .takes(CONDITIONS)
-            .returns(200, "The document, with its version in `ETag`.", [Media::any_json()])
+            .returns(200, "The document, with its version in `ETag`.", [Media::any_json(), Media::bytes()])
             .returns(304, "The version in `If-None-Match` is current.", []),
         get,
     );

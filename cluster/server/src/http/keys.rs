@@ -11,6 +11,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 use stormglass_node::client::{Changed, Client, Condition, Versioned};
 use stormglass_node::coordinator::{Completed, ConsistencyReport, Failure, FailureKind};
+use stormglass_node::documents::check;
 use stormglass_node::outcome::ErrorCode;
 use tokio::time::Instant;
 
@@ -20,7 +21,7 @@ use super::headers::{prefers_json, single};
 use super::input::Input;
 use super::parameters::{COMMON, CONDITIONS, CONSISTENCY, CONTEXT, KEY, KEYSPACE, LIMIT, RANGE, TIMEOUT, TTL};
 use super::problem::Problem;
-use super::response::{OCTETS, Reply, etag, header, in_ascii, json, link, written};
+use super::response::{JSON, OCTETS, Reply, etag, header, in_ascii, json, link, written};
 use super::{Served, Shared, schemas};
 use crate::admin::Description;
 use crate::members::Dial;
@@ -102,6 +103,8 @@ pub(super) async fn read<W: Dial>(served: &Served<W>, input: &Input, media_type:
         return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
     }
     let Some(media_type) = media_type else { return Ok((headers, fields()).into_response()) };
+    // A key-value keyspace may hold anything under a document's path.
+    let media_type = if media_type == JSON && check(&value).is_err() { OCTETS } else { media_type };
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
     headers.extend(report.map(|report| (REPORT_HEADER, header(&in_ascii(&report_json(&report).to_string())))));
     Ok((headers, Body::from(value)).into_response())
