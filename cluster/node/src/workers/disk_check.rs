@@ -44,8 +44,11 @@ const MOVE: u64 = 1;
 async fn begin<W: ClusterWorld>(context: &NodeContext<W>, group: &Group<W>, token: u64) -> Incarnation {
     let db = context.coordinator().replica().db().clone();
     let opening = Incarnation { disk: group.view().status.disk, number: group.starts(), token, is_recorded: false };
-    let start = opening.after(Incarnation::load(&db).await, group.placement().handover().is_none());
-    while start.store(&db).await.is_err() {
+    persist(context, opening.after(Incarnation::load(&db).await, group.placement().handover().is_none())).await
+}
+
+async fn persist<W: ClusterWorld>(context: &NodeContext<W>, start: Incarnation) -> Incarnation {
+    while start.store(&context.db()).await.is_err() {
         context.sleep(PAUSE).await;
     }
     start
@@ -151,6 +154,10 @@ impl<W: ClusterWorld> Worker for DiskCheck<W> {
             return Next::Continue;
         }
         if answer.is_ok() {
+            if let Some(own) = start.successor(self.client) {
+                self.start = Some(persist(&self.context, own).await);
+                return Next::Continue;
+            }
             self.context.coordinator().replica().epochs().is_known();
             // If the write fails, the next start announces this incarnation again.
             let _ = Incarnation { is_recorded: true, ..start }.store(&self.context.db()).await;

@@ -1,7 +1,8 @@
 //! The incarnation that a disk announces to the metadata group at startup (`system/0/start`).
 //!
 //! Its number rises only after the group has recorded it. If it rose at every start, an old copy of the disk could be restarted until its
-//! number had passed that of the original.
+//! number had passed that of the original. So a process may inherit an announcement, which a copy of the disk may hold too. Once that is
+//! recorded, the process announces the next number as its own, and serves only after that.
 
 use engine::Db;
 use engine::world::World;
@@ -32,6 +33,11 @@ impl Incarnation {
         }
     }
 
+    /// What the process with this token must announce after `self` has been recorded; `None` if `self` is its own.
+    pub(super) fn successor(self, token: u64) -> Option<Self> {
+        (self.token != token).then_some(Self { number: self.number + 1, token, is_recorded: false, ..self })
+    }
+
     /// Also returns `None` if the record is unreadable. The fallback, the count of openings, is never too low.
     pub(super) async fn load<W: World>(db: &Db<W>) -> Option<Self> {
         serde_json::from_slice(&db.get(&system_key(NAME)).await.ok()??.value).ok()
@@ -54,6 +60,7 @@ mod tests {
         let announced = opening(5).after(recorded, false);
         assert_eq!((announced.number, announced.token), (2, 5));
         assert_eq!(opening(6).after(Some(announced), false), announced);
+        assert_eq!((announced.successor(5), announced.successor(3)), (None, Some(opening(3))));
         assert_eq!(opening(6).after(recorded, true), opening(6));
         let other_disk = Incarnation { disk: 8, ..opening(1) };
         assert_eq!(other_disk.after(recorded, false), other_disk);
