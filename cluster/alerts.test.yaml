@@ -185,6 +185,7 @@ tests:
       - { series: 'stormglass_backups{job="stormglass", instance="n3:8101"}', values: '0x3000' }
       - { series: 'stormglass_backup_age_seconds{job="stormglass", instance="n1:8101"}', values: '0+60x1439 0+60x1439 0+60x120' }
       - { series: 'stormglass_backup_age_seconds{job="stormglass", instance="n2:8101"}', values: '0+60x3000' }
+      - { series: 'stormglass_clock_jump_seconds{job="stormglass", instance="n1:8101"}', values: '0x2000 -3600x1000' }
     promql_expr_test:
       - expr: *firing
         eval_time: 24h
@@ -193,5 +194,6 @@ tests:
         eval_time: 49h
         exp_samples:
           - { value: 1, labels: 'ALERTS{alertname="StormglassRepairOld", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassClockJumped", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassBackupOld", alertstate="firing", severity="warning", job="stormglass", instance="n2:8101"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassNoBackup", alertstate="firing", severity="warning", job="stormglass", instance="n3:8101"}' }

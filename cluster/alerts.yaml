@@ -63,6 +63,11 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has not verified some partitions for a week" }
+      - alert: StormglassClockJumped
+        expr: abs(stormglass_clock_jump_seconds) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} is ignoring a jump of its clock" }
       - alert: StormglassBackupOld
         expr: stormglass_backup_age_seconds > 2 * 86400
         labels: { severity: warning }

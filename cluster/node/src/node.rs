@@ -34,7 +34,7 @@ use crate::kinds::{self, wide::CellReclaimer};
 use crate::metadata::{Founding, Group};
 use crate::metrics::Metrics;
 use crate::outcome::{Failure, FailureKind};
-use crate::replica::{Epochs, Floors, Replica};
+use crate::replica::{Epochs, Floors, NodeTime, Replica};
 use crate::ring::Placement;
 pub use crate::service::usual_folder as usual_backups_folder;
 use crate::service::{Admission, ReplicaService, ReplyTo, Service};
@@ -43,18 +43,19 @@ pub(crate) use crate::startup::ownership::claim;
 use crate::startup::ownership::{self, Before};
 use crate::wire::{Body, ClientReply};
 use crate::workers::{
-    AntiEntropy, CONFIRMATION_TIMEOUT, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector, HintReplay,
-    HintWriter, Streaming, WorkerStatus, placement_record, spawn,
+    AntiEntropy, CONFIRMATION_TIMEOUT, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector,
+    HintReplay, HintWriter, Streaming, TimeWriter, WorkerStatus, placement_record, spawn,
 };
 use crate::world::{ClientId, ClusterWorld, Network, NodeId};
 
 /// The polling interval while draining requests.
 const DRAIN_POLL: Duration = Duration::from_millis(2);
 
-/// Loads the tombstone GC watermarks.
-async fn floors<W: ClusterWorld>(world: &W, db: &Db<W>) -> Result<Floors, StartError> {
+/// Loads the tombstone GC watermarks and the guarded time.
+async fn times<W: ClusterWorld>(world: &W, db: &Db<W>, config: &NodeConfig) -> Result<(Floors, NodeTime), StartError> {
     let floors = Floors::load(db, world.clock().now()).await;
-    floors.map_err(|refusal| StartError::PlacementRecord { reason: refusal.reason })
+    let floors = floors.map_err(|refusal| StartError::PlacementRecord { reason: refusal.reason })?;
+    Ok((floors, NodeTime::load(world, db, config.max_clock_offset).await))
 }
 
 /// A running node. Clones are the same node.
@@ -88,8 +89,8 @@ impl<W: ClusterWorld> Node<W> {
         let opened = Db::open(world.clone(), &config.data, config.engine_options()).await?;
         claim(&opened.0, &config.data, &ownership::of_fixed_members(&config)).await?;
         let epochs = Epochs::new(placement.epoch(), placement.epoch());
-        let floors = floors(&world, &opened.0).await?;
-        Ok(Self::assemble(world, config, opened, placement, (epochs, floors), None))
+        let (floors, time) = times(&world, &opened.0, &config).await?;
+        Ok(Self::assemble(world, config, opened, placement, (epochs, floors, time), None))
     }
 
     /// Opens a node that gets its cluster state from the metadata group: from its disk, from `founding` if the disk has none, or from the
@@ -148,8 +149,8 @@ impl<W: ClusterWorld> Node<W> {
         if group.starts() > 1 {
             epochs.wait_for_group(world.clock().now() + CONFIRMATION_TIMEOUT);
         }
-        let floors = floors(&world, &db).await?;
-        Ok(Self::assemble(world, config, (db, recovery), placement, (epochs, floors), Some(group)))
+        let (floors, time) = times(&world, &db, &config).await?;
+        Ok(Self::assemble(world, config, (db, recovery), placement, (epochs, floors, time), Some(group)))
     }
 
     fn assemble(
@@ -157,7 +158,7 @@ impl<W: ClusterWorld> Node<W> {
         config: NodeConfig,
         (db, recovery): (Db<W>, Recovery),
         placement: Arc<Placement>,
-        (epochs, floors): (Epochs, Floors),
+        (epochs, floors, time): (Epochs, Floors, NodeTime),
         group: Option<Group<W>>,
     ) -> Self {
         let metrics = Arc::new(Metrics::default());
@@ -166,7 +167,7 @@ impl<W: ClusterWorld> Node<W> {
         let own = (config.node, disk);
         let offset = (config.max_clock_offset, config.durability == engine::Durability::Always);
         let replica =
-            Replica::new(world.clone(), db, own, placement.clone(), (epochs, floors), offset, metrics.clone());
+            Replica::new(world.clone(), db, own, placement.clone(), (epochs, floors, time), offset, metrics.clone());
         let coordinator = Coordinator::new(world, config.node, placement, replica, config.max_clock_offset, metrics);
         let context = Arc::new(NodeContext::new(config, group, coordinator, kinds::model_of));
         let (workers, migrations) = (WorkerStatus::new(&context), Arc::<Migrations>::default());
@@ -236,6 +237,8 @@ impl<W: ClusterWorld> Node<W> {
         }
         spawn(world, AntiEntropy { context: context(), repairs: repairs.clone() });
         spawn(world, FailureDetector::new(context(), inbox.gossip.clone()));
+        spawn(world, ClockComparison::new(context()));
+        spawn(world, TimeWriter::new(context()));
         spawn(world, HintWriter { context: context(), hints: hints.clone() });
         spawn(world, HintReplay { context: context(), hints: hints.clone() });
     }

@@ -157,6 +157,11 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
             one(vitals.repair_age.as_secs_f64()),
         ),
         gauge(
+            "clock_jump_seconds",
+            "How far the wall clock is ahead of the time that this node uses; 0 unless a clock jump is being ignored.",
+            one(vitals.clock_jump_micros as f64 / 1e6),
+        ),
+        gauge(
             "backups",
             "Complete backups in this node's backup folder.",
             if_known(vitals.backups.map(|count| count as f64)),
@@ -330,6 +335,7 @@ rule_files: [alerts.yaml]
 | StormglassRebuilding | A disk has been rebuilding for 15 minutes. | Stop no other node until it has finished. |
 | StormglassStreamingBlocked | A rebuild or a move has been blocked for ten minutes. | `stormglass cluster status` names the cause. |
 | StormglassRepairOld | A partition has not been verified for a week. | Run `stormglass repair`, which names what prevents it. |
+| StormglassClockJumped | A node has ignored a jump of its wall clock for a minute. | Check its time service; see [Clock skew](docs/runbooks.md#clock-skew). |
 | StormglassBackupOld | A node's newest backup is two days old. | Run `stormglass cluster backup`, and check its schedule. |
 | StormglassNoBackup | A node has had no backup for two days. | The same. Remove this rule if you back up in another way. |
 | StormglassWritersSoonWait | An engine is close to throttling writes. | Reduce the write load, or use a faster disk. |

@@ -31,8 +31,19 @@ pub(super) struct ClockState {
     anchor_now_nanos: u64,
     anchor_wall_nanos: i128,
     drift_ppm: i64,
-    /// True time and skew at the start, and before and after each change.
-    skews: Vec<(u64, i64)>,
+    /// The sum of all steps of the wall clock.
+    stepped_micros: i64,
+    /// At the start, and before and after each change.
+    skews: Vec<Skew>,
+}
+
+/// The error of a wall clock at one moment, in microseconds.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Skew {
+    pub(crate) at: u64,
+    pub(crate) error: i64,
+    /// The part of the error that steps have caused.
+    pub(crate) stepped: i64,
 }
 
 impl ClockState {
@@ -44,7 +55,8 @@ impl ClockState {
             anchor_now_nanos: zero_nanos,
             anchor_wall_nanos: wall_micros * 1_000,
             drift_ppm: drift_ppm.clamp(-MAX_DRIFT_PPM, MAX_DRIFT_PPM),
-            skews: vec![(0, skew_micros)],
+            stepped_micros: 0,
+            skews: vec![Skew { at: 0, error: skew_micros, stepped: 0 }],
         }
     }
 
@@ -74,8 +86,12 @@ impl ClockState {
         i64::try_from(wall - honest).unwrap_or(if wall < honest { i64::MIN } else { i64::MAX })
     }
 
+    fn skew(&self, at: u64) -> Skew {
+        Skew { at, error: self.skew_micros(at), stepped: self.stepped_micros }
+    }
+
     fn note_skew(&mut self, true_micros: u64) {
-        self.skews.push((true_micros, self.skew_micros(true_micros)));
+        self.skews.push(self.skew(true_micros));
     }
 
     /// The first true microsecond at which `now` reaches `deadline`; `None` if that is beyond the end of virtual time.
@@ -166,7 +182,10 @@ impl ClockControl {
 
     /// Steps the wall clock forward or back by `micros`. `now` is unaffected.
     pub fn step_micros(&self, micros: i64) {
-        self.change("clock step", micros, |clock| clock.anchor_wall_nanos += i128::from(micros) * 1_000);
+        self.change("clock step", micros, |clock| {
+            clock.anchor_wall_nanos += i128::from(micros) * 1_000;
+            clock.stepped_micros = clock.stepped_micros.saturating_add(micros);
+        });
     }
 
     /// Sets the drift of both clocks, in parts per million of true time (positive is fast). Clamped to ±90%.
@@ -208,11 +227,11 @@ impl ClockControl {
         state.seat(self.seat).clock.skew_micros(state.now_micros())
     }
 
-    /// Points of true time and skew, in microseconds, from the start until now. The skew is linear between two points.
-    pub(crate) fn skew_history(&self) -> Vec<(u64, i64)> {
+    /// The skew from the start until now. It is linear between two points.
+    pub(crate) fn skew_history(&self) -> Vec<Skew> {
         let state = self.shared.lock();
         let (clock, now) = (&state.seat(self.seat).clock, state.now_micros());
-        clock.skews.iter().copied().chain([(now, clock.skew_micros(now))]).collect()
+        clock.skews.iter().copied().chain([clock.skew(now)]).collect()
     }
 
     fn change(&self, kind: &'static str, amount: i64, change: impl FnOnce(&mut ClockState)) {

@@ -46,6 +46,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::thread;
 
+pub(crate) use self::clock::Skew;
 pub use self::clock::{ClockControl, SimulatedClock, WALL_ZERO_MICROS};
 pub use self::counters::{Counters, DiskCounters, SeatCounters};
 pub use self::disk::{

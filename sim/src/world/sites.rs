@@ -4,6 +4,7 @@
 
 /// Every site, ordered by name.
 pub const BUGGIFY_SITES: &[&str] = &[
+    "a clock jump is believed after a few seconds",
     "a commit takes one write though more may wait",
     "a commit waits between its append and its sync",
     "a disk is filled with a few rows at a time",

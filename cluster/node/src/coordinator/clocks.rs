@@ -13,7 +13,7 @@ use engine::world::{Clock, Instant, WallTime};
 
 use super::{Coordinator, Failure, FailureKind};
 use crate::outcome::ErrorCode;
-use crate::versioning::{Expires, Stamp, Standing, has_expired};
+use crate::versioning::{ClockWatch, Expires, Readings, Stamp, Standing, has_expired};
 use crate::wire::{self, Body, ReplicaScan};
 use crate::world::{ClusterWorld, NodeId};
 
@@ -25,6 +25,9 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The longest that a proposer waits for a probe.
 const A_MOMENT: Duration = Duration::from_millis(50);
+
+/// For this long after a clock jump, even writes below a quorum wait for a probe.
+const RECENT: Duration = Duration::from_secs(1);
 
 impl<W: ClusterWorld> Coordinator<W> {
     /// Fails if this node's clock disagrees with the majority.
@@ -76,18 +79,40 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
+    /// Probes briefly if the wall clock has just jumped: after a suspension, the guarded time is behind until the peers confirm the jump.
+    pub(super) async fn settle_recent_jump(&self, deadline: Instant) {
+        let since =
+            self.replica.time().with(self.world.clock(), |guard, now, _| Some(now.saturating_since(guard.jumped()?)));
+        if since.is_some_and(|since| since < RECENT) {
+            self.refresh_clocks(deadline).await;
+        }
+    }
+
+    /// Probes all other nodes once, if the guarded time differs from the wall clock or from the peers.
+    pub(crate) async fn compare_clocks_if_needed(&self) {
+        let (clock, time) = (self.world.clock(), self.replica.time());
+        if time.with(clock, |guard, _, _| guard.lead().is_some()) || self.standing() == Standing::OutOfStep {
+            self.probe_round(clock.now() + CHECK_TIMEOUT, |have_all| have_all).await;
+            // A node without peers gets no sample.
+            time.with(clock, |guard, now, _| guard.reconcile(self.placement.members().len().max(1), now));
+        }
+    }
+
     /// A ballot above `ahead`, based on the existing clock samples.
     pub(super) fn ballot_above(&self, ahead: Option<Stamp>) -> Stamp {
-        let wall = self.time_of_most();
+        let wall = self.with_watch(|watch, now, guarded| watch.as_most_say(now, guarded));
         // Acceptors refuse ballots below their GC watermark.
         let above = ahead.map_or(0, |ahead| ahead.time.saturating_add(1)).max(self.replica.floors().highest());
         Stamp { time: Stamp::time_of_wall(wall.micros).max(above), node: self.node }
     }
 
-    /// The estimated wall time of the majority. With a stopped local clock, nothing would expire.
+    /// The time for TTLs and retention: that of the majority, because nothing would expire by a stopped local clock. While the guarded
+    /// time slews back, only timestamps need its lead.
     pub(crate) fn time_of_most(&self) -> WallTime {
-        let (now, wall) = (self.world.clock().now(), self.world.clock().wall());
-        self.watch.lock().unwrap_or_else(PoisonError::into_inner).as_most_say(now, wall)
+        let most = self.with_watch(|watch, now, guarded| watch.as_most_say(now, guarded));
+        let lead =
+            self.replica.time().with(self.world.clock(), |guard, _, _| guard.lead().filter(|_| guard.is_slewing()));
+        WallTime { micros: most.micros.saturating_sub_signed(lead.unwrap_or(0)) }
     }
 
     /// Whether a value has expired. That always holds below the key's GC watermark, where other replicas may have purged it.
@@ -100,8 +125,6 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     async fn probe_clocks(&self, deadline: Instant) -> Result<(), Failure> {
-        let others: Vec<NodeId> =
-            self.placement.members().iter().copied().filter(|member| *member != self.node).collect();
         let clock = self.world.clock();
         // All waiters share one probe.
         let _probing = tokio::select! {
@@ -110,29 +133,42 @@ impl<W: ClusterWorld> Coordinator<W> {
             () = clock.sleep_until(deadline) => return Err(self.unheard()),
         };
         while self.standing() == Standing::Unknown {
-            let mut exchange = self.exchanges.open();
-            let asked = clock.now();
-            self.ask(
-                &exchange,
-                &others,
-                &Body::ReplicaScan(ReplicaScan { is_probe: true, limit: 1, ..Default::default() }),
-            );
-            let patience = clock.sleep_until(deadline.min(asked + PATIENCE));
-            tokio::pin!(patience);
-            while self.standing() == Standing::Unknown {
-                tokio::select! {
-                    biased;
-                    (from, reply) = exchange.reply() => {
-                        self.watch_clock(from, &reply, asked);
-                    }
-                    () = &mut patience => break,
-                }
-            }
+            self.probe_round(deadline.min(clock.now() + PATIENCE), |_| self.standing() != Standing::Unknown).await;
             if clock.now() >= deadline && self.standing() == Standing::Unknown {
                 return Err(self.unheard());
             }
         }
         Ok(())
+    }
+
+    /// Probes all other nodes, and records their replies until `until` or `is_enough`, which is told whether all have replied.
+    async fn probe_round(&self, until: Instant, is_enough: impl Fn(bool) -> bool) {
+        let (clock, members) = (self.world.clock(), self.placement.members());
+        let mut silent: Vec<NodeId> = members.iter().copied().filter(|member| *member != self.node).collect();
+        let (mut exchange, asked) = (self.exchanges.open(), clock.now());
+        self.ask(
+            &exchange,
+            &silent,
+            &Body::ReplicaScan(ReplicaScan { is_probe: true, limit: 1, ..Default::default() }),
+        );
+        while !is_enough(silent.is_empty()) {
+            let (from, reply) = tokio::select! {
+                biased;
+                reply = exchange.reply() => reply,
+                () = clock.sleep_until(until) => return,
+            };
+            silent.retain(|node| *node != from);
+            // Older builds do not guard their time.
+            let wall = WallTime { micros: reply.version.map_or(reply.wall_micros, |version| version.time) };
+            let theirs = Readings { wall, guarded: WallTime { micros: reply.wall_micros } };
+            self.replica.time().with(clock, |guard, now, _| {
+                if guard.jumped().is_none_or(|jumped| jumped <= asked) {
+                    guard.hear(from, theirs, asked, now);
+                    guard.reconcile(members.len(), now);
+                }
+            });
+            self.watch_clock(from, &reply, asked);
+        }
     }
 
     fn unheard(&self) -> Failure {
@@ -145,8 +181,16 @@ impl<W: ClusterWorld> Coordinator<W> {
     }
 
     fn standing(&self) -> Standing {
-        let (now, wall) = (self.world.clock().now(), self.world.clock().wall());
-        self.watch.lock().unwrap_or_else(PoisonError::into_inner).standing(now, wall)
+        self.with_watch(ClockWatch::standing)
+    }
+
+    /// Calls `function` with the samples taken since the wall clock last jumped, the monotonic time and the guarded time.
+    fn with_watch<T>(&self, function: impl FnOnce(&mut ClockWatch, Instant, WallTime) -> T) -> T {
+        let mut watch = self.watch.lock().unwrap_or_else(PoisonError::into_inner);
+        self.replica.time().with(self.world.clock(), |guard, now, readings| {
+            watch.note_jump(guard.jumped());
+            function(&mut watch, now, readings.guarded)
+        })
     }
 
     /// Records the clock sample in a reply. Returns whether the sender's clock is more than `max_clock_offset` from ours.
@@ -154,10 +198,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         if from == self.node || reply.wall_micros == 0 {
             return false;
         }
-        let (now, ours) = (self.world.clock().now(), self.world.clock().wall());
         let theirs = WallTime { micros: reply.wall_micros };
-        let mut watch = self.watch.lock().unwrap_or_else(PoisonError::into_inner);
-        watch.compare(from, theirs, ours);
-        watch.hear(from, theirs, ours, now.saturating_since(asked), now)
+        self.with_watch(|watch, now, ours| watch.sample(from, (theirs, ours), asked, now))
     }
 }

@@ -236,6 +236,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         if is_of_all && required > 1 && required >= majority(replicas.len()) {
             self.know_clock(started + timeout).await?;
         } else {
+            self.settle_recent_jump(started + timeout).await;
             self.check_clock()?;
         }
         let mut known = self.known_version(&key, &replicas).await;
@@ -327,9 +328,10 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Issues a stamp for a new write. The caller must have checked that the clock can be trusted.
     fn stamp(&self, floor: Option<Stamp>) -> Result<Stamp, Failure> {
-        let wall = self.world.clock().wall();
-        let stamp = self.clock.lock().unwrap_or_else(PoisonError::into_inner).next(wall, floor);
-        stamp.map_err(|error| Failure::not_applied(FailureKind::Refused, error.to_string()))
+        let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        let wall = self.replica.wall();
+        clock.forget_future(wall);
+        clock.next(wall, floor).map_err(|error| Failure::not_applied(FailureKind::Refused, error.to_string()))
     }
 
     /// Sends `body` to every node in `to`; the replies arrive in `exchange`. The local replica is served in a separate task.

@@ -26,6 +26,7 @@ pub(crate) mod rebuild;
 mod scan;
 mod serve;
 mod streaming;
+mod time;
 mod tombstones;
 mod update;
 mod watermarks;
@@ -43,7 +44,7 @@ use crate::metrics::Metrics;
 use crate::outcome::ErrorCode;
 use crate::replica_set::{Admission, Disk, Request, admit};
 use crate::ring::{PartitionId, Placement};
-use crate::versioning::{HybridClock, Merged, ReadRow, Stamp, merge};
+use crate::versioning::{HybridClock, Merged, ReadRow, Readings, Stamp, merge};
 use crate::world::NodeId;
 use admission::Load;
 use failures::Failures;
@@ -59,6 +60,7 @@ pub(crate) use owner::{OF_GROUP, is_of_group, system_key};
 pub(crate) use promises::{forget_promises, forget_promises_of_keyspace};
 pub(crate) use scan::{PAGE_BYTES, ReplicaPage};
 pub(crate) use serve::{outdated, serve_replica};
+pub(crate) use time::NodeTime;
 pub(crate) use watermarks::Floors;
 
 /// A clock that stepped back across a restart can give two rows the same stamp. The row with the greater bytes wins everywhere.
@@ -149,6 +151,7 @@ pub(crate) struct Replica<W: World> {
     failures: Arc<Failures>,
     load: Load,
     floors: Arc<Floors>,
+    time: Arc<NodeTime>,
     /// The newest hybrid time that a client has written here in a keyspace with covering tombstones.
     newest_write: Arc<AtomicU64>,
     model: Arc<dyn DataModel>,
@@ -162,7 +165,7 @@ impl<W: World> Replica<W> {
         db: Db<W>,
         (node, disk): (NodeId, u64),
         placement: Arc<Placement>,
-        (epochs, floors): (Epochs, Floors),
+        (epochs, floors, time): (Epochs, Floors, NodeTime),
         (max_clock_offset, is_durable): (Duration, bool),
         metrics: Arc<Metrics>,
     ) -> Self {
@@ -181,6 +184,7 @@ impl<W: World> Replica<W> {
             failures: Arc::default(),
             load: Load::default(),
             floors: Arc::new(floors),
+            time: Arc::new(time),
             newest_write: Arc::default(),
             model: Arc::new(KeyValue),
             index_usage: Arc::default(),
@@ -274,8 +278,13 @@ impl<W: World> Replica<W> {
         self.failures.take()
     }
 
+    pub(crate) fn time(&self) -> &NodeTime {
+        &self.time
+    }
+
+    /// The guarded time.
     pub(crate) fn wall(&self) -> WallTime {
-        self.world.clock().wall()
+        self.time.read(self.world.clock()).guarded
     }
 
     /// Syncs the log on a node that acknowledges ordinary writes before they are synced.
@@ -288,7 +297,8 @@ impl<W: World> Replica<W> {
 
     /// The GC clock (`gc_clock.rs`), in microseconds since 1970.
     pub(crate) fn gc_micros(&self) -> u64 {
-        self.floors.gc_micros(self.world.clock())
+        let Readings { wall, guarded } = self.time.read(self.world.clock());
+        self.floors.gc_micros(self.world.clock().now(), wall.min(guarded))
     }
 
     /// Reads a key of which this node is a current or next replica. During a rebuild, the coordinator decides whether the response counts.

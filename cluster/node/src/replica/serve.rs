@@ -9,10 +9,11 @@ use super::{INVENTORY, Origin, Refusal, Replica, ReplicaPage};
 use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::register::{Refused, Vote};
 use crate::repair::Missing;
+use crate::versioning::Readings;
 use crate::versioning::Stamp;
 use crate::wire::{
     Body, ReplicaCompare, ReplicaCompared, ReplicaHeal, ReplicaHints, ReplicaMissing, ReplicaReply, ReplicaRow,
-    ReplicaScan, ReplicaUpdate, ReplicaVote, ReplicaVoted,
+    ReplicaScan, ReplicaUpdate, ReplicaVote, ReplicaVoted, Version,
 };
 
 /// A replica's reply to a request from an older epoch.
@@ -27,7 +28,7 @@ pub(crate) fn outdated(asked: u64, own: u64) -> ReplicaReply {
 /// An applied sibling update is always reported. It counts in no quorum, and a retry on another replica would give the value a second dot.
 pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) -> ReplicaReply {
     let (own, mut answer) = (replica.placement().epoch(), Ok(ReplicaReply::default()));
-    let mut has_made_dot = false;
+    let (mut has_made_dot, is_probe) = (false, matches!(&body, Body::ReplicaScan(scan) if scan.is_probe));
     if replica.newer_epoch().is_none() {
         let is_update = matches!(body, Body::ReplicaUpdate(_));
         let held = match &body {
@@ -51,7 +52,9 @@ pub(crate) async fn serve_replica<W: World>(replica: &Replica<W>, body: Body) ->
         let failure = code.into_iter().fold(failure, Failure::with_code);
         ReplicaReply { refused: Some(failure.to_wire()), ..Default::default() }
     });
-    ReplicaReply { wall_micros: replica.wall().micros, ..reply }
+    let Readings { wall, guarded } = replica.time().read(replica.world().clock());
+    let version = if is_probe { Some(Version { time: wall.micros, node: 0 }) } else { reply.version };
+    ReplicaReply { wall_micros: guarded.micros, version, ..reply }
 }
 
 async fn answer_replica<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {

@@ -13,7 +13,14 @@ use crate::versioning::Stamp;
 impl<W: World> Replica<W> {
     /// The newest stamp that a client has written here. A new covering tombstone must exceed it.
     pub(crate) fn newest_write(&self) -> Stamp {
-        Stamp { time: self.newest_write.load(Ordering::Acquire), node: self.node }
+        let newest = Stamp { time: self.newest_write.load(Ordering::Acquire), node: self.node };
+        if !self.is_too_far_ahead(newest) {
+            return newest;
+        }
+        // The clock has been corrected since that write, which must not block all others.
+        let time = Stamp::time_of_wall(self.wall().micros);
+        self.newest_write.fetch_min(time, Ordering::AcqRel);
+        Stamp { time, ..newest }
     }
 
     /// The version to report for a stored write. A newer covering tombstone supersedes it like a newer version.

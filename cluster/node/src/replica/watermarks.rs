@@ -18,7 +18,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, World};
+use engine::world::{Instant, WallTime, World};
 use engine::{Batch, Db, ScanLimits};
 
 use serde::{Deserialize, Serialize};
@@ -139,11 +139,10 @@ impl Floors {
     pub(crate) async fn store_waits<W: World>(
         &self,
         db: &Db<W>,
-        clock: &impl Clock,
+        now: Instant,
         has_cells: bool,
     ) -> Result<(), engine::Error> {
-        self.gc_micros(clock);
-        let waits = self.waits(clock.now());
+        let waits = self.waits(now);
         if has_cells || !waits.floors.is_empty() {
             db.put(system_key(WAITS), serde_json::to_vec(&waits).expect("wait times serialize to JSON")).await?;
         }
@@ -151,9 +150,8 @@ impl Floors {
     }
 
     /// Advances the GC clock, and returns its time in microseconds since 1970.
-    pub(super) fn gc_micros(&self, clock: &impl Clock) -> u64 {
-        let (mut held, now, wall) =
-            (self.clock.lock().unwrap_or_else(PoisonError::into_inner), clock.now(), clock.wall());
+    pub(super) fn gc_micros(&self, now: Instant, wall: WallTime) -> u64 {
+        let mut held = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
         let (before, since) = held.unwrap_or((GcClock::new(wall.micros), now));
         held.insert((before.advanced(now.saturating_since(since), wall.micros, self.kept() / 2), now)).0.trusted
     }

@@ -207,6 +207,7 @@ impl<W: ClusterWorld> Monitor<W> {
             blocks_healed: self.workers.maintenance.blocks_healed(),
             is_rebuilding: replica.is_rebuilding(),
             repair_age: self.workers.repairs.verified_until_micros().map(age).unwrap_or_default(),
+            clock_jump_micros: replica.time().ignored_micros(self.context.world.clock()),
             backups: stock.map(|stock| stock.complete),
             backup_age: stock.and_then(|stock| stock.newest_micros).map(age),
         }

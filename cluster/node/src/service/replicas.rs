@@ -10,7 +10,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use engine::world::{Clock, Tasks, linger};
+use engine::world::{Tasks, linger};
 
 use super::Admission;
 use crate::context::NodeContext;
@@ -93,7 +93,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         if message.epoch != own_epoch {
             Metrics::add(&context.metrics.replica_epoch_refused, 1);
             return Ok(ReplicaReply {
-                wall_micros: context.world.clock().wall().micros,
+                wall_micros: coordinator.replica().wall().micros,
                 ..outdated(message.epoch, own_epoch)
             });
         }
@@ -120,7 +120,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
     }
 
     fn refusal(&self, failure: &Failure) -> ReplicaReply {
-        let wall_micros = self.context.world.clock().wall().micros;
+        let wall_micros = self.context.coordinator().replica().wall().micros;
         ReplicaReply { refused: Some(failure.to_wire()), wall_micros, ..Default::default() }
     }
 

@@ -31,6 +31,8 @@ pub struct Vitals {
     pub is_rebuilding: bool,
     /// The longest time for which a partition whose repair this node leads has not been verified.
     pub repair_age: Duration,
+    /// How far the wall clock is ahead of the time that the node uses. It is 0 unless a clock jump is being ignored.
+    pub clock_jump_micros: i64,
     /// The complete backups in its backup folder; `None` until the folder has been read.
     pub backups: Option<usize>,
     /// The age of the newest of them.

@@ -253,8 +253,10 @@ impl<W: ClusterWorld> Worker for GcClockWriter<W> {
         let (context, coordinator) = (&self.0, self.0.coordinator());
         let replica = coordinator.replica();
         let has_cells = context.keyspaces().numbers().any(|(id, _)| has_partitioner(id));
+        // Reading the GC clock advances it.
+        replica.gc_micros();
         // Without the record, the next process waits longer.
-        let _ = replica.floors().store_waits(replica.db(), context.world.clock(), has_cells).await;
+        let _ = replica.floors().store_waits(replica.db(), context.world.clock().now(), has_cells).await;
         Next::Sleep(GC_CLOCK_INTERVAL.min(replica.floors().kept() / 4))
     }
 }

@@ -9,6 +9,7 @@
 //! | `placement_record.rs`, `release.rs` | persists each epoch; deletes partitions that were handed over |
 //! | `disk_check.rs` | detects a stale copy of the disk at startup |
 //! | `maintenance.rs`, `healing.rs` | reclaims space, scrubs tables, rebuilds corrupt blocks |
+//! | `timekeeping.rs` | compares clocks after a jump, and stores the time reached |
 //! | `dropped_keyspaces.rs` | deletes the data of dropped keyspaces |
 //!
 //! The workers of a data model are in its folder below `kinds/`.
@@ -24,6 +25,7 @@ mod maintenance;
 pub(crate) mod placement_record;
 mod release;
 mod streaming;
+mod timekeeping;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,6 +40,7 @@ pub(crate) use self::hinted_handoff::{HintReplay, HintWriter};
 pub(crate) use self::maintenance::Maintenance;
 pub(crate) use self::placement_record::EpochKeeper;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
+pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
 use crate::context::NodeContext;
 use crate::hints::Hints;
 use crate::wire::Fact;

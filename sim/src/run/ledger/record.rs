@@ -17,7 +17,7 @@ use crate::check::ledger::{Cause, Clocks};
 use crate::check::soundness::NodeAtRest;
 use crate::run::nodes::Cluster;
 use crate::scenario::{Durability, Injection, Plan};
-use crate::world::{DiskFault, DiskImage, FileKind, Laboratory};
+use crate::world::{DiskFault, DiskImage, FileKind, Laboratory, Skew};
 
 /// Nodes get this long to act on a change before their disks are imaged.
 const DELAY_MICROS: u64 = 100_000;
@@ -52,6 +52,7 @@ pub(in crate::run) struct Recorder {
     laboratory: Laboratory,
     interval_micros: u64,
     syncs_every_write: bool,
+    max_clock_offset_micros: u64,
     state: Arc<Mutex<State>>,
 }
 
@@ -69,6 +70,7 @@ impl Recorder {
             laboratory: laboratory.clone(),
             interval_micros: plan.workload.duration_micros / SNAPSHOTS_PER_RUN,
             syncs_every_write: plan.cluster.durability == Durability::Always,
+            max_clock_offset_micros: plan.cluster.max_clock_offset_micros,
             state: Arc::default(),
         }
     }
@@ -146,9 +148,9 @@ impl Recorder {
         let last = self.snapshot(cluster);
         let errors = |disk: &NodeAtRest| {
             let points = cluster.member(disk.node).machine.clock().skew_history();
-            points.into_iter().map(|(at, skew)| (at as i64 - zero_micros as i64, skew)).collect()
+            possible_errors(&points, zero_micros, self.max_clock_offset_micros)
         };
-        let clocks = Clocks(last.disks.iter().map(errors).collect());
+        let clocks = Clocks(last.disks.iter().flat_map(errors).collect());
         self.keep(last);
         let mut snapshots = std::mem::take(&mut self.lock().snapshots);
         snapshots.sort_by_key(|snapshot| snapshot.at_micros);
@@ -210,4 +212,20 @@ fn corruption(injection: &Injection, syncs_every_write: bool) -> Option<(NodeId,
         _ => return None,
     };
     Some((*node, if *file == Some(FileKind::Table) { Cause::Detectable } else { Cause::Silent }))
+}
+
+/// The errors that a node's time can have had: that of its wall clock, and from each step beyond `max_offset` on, the one that it has if
+/// it ignores all further steps.
+fn possible_errors(points: &[Skew], zero_micros: u64, max_offset: u64) -> Vec<Vec<(i64, i64)>> {
+    let at = |point: &Skew| point.at as i64 - zero_micros as i64;
+    let mut held = BTreeMap::new();
+    for (place, pair) in points.windows(2).enumerate() {
+        if pair[0].stepped.abs_diff(pair[1].stepped) > max_offset {
+            held.entry(pair[0].stepped).or_insert(place);
+        }
+    }
+    let line = |(kept, from): (i64, usize)| {
+        points[from..].iter().map(|point| (at(point), point.error.saturating_sub(point.stepped - kept))).collect()
+    };
+    held.into_iter().map(line).chain([points.iter().map(|point| (at(point), point.error)).collect()]).collect()
 }

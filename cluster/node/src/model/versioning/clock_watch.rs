@@ -33,6 +33,8 @@ pub(crate) struct ClockWatch {
     beginning_micros: Option<u64>,
     /// The same difference for the majority's clock, as last estimated.
     most_began_micros: Option<u64>,
+    /// When the wall clock last jumped.
+    jumped: Option<Instant>,
 }
 
 /// The state of this node's clock relative to its peers.
@@ -51,7 +53,7 @@ impl ClockWatch {
     pub(crate) fn new(peers: usize, max_clock_offset: Duration) -> Self {
         let tolerated_micros = u64::try_from(max_clock_offset.as_micros() / 2).unwrap_or(u64::MAX);
         let (heard, ahead) = (BTreeMap::new(), BTreeMap::new());
-        Self { peers, tolerated_micros, heard, ahead, beginning_micros: None, most_began_micros: None }
+        Self { peers, tolerated_micros, heard, ahead, beginning_micros: None, most_began_micros: None, jumped: None }
     }
 
     /// Resets the samples for a new peer count. The last estimate of the majority's clock applies until new samples arrive.
@@ -59,16 +61,42 @@ impl ClockWatch {
         Self { peers, heard: BTreeMap::new(), ahead: BTreeMap::new(), ..*self }
     }
 
-    /// Records a sample: the peer's clock read `theirs` in a response received at `now`, when ours read `ours`. Returns whether the offset
-    /// exceeds `max_clock_offset` even after subtracting `round_trip`.
-    pub(crate) fn hear(
+    /// Discards the samples if the wall clock has jumped since the last call: the machine may have been suspended.
+    pub(crate) fn note_jump(&mut self, jumped: Option<Instant>) {
+        if std::mem::replace(&mut self.jumped, jumped) != jumped {
+            self.heard.clear();
+        }
+    }
+
+    /// Records a peer's time and ours on receipt of its reply, and returns the result of [`Self::hear`]. A reply to a request from before
+    /// a jump is ignored, because the monotonic clock does not show how old it is.
+    pub(crate) fn sample(
         &mut self,
         peer: NodeId,
-        theirs: WallTime,
-        ours: WallTime,
-        round_trip: Duration,
+        (theirs, ours): (WallTime, WallTime),
+        asked: Instant,
         now: Instant,
     ) -> bool {
+        if self.jumped.is_some_and(|jumped| jumped > asked) {
+            return true;
+        }
+        self.follow(now, ours);
+        self.compare(peer, theirs, ours);
+        self.hear(peer, theirs, ours, now.saturating_since(asked), now)
+    }
+
+    /// Discards the samples if the local time has stepped.
+    fn follow(&mut self, now: Instant, wall: WallTime) {
+        let beginning = wall.micros.saturating_sub(now.as_micros());
+        let before = self.beginning_micros.replace(beginning).unwrap_or(beginning);
+        if before.abs_diff(beginning) > self.tolerated_micros {
+            self.heard.clear();
+        }
+    }
+
+    /// Records a sample: the peer's clock read `theirs` in a response received at `now`, when ours read `ours`. Returns whether the offset
+    /// exceeds `max_clock_offset` even after subtracting `round_trip`.
+    fn hear(&mut self, peer: NodeId, theirs: WallTime, ours: WallTime, round_trip: Duration, now: Instant) -> bool {
         let error = u64::try_from(round_trip.as_micros()).unwrap_or(u64::MAX);
         let certain = theirs.micros.abs_diff(ours.micros).saturating_sub(error);
         self.heard.insert(peer, (now, certain > self.tolerated_micros));
@@ -76,17 +104,13 @@ impl ClockWatch {
     }
 
     /// Records the signed offset of a peer, for [`Self::as_most_say`].
-    pub(crate) fn compare(&mut self, peer: NodeId, theirs: WallTime, ours: WallTime) {
+    fn compare(&mut self, peer: NodeId, theirs: WallTime, ours: WallTime) {
         self.ahead.insert(peer, theirs.micros.wrapping_sub(ours.micros).cast_signed());
     }
 
     /// Classifies the local clock, which reads `wall`, against the recent samples.
     pub(crate) fn standing(&mut self, now: Instant, wall: WallTime) -> Standing {
-        let beginning = wall.micros.saturating_sub(now.as_micros());
-        let before = self.beginning_micros.replace(beginning).unwrap_or(beginning);
-        if before.abs_diff(beginning) > self.tolerated_micros {
-            self.heard.clear();
-        }
+        self.follow(now, wall);
         let fresh = self.heard.values().filter(|(at, _)| now.saturating_since(*at) <= FRESH);
         let (mut agreeing, mut differing) = (0, 0);
         fresh.for_each(|(_, differs)| *if *differs { &mut differing } else { &mut agreeing } += 1);

@@ -63,6 +63,14 @@ impl HybridClock {
         Ok(stamp)
     }
 
+    /// Forgets earlier stamps that are too far ahead of `wall`. They would block every write of this node, although its clock has been
+    /// corrected since.
+    pub(crate) fn forget_future(&mut self, wall: WallTime) {
+        if Self::too_far_ahead(Stamp { time: self.last, node: self.node }, wall, self.max_offset) {
+            self.last = 0;
+        }
+    }
+
     /// Whether a new stamp is more than `max_offset` ahead of `wall`. Such a stamp would supersede all writes from other nodes until their
     /// clocks catch up.
     pub fn too_far_ahead(stamp: Stamp, wall: WallTime, max_offset: Duration) -> bool {

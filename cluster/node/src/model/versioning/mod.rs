@@ -18,6 +18,7 @@
 mod clock_watch;
 mod context;
 mod expiry;
+mod guarded_clock;
 mod hybrid_clock;
 mod merge;
 mod register;
@@ -29,6 +30,7 @@ pub(crate) use clock_watch::{ClockWatch, Standing};
 pub(crate) use context::{context_of_key, is_context_of_other_key};
 pub use expiry::Expiry;
 pub(crate) use expiry::{EncodedExpiry, Expires, has_expired};
+pub(crate) use guarded_clock::{GuardedClock, HOLD, Readings};
 pub use hybrid_clock::{HybridClock, TooFarAhead};
 pub(crate) use merge::{Merged, covers, merge, without_purged};
 pub(crate) use register::{Agreed, Tagged};

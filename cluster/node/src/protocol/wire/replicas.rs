@@ -243,7 +243,7 @@ pub struct ReplicaReply {
     /// Get: the row, when there is one.
     #[prost(bytes = "bytes", optional, tag = "2")]
     pub row: Option<Bytes>,
-    /// Put: the version that the replica holds now.
+    /// Put: the version that the replica holds now. Probe: `time` is its unguarded wall clock, in microseconds since 1970.
     #[prost(message, optional, tag = "3")]
     pub version: Option<Version>,
     /// Scan: rows in key order.
@@ -252,7 +252,7 @@ pub struct ReplicaReply {
     /// Scan: every row before this key is in the page; empty when the page reaches the end.
     #[prost(bytes = "bytes", tag = "5")]
     pub complete_until: Bytes,
-    /// The replica's wall clock when it replied, in microseconds since 1970.
+    /// The replica's guarded time when it replied, in microseconds since 1970.
     #[prost(fixed64, tag = "6")]
     pub wall_micros: u64,
     /// The replica's epoch, if it rejected the request for having an older one.

@@ -1,0 +1,75 @@
+//! Maintains the node's guarded time (`versioning/guarded_clock.rs`).
+//!
+//! ```text
+//!   while a jump is ignored, or the peers disagree   compare with all other nodes, so that an idle node recovers too
+//!   every 5 s, unless the node is idle               store the time reached
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use engine::Sequence;
+
+use super::{Next, Worker};
+use crate::context::NodeContext;
+use crate::world::ClusterWorld;
+
+const COMPARISON_INTERVAL: Duration = Duration::from_millis(500);
+
+/// After a restart with an earlier wall clock, the newest rows cannot be overwritten for at most this long.
+const STORE_INTERVAL: Duration = Duration::from_secs(5);
+
+pub(crate) struct ClockComparison<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    was_held: bool,
+}
+
+impl<W: ClusterWorld> ClockComparison<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
+        Self { context, was_held: false }
+    }
+}
+
+impl<W: ClusterWorld> Worker for ClockComparison<W> {
+    const NAME: &str = "clock comparison";
+
+    async fn step(&mut self) -> Next {
+        let coordinator = self.context.coordinator();
+        coordinator.compare_clocks_if_needed().await;
+        let ignored = coordinator.replica().time().ignored_micros(self.context.world.clock()) as f64 / 1e6;
+        match (std::mem::replace(&mut self.was_held, ignored != 0.0), self.was_held) {
+            (false, true) => {
+                tracing::warn!("the wall clock has jumped by {ignored:+.1} s; the node keeps its earlier time")
+            }
+            (true, false) => tracing::info!("the node follows the wall clock again"),
+            _ => {}
+        }
+        Next::Sleep(COMPARISON_INTERVAL)
+    }
+}
+
+pub(crate) struct TimeWriter<W: ClusterWorld> {
+    context: Arc<NodeContext<W>>,
+    /// The engine's sequence number after the last record.
+    stored_at: Sequence,
+}
+
+impl<W: ClusterWorld> TimeWriter<W> {
+    pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
+        Self { stored_at: context.db().snapshot().sequence(), context }
+    }
+}
+
+impl<W: ClusterWorld> Worker for TimeWriter<W> {
+    const NAME: &str = "time record";
+
+    async fn step(&mut self) -> Next {
+        let coordinator = self.context.coordinator();
+        let (time, db) = (coordinator.replica().time(), coordinator.replica().db());
+        // A full or failed disk is reported elsewhere.
+        if db.snapshot().sequence() != self.stored_at && time.store(db, self.context.world.clock()).await.is_ok() {
+            self.stored_at = db.snapshot().sequence();
+        }
+        Next::Sleep(STORE_INTERVAL)
+    }
+}
