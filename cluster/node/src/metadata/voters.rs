@@ -47,11 +47,12 @@ pub(super) fn next_membership(
     let ready = usable.iter().filter(stays).filter(|node| !now.voters.contains(node) && has_log(node)).copied();
     let mut candidates: Vec<NodeId> = voting.iter().copied().chain(ready).collect();
     let mut most = odd(members.keys().filter(stays).count().min(VOTERS_MAX));
-    if most < SAFE && now.voters.len() >= SAFE {
+    let staying = most.min(candidates.len());
+    if staying < SAFE && now.voters.len() >= SAFE {
         // A draining member keeps its vote until it is removed or can be replaced.
         let leaving = usable.iter().filter(|node| members[node].is_draining && now.voters.contains(node));
-        candidates.extend(leaving.take(SAFE - most));
-        most = SAFE;
+        candidates.extend(leaving.take(SAFE - staying));
+        most = most.max(SAFE);
     }
     let count = most.min(odd(candidates.len()).max(voting.len()));
     let mut spare = candidates.split_off(count.min(candidates.len()));
@@ -148,6 +149,14 @@ mod tests {
         let next = next_membership(members, &set(strangers), |_| false, status)?;
         let numbers = |nodes: BTreeSet<NodeId>| nodes.into_iter().map(|node| node.0).collect();
         Some((numbers(next.voters), numbers(next.learners)))
+    }
+
+    #[test]
+    fn a_draining_voter_stays_until_its_successor_has_the_log() {
+        let mut all = members(&[1, 2, 3, 4]);
+        all.entry(NodeId(2)).and_modify(|member| member.is_draining = true);
+        assert_eq!(next(&all, &[], &status(&[1, 2, 3], &[4], &[(4, 2)])), None);
+        assert_eq!(next(&all, &[], &status(&[1, 2, 3], &[4], &[(4, 999)])), Some((vec![1, 3, 4], vec![2])));
     }
 
     #[test]
