@@ -38,6 +38,8 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const PAGE_ATTEMPTS: u32 = 3;
 const PAUSE: Duration = Duration::from_millis(100);
 
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
+
 const GIVE_UP: &str = "restore a backup or run `stormglass scrub --accept-loss`";
 
 /// Greater than every engine key of a node.
@@ -87,10 +89,18 @@ impl Healer {
         let mut pass =
             Pass { context, group, hints, keyspaces: group.keyspaces(), accepts_loss, unreachable: BTreeSet::new() };
         let (layout, partitions) = (pass.layout(), context.coordinator().placement().partitions());
-        let mut result = Ok(());
+        let (mut result, mut rechecked) = (Ok(()), context.world.clock().now());
         for (mut start, end) in ranges {
             let end = end.unwrap_or(Bytes::from_static(LAST_KEY));
             while start < end {
+                // The reads may only have failed for a while. A pass over many ranges must not keep those blocks refused.
+                if context.world.clock().now().saturating_since(rechecked) >= RECHECK_INTERVAL {
+                    context.db().recheck_quarantined().await;
+                    if context.db().quarantined().len() < blocks.len() {
+                        return result;
+                    }
+                    rechecked = context.world.clock().now();
+                }
                 let (found, next) = region(&start, &layout, partitions);
                 let next = next.filter(|next| *next < end).unwrap_or(end.clone());
                 result = result.and(pass.rebuild(found, start..next.clone()).await);
