@@ -18,6 +18,6 @@ edits:
       }
   - item: AntiEntropy::make_equal
     replace: |-
-      if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, floor, 0).await
+      if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, 0, 0).await
     with: |-
       if is_promised && coordinator.settle(&mut comparison, floor, 0).await

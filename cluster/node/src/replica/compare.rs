@@ -73,6 +73,13 @@ impl<W: World> Replica<W> {
         self.floors.raise(&self.db, of, (step.promised, step.closed), self.world.clock().now()).await
     }
 
+    /// Whether a row is older than the promised GC watermark. Only repair may deliver such a row: a hint that arrived after the
+    /// comparison would stay on this replica alone, because the others keep it out once the watermark is closed.
+    pub(super) fn is_below_promise(&self, key: &[u8], row: &Bytes) -> bool {
+        let promised = self.floors.of((self.placement.keyspace(), self.placement.partition_of(key))).promised;
+        promised > 0 && ReadRow::decode(row.clone()).is_ok_and(|read| read.row.stamp.time < promised)
+    }
+
     fn partition(&self, number: u32) -> Result<PartitionId, Refusal> {
         let partition = u16::try_from(number).ok().filter(|_| number < self.placement.partitions());
         partition.map(PartitionId).ok_or_else(|| Refusal::definite("no such partition"))

@@ -146,6 +146,7 @@ async fn answer_vote<W: World>(replica: &Replica<W>, vote: ReplicaVote) -> Resul
 
 /// Handles a repair or hint request on a replica.
 async fn answer_repair<W: World>(replica: &Replica<W>, body: Body) -> Result<ReplicaReply, Refusal> {
+    let are_hints = matches!(body, Body::ReplicaHints(_));
     let (rows, compared) = match body {
         Body::ReplicaCompare(ReplicaCompare { range: Some(range), root }) => {
             (Vec::new(), replica.compare(&range, root).await?)
@@ -156,7 +157,8 @@ async fn answer_repair<W: World>(replica: &Replica<W>, body: Body) -> Result<Rep
             (rows, ReplicaCompared { lacks, complete_until, ..Default::default() })
         }
         Body::ReplicaHeal(ReplicaHeal { rows }) | Body::ReplicaHints(ReplicaHints { rows, .. }) => {
-            let rows: Vec<(Bytes, Bytes)> = rows.into_iter().map(|row| (row.key, row.row)).collect();
+            let rows = rows.into_iter().filter(|row| !are_hints || !replica.is_below_promise(&row.key, &row.row));
+            let rows: Vec<(Bytes, Bytes)> = rows.map(|row| (row.key, row.row)).collect();
             let stored = replica.take_in(&rows).await? as u32;
             // The sender may delete its own copy after this reply.
             replica.sync_relaxed_writes().await?;

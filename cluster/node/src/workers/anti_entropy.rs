@@ -200,8 +200,9 @@ impl<W: ClusterWorld> AntiEntropy<W> {
                 return None;
             }
         }
-        // Every replica reconfirms its promise before any of them closes the watermark.
-        if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, floor, 0).await {
+        // Every replica confirms the epoch before any of them closes the watermark. None promises again: a disk that was rolled back
+        // since the comparison has lost its promise, and must not close.
+        if is_promised && comparison.pass.obstacle.is_empty() && coordinator.settle(&mut comparison, 0, 0).await {
             coordinator.settle(&mut comparison, floor, floor).await;
         }
         let Comparison { mut pass, silent, .. } = comparison;
