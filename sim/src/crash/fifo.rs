@@ -36,6 +36,8 @@ struct Aging {
     bounds: Fifo,
     /// A lower bound on the dropped writes, from the last check.
     gone: usize,
+    /// An upper bound. It is higher if later writes have replaced the oldest ones that may be left.
+    gone_most: usize,
     /// Bytes of the largest table so far.
     largest_bytes: u64,
 }
@@ -53,15 +55,15 @@ pub(super) fn age(seed: u64) -> Result<(), String> {
     let options = Options { strategy, durability: Durability::Always, ..plan.options.clone() };
     let machine = SoloMachine::new(DiskSettings::default(), seed);
     let ledger = Ledger::new(machine.record());
-    let (mut gone, mut largest_bytes) = (0, 0);
+    let (mut gone, mut gone_most, mut largest_bytes) = (0, 0, 0);
     for life in &plan.lives {
         let live = async |world: SoloWorld| {
             let (handles, _) = open(&world, &options).await.map_err(|error| error.to_string())?;
             let (ledger, bounds) = (ledger.clone(), bounds.clone());
-            let mut aging = Aging { handles, world, ledger, bounds, gone, largest_bytes };
-            aging.live(&life.steps).await.map(|()| (aging.gone, aging.largest_bytes))
+            let mut aging = Aging { handles, world, ledger, bounds, gone, gone_most, largest_bytes };
+            aging.live(&life.steps).await.map(|()| (aging.gone, aging.gone_most, aging.largest_bytes))
         };
-        (gone, largest_bytes) = machine.run(rng.next_u64(), live)?;
+        (gone, gone_most, largest_bytes) = machine.run(rng.next_u64(), live)?;
     }
     let (log, boundaries) = (ledger.log(), machine.take_recording());
     log.check_sequences()?;
@@ -70,7 +72,8 @@ pub(super) fn age(seed: u64) -> Result<(), String> {
         let survivors = survivors(&boundaries[last].image, SURVIVORS_DRAWN_FROM, &mut rng);
         let survivor = &survivors[rng.below(survivors.len() as u64) as usize];
         let machine = SoloMachine::found(&boundaries[last].image, survivor, DiskSettings::default(), seed);
-        let recovered = machine.run(rng.next_u64(), |world| recover(world, &options, &log, log.bounds(last), gone));
+        let recovered =
+            machine.run(rng.next_u64(), |world| recover(world, &options, &log, log.bounds(last), gone_most));
         recovered.map_err(|message| {
             format!("after a power loss at crash point {last} with disk state {survivor:?}, {message}")
         })?;
@@ -151,6 +154,7 @@ impl Aging {
         let gone =
             gone.ok_or_else(|| format!("data other than the oldest is missing from {count} writes: {found:?}"))?;
         self.gone = gone;
+        self.gone_most = (gone..=count).rfind(|gone| is_without(&found, &log, *gone, (count, wall))).unwrap_or(gone);
         let Fifo { max_bytes, max_age_micros } = self.bounds;
         if max_bytes > 0 && settled && bytes > max_bytes {
             return Err(format!("{bytes} bytes remain after compaction finished; the limit is {max_bytes}"));
@@ -166,5 +170,13 @@ impl Aging {
             return Err(format!("{gone} writes were dropped, but only {old} are older than {max_age_micros} µs"));
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_dropped_write_may_be_missing_after_a_crash_although_a_later_one_hid_that_at_the_end() {
+        assert_eq!(super::age(90_216), Ok(()));
     }
 }
