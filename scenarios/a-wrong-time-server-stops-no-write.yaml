@@ -14,3 +14,4 @@ expect:
   lost_writes: 0
   linearizable: true
   availability: [{ during: 2s..4s, is: ">= 95%" }, { during: 7s..14s, is: ">= 95%" }]
+at_least: { delete: 50 }

@@ -66,9 +66,18 @@ pub fn write_page(directory: &Path, facts: &RunFacts, detail: &RunDetail) -> Res
 
 /// Writes the report of a campaign into `directory` and returns the path of its HTML page.
 pub fn write_campaign(directory: &Path, facts: &CampaignFacts) -> Result<PathBuf, ReportError> {
-    let page = campaign::campaign_page(facts)?;
+    write_campaign_with_matrix(directory, facts, None)
+}
+
+/// Like [`write_campaign`], with a section on the faults and features that overlapped.
+pub fn write_campaign_with_matrix(
+    directory: &Path,
+    facts: &CampaignFacts,
+    matrix: Option<&campaign::OverlapMatrix>,
+) -> Result<PathBuf, ReportError> {
+    let page = campaign::page_with_matrix(facts, matrix)?;
     create(directory)?;
-    write_file(directory, "campaign.md", &campaign::campaign_markdown(facts))?;
+    write_file(directory, "campaign.md", &campaign::markdown_with_matrix(facts, matrix))?;
     for (name, svg) in [("coverage.svg", campaign::coverage_svg(facts)), ("speed.svg", campaign::speed_svg(facts))] {
         if let Some(svg) = svg {
             write_file(directory, name, &svg?)?;

@@ -53,7 +53,8 @@ pub use detail::RunDetail;
 pub use error::ReportError;
 pub use facts::RunFacts;
 pub use files::{
-    Written, write, write_amplification, write_campaign, write_cap, write_coverage, write_evidence, write_page,
+    Written, write, write_amplification, write_campaign, write_campaign_with_matrix, write_cap, write_coverage,
+    write_evidence, write_page,
 };
 pub use markdown::markdown;
 pub use numbers::count;

@@ -5,9 +5,9 @@
 //!   ## Failures by cause, ## Scenarios, ## Slowest runs     embeds coverage.svg and speed.svg
 //! ```
 
-use super::CampaignFacts;
 use super::figures::{causes, growth, speed};
 use super::page::{SLOWEST, replay, scenario_rows, slowest_rows, summary};
+use super::{CampaignFacts, OverlapMatrix};
 use crate::numbers::count;
 use crate::tables::{Column, Rows, escape};
 
@@ -16,6 +16,10 @@ const CAUSES_MOST: usize = 50;
 
 /// The report of a campaign as Markdown.
 pub fn campaign_markdown(facts: &CampaignFacts) -> String {
+    markdown_with_matrix(facts, None)
+}
+
+pub(crate) fn markdown_with_matrix(facts: &CampaignFacts, matrix: Option<&OverlapMatrix>) -> String {
     let mut page = format!("# Campaign\n\n{}: {}\n", escape(&facts.source), summary(facts));
     let all = causes(facts);
     if !all.is_empty() {
@@ -29,6 +33,10 @@ pub fn campaign_markdown(facts: &CampaignFacts) -> String {
         if all.len() > CAUSES_MOST {
             page.push_str(&format!("\nAnd {} more.\n", all.len() - CAUSES_MOST));
         }
+    }
+    if let Some(matrix) = matrix {
+        let notes = matrix.notes().join("\n\n");
+        page.push_str(&format!("\n## Faults and features\n\n{notes}\n\n{}", matrix.rows().markdown()));
     }
     if !growth(facts).is_empty() {
         page.push_str("\n## Coverage\n\n![Abstract states reached, over runs](coverage.svg)\n");

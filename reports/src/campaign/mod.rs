@@ -11,6 +11,7 @@
 mod charts;
 mod figures;
 mod markdown;
+mod matrix;
 mod page;
 
 use std::io::{self, BufRead, Read};
@@ -20,7 +21,10 @@ use serde_json::Value;
 
 pub use charts::{coverage_svg, speed_svg};
 pub use markdown::campaign_markdown;
+pub(crate) use markdown::markdown_with_matrix;
+pub use matrix::OverlapMatrix;
 pub use page::campaign_page;
+pub(crate) use page::page_with_matrix;
 
 /// Maximum length of a result line.
 const LINE_BYTES_MOST: u64 = 1 << 20;
@@ -49,9 +53,9 @@ pub struct ResultLine {
 }
 
 impl ResultLine {
-    /// Whether the run passed.
+    /// Whether the run passed. A generated run passes even if it is vacuous; it then has no signature.
     pub fn holds(&self) -> bool {
-        self.verdict == "holds"
+        self.verdict == "holds" || (self.verdict == "vacuous" && self.signature.is_empty())
     }
 
     /// Parses a line, accepting the field names of any build.

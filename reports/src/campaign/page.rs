@@ -9,7 +9,7 @@
 use maud::{Markup, PreEscaped, html};
 
 use super::figures::{causes, cost, scenarios, slowest};
-use super::{CampaignFacts, ResultLine, coverage_svg, speed_svg};
+use super::{CampaignFacts, OverlapMatrix, ResultLine, coverage_svg, speed_svg};
 use crate::error::ReportError;
 use crate::markdown::shell_word;
 use crate::numbers::{count, duration, seconds_short, share};
@@ -22,6 +22,10 @@ const CAUSES_MOST: usize = 200;
 
 /// Renders a campaign as an HTML page.
 pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
+    page_with_matrix(facts, None)
+}
+
+pub(crate) fn page_with_matrix(facts: &CampaignFacts, matrix: Option<&OverlapMatrix>) -> Result<String, ReportError> {
     let causes_shown = causes(facts);
     let (coverage, speed) = (coverage_svg(facts).transpose()?, speed_svg(facts).transpose()?);
     let body = html! {
@@ -45,6 +49,12 @@ pub fn campaign_page(facts: &CampaignFacts) -> Result<String, ReportError> {
             }
             @if causes_shown.len() > CAUSES_MOST { p.note { "And " (causes_shown.len() - CAUSES_MOST) " more causes." } }
         }))
+        @if let Some(matrix) = matrix {
+            (section("Faults and features", true, &html! {
+                @for note in matrix.notes() { p.note { (note) } }
+                (table(&matrix.rows()))
+            }))
+        }
         (section("Coverage", true, &picture(coverage.as_deref(), "This campaign has no coverage data.")))
         (section("Speed", true, &picture(speed.as_deref(), "This campaign has no timing data.")))
         (section("Scenarios", !facts.runs.is_empty(), &table(&scenario_rows(facts))))

@@ -77,5 +77,5 @@ fn state(one: &str, other: &str, words: &[u32]) -> u32 {
         hasher.update(&[0]);
     }
     words.iter().for_each(|word| hasher.update(&word.to_le_bytes()));
-    hasher.finish() as u32
+    hasher.finish() as u32 % super::matrix::FIRST_STATE
 }

@@ -63,7 +63,7 @@ pub fn write_failures(
             continue;
         }
         let plan = Plan { seed: first.seed, ..campaign.source.plan(first).into_owned() };
-        let told = told(campaign, signature, cause);
+        let told = told(campaign, signature, cause, &folder.program);
         folder.write_text(&as_found, &write(&plan, &told))?;
         let shrunk = shrinking.filter(|_| cause.judgement == Judgement::Fails).and_then(|shrinking| {
             let deadline = Instant::now().checked_add(shrinking.time);
@@ -83,7 +83,7 @@ pub fn write_failures(
 }
 
 /// The comments at the top of a cause's files.
-fn told(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause) -> Vec<String> {
+fn told(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause, program: &str) -> Vec<String> {
     let first = cause.first.first().map_or(0, |item| item.seed);
     let place = cause.first.first().map_or(0, |item| item.place);
     vec![
@@ -93,6 +93,7 @@ fn told(campaign: &Campaign<'_>, signature: &Signature, cause: &Cause) -> Vec<St
             cause.count
         ),
         format!("It fails with: {signature}"),
+        format!("Program: {program}. Another build may need another seed."),
         "Replay it with: storm run THIS-FILE".to_string(),
     ]
 }

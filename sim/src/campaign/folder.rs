@@ -17,6 +17,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::matrix::Named;
 use super::outcome::Outcome;
 
 /// Maximum length of a result line.
@@ -91,6 +92,8 @@ fn at(path: &Path) -> impl Fn(io::Error) -> FolderError + use<> {
 pub struct Folder {
     path: PathBuf,
     results: File,
+    /// The build that runs the campaign.
+    pub(super) program: String,
 }
 
 impl Folder {
@@ -105,7 +108,7 @@ impl Folder {
             Err(TryLockError::WouldBlock) => return Err(FolderError::InUse { folder: path.display().to_string() }),
             Err(TryLockError::Error(source)) => return Err(at(&results_path)(source)),
         }
-        let folder = Self { path: path.to_path_buf(), results };
+        let folder = Self { path: path.to_path_buf(), results, program: identity.program.clone() };
         folder.identify(identity)?;
         Ok(folder)
     }
@@ -182,7 +185,18 @@ impl Folder {
 
     /// Adds a result.
     pub fn add(&mut self, outcome: &Outcome) -> Result<(), FolderError> {
-        let mut line = serde_json::to_vec(outcome).expect("serializes to JSON");
+        self.add_with_overlaps(outcome, &Named::new())
+    }
+
+    pub(super) fn add_with_overlaps(&mut self, outcome: &Outcome, overlaps: &Named) -> Result<(), FolderError> {
+        #[derive(Serialize)]
+        struct Line<'l> {
+            #[serde(flatten)]
+            outcome: &'l Outcome,
+            #[serde(skip_serializing_if = "Named::is_empty")]
+            overlaps: &'l Named,
+        }
+        let mut line = serde_json::to_vec(&Line { outcome, overlaps }).expect("serializes to JSON");
         line.push(b'\n');
         // A single write, so that a kill leaves at most one partial line.
         self.results.write_all(&line).map_err(at(&self.path.join("results.jsonl")))

@@ -21,6 +21,7 @@ mod failures;
 mod fixtures;
 mod folder;
 mod junit;
+mod matrix;
 mod outcome;
 pub mod shrink;
 mod signature;
@@ -38,6 +39,7 @@ use std::time::Instant;
 
 pub use failures::{Found, Shrinking, write_failures};
 pub use folder::{Folder, FolderError, Identity};
+pub use matrix::read_matrix;
 pub use outcome::{Judgement, Outcome, Ran, unmet};
 pub use signature::Signature;
 pub use summary::{Cause, NAMED_MAX, ScenarioSummary, Summary};
@@ -186,9 +188,10 @@ impl Campaign<'_> {
         let (failed, mut items) = (RefCell::new(None), items.peekable());
         let goes_on = || self.deadline.is_none_or(|deadline| Instant::now() < deadline);
         let mut take = |item: Item, (mut outcome, states): (Outcome, Vec<u32>)| {
+            let overlaps = matrix::named(&states);
             outcome.new_states = states.into_iter().filter(|state| reached.insert(*state)).collect();
             if let Some(folder) = &mut folder
-                && let Err(error) = folder.add(&outcome)
+                && let Err(error) = folder.add_with_overlaps(&outcome, &overlaps)
             {
                 *failed.borrow_mut() = Some(error);
                 return ControlFlow::Break(());
@@ -225,7 +228,7 @@ impl Campaign<'_> {
             }
         }
         // A generated scenario has no specific purpose, so a fault without hits is not a failure.
-        if self.source.is_drawn() && ran.judgement == Judgement::Vacuous {
+        if (self.source.is_drawn() || crate::swarm::is_generated(&plan)) && ran.judgement == Judgement::Vacuous {
             ran.signature = None;
         }
         let Ran { judgement, trace, signature, unmet, virtual_micros, cpu_micros, states } = ran;

@@ -12,10 +12,11 @@ use reports::RunFacts;
 use reports::facts::{Held, Verdict};
 use serde::{Deserialize, Serialize};
 
-use super::coverage;
 use super::signature::Signature;
 use super::work::Item;
-use crate::run::Run;
+use super::{coverage, matrix};
+use crate::run::{Run, run_with_overlaps};
+use crate::scenario::Plan;
 
 /// The verdict for one run of a campaign.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,6 +97,14 @@ impl Ran {
             cpu_micros: run.cpu_micros,
             states: coverage::states(run),
         }
+    }
+
+    /// Runs a plan. Unlike [`Ran::of`], this also records which faults overlapped which features.
+    pub fn by_running(plan: &Plan, seed: u64) -> Self {
+        let (run, overlaps) = run_with_overlaps(plan, seed);
+        let mut ran = Self::of(&run);
+        ran.states.extend(matrix::states(&overlaps));
+        ran
     }
 
     /// The result of a run in which the test harness panicked.

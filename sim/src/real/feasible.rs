@@ -101,11 +101,13 @@ fn left_out_of_the_world(plan: &mut Plan) -> Vec<String> {
         plan.cluster.buggify = false;
         left_out.push("cluster.buggify: production binaries have no fault injection".to_string());
     }
-    let Extras { gc_grace_micros, buggify_sites: _, keyspaces, operator, models } = plan.extras();
+    let Extras { gc_grace_micros, buggify_sites: _, keyspaces, operator, models, recovers_within_micros } =
+        plan.extras();
     let extras = [
         (gc_grace_micros.is_some(), "cluster.gc_grace: real nodes keep their default"),
         (!keyspaces.is_empty(), "keyspaces: only the simulator's durability ledger checks them"),
         (!models.is_empty(), "models: only simulated runs compare with reference models"),
+        (recovers_within_micros.is_some(), "expect.recovers_within: only the simulator knows which nodes work"),
         (operator != OperatorPlan::default(), "operator: only simulated runs have one"),
     ];
     left_out.extend(extras.into_iter().filter(|(is_given, _)| *is_given).map(|(_, reason)| reason.to_string()));

@@ -123,6 +123,7 @@ impl Keeper {
             }
             let down: Vec<NodeId> =
                 self.cluster.nodes().filter(|node| self.cluster.member(*node).serving().is_none()).collect();
+            let began = self.laboratory.now_micros();
             // A backup that fails is not repeated; the next one is tried.
             if self.foreign.is_some() && self.rng.chance(1, 3) {
                 self.back_up_with_foreign_node().await;
@@ -131,6 +132,7 @@ impl Keeper {
             } else {
                 drop(self.back_up().await);
             }
+            self.cluster.activity.note_feature(super::Feature::Backup, began..self.laboratory.now_micros());
         }
     }
 

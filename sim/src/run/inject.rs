@@ -20,10 +20,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use cluster::world::NodeId;
 use engine::world::{Rng, TaskHandle as _};
 
-use super::Injected;
+use super::activity::Disturbance;
 use super::links::LinkChanges;
 use super::nodes::Cluster;
 use super::setup::peer;
+use super::{Injected, liveness};
 use crate::scenario::{Damage, Event, Happening, Injection, Plan, ScheduledFault, Trigger, damage, note};
 use crate::world::{DiskCopy, Laboratory, Mark, SimulatedTask, Watch, Watched};
 
@@ -70,6 +71,16 @@ pub(super) fn begin(
                 Some(_) => fault.lasts_micros.map_or(duration, |lasts| duration.min(at_micros + lasts)),
             };
             let met = injector.inject(&fault.injection, end).await;
+            let (damaged, now) = (damaged(&plan, &fault), injector.laboratory.now_micros());
+            // A clock step counts its hits until the end.
+            let is_moment = matches!(fault.injection, Injection::ClockStep { .. });
+            injector.cluster.activity.note_fault(Disturbance {
+                key: plan.faults[fault.fault].action.declaration().key,
+                during: zero + at_micros..if is_moment { zero + at_micros } else { now },
+                reach: liveness::reach(&fault.injection),
+                damages: !damaged.is_empty(),
+                has_hit: met > 0,
+            });
             if fault.injection.is_of_the_network() {
                 injector.laboratory.mark(Mark::Heal);
             }
@@ -81,7 +92,7 @@ pub(super) fn begin(
                 at_micros,
                 until_micros: (!fault.injection.is_instant()).then_some(end),
                 met,
-                damaged: damaged(&plan, &fault),
+                damaged,
             });
         })
     });

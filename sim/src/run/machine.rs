@@ -14,6 +14,7 @@ use cluster::metadata::OpenError;
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
 
+use super::reopening;
 use crate::scenario::Recoveries;
 use crate::world::{NodeWorld, SimulatedNode};
 
@@ -23,6 +24,10 @@ const PORT: u16 = 7_101;
 /// A node's address after `moves` address changes.
 pub(super) fn address(node: NodeId, moves: u16) -> String {
     format!("{node}:{}", PORT + moves)
+}
+
+fn is_corruption(error: &StartError) -> bool {
+    matches!(error, StartError::Engine(error) | StartError::Metadata(OpenError::Engine(error)) if error.is_corruption())
 }
 
 /// The test harness's view of a node's current process.
@@ -43,6 +48,19 @@ pub(super) struct Slot {
     pub(super) is_outside: bool,
     /// How often it was started at another address.
     pub(super) moves: u16,
+    /// Its address, in runs that route frames by address.
+    pub(super) address: Option<String>,
+    /// Whether it recovers from disk failures by itself (`reopening.rs`).
+    pub(super) reopens: bool,
+    /// Whether it has released its data for that.
+    is_released: bool,
+}
+
+impl Slot {
+    /// Whether only a new process can serve here, and may succeed.
+    pub(super) fn waits_for_restart(&self) -> bool {
+        self.is_released || (self.failure.is_some() && !self.is_corrupt)
+    }
 }
 
 /// Write counts of storage engines.
@@ -81,19 +99,29 @@ impl Machine {
         Self { machine, config, beginning, gc_grace, slot: Arc::new(Mutex::new(slot)) }
     }
 
+    /// This node's configuration on another machine.
+    pub(super) fn twin(&self, machine: SimulatedNode, address: String) -> Self {
+        let slot = Slot { address: Some(address), ..Slot::default() };
+        Self { machine, slot: Arc::new(Mutex::new(slot)), ..self.clone() }
+    }
+
+    /// Where its next process listens.
+    pub(super) fn address(&self) -> String {
+        let slot = self.lock();
+        slot.address.clone().unwrap_or_else(|| address(self.config.node, slot.moves))
+    }
+
     /// Starts a process on this machine, which must have none.
     pub(super) fn start(&self) {
         let (mut config, beginning, slot) = (self.config.clone(), self.beginning.clone(), self.slot.clone());
-        let moves = {
-            let mut slot = self.lock();
-            (slot.failure, slot.is_corrupt) = (None, false);
-            slot.moves
-        };
-        if moves > 0 {
-            config.nodes.insert(config.node, address(config.node, moves));
-        }
+        let mut own = self.lock();
+        (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
+        own.address.iter().for_each(|address| self.machine.listen_at(address.clone()));
+        drop(own);
+        config.nodes.insert(config.node, self.address());
         let gc_grace = self.gc_grace;
         drop(self.machine.start(move |world| async move {
+            let own = world.clone();
             let started = match beginning {
                 Beginning::Fixed => Node::start(world, config).await,
                 Beginning::Founds(zones) => Node::start_in_zones(world, config, zones).await,
@@ -108,12 +136,18 @@ impl Machine {
                         slot.recoveries.torn_tails += u64::from(node.recovery().torn_tail.is_some());
                         slot.serving = Some(node.clone());
                     }
-                    node.serve().await;
+                    let lock = || slot.lock().unwrap_or_else(PoisonError::into_inner);
+                    let recover = async {
+                        if lock().reopens {
+                            reopening::until_released(&own, &node).await;
+                            lock().is_released = true;
+                        }
+                    };
+                    tokio::join!(biased; node.serve(), recover);
                 }
                 Err(error) => {
                     let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
- slot.is_corrupt = matches!(&error, StartError::Engine(error) | StartError::Metadata(OpenError::Engine(error)) if error.is_corruption());
- slot.failure = Some(error.to_string());
+                    (slot.is_corrupt, slot.failure) = (is_corruption(&error), Some(error.to_string()));
                 }
             }
         }));

@@ -8,6 +8,8 @@
 //!
 //! The simulation is a pure function of plan and seed. The checks run afterwards, on plain values.
 
+mod activity;
+mod addresses;
 mod agreement;
 pub(crate) mod arrivals;
 mod backups;
@@ -26,6 +28,7 @@ mod inject;
 mod ledger;
 mod links;
 mod lists;
+mod liveness;
 mod machine;
 mod members;
 mod memory;
@@ -37,6 +40,7 @@ pub(crate) mod panics;
 mod patches;
 mod phases;
 mod registers;
+mod reopening;
 mod repair;
 mod replicas;
 pub(crate) mod sessions;
@@ -53,8 +57,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use cluster::world::NodeId;
+use engine::world::TaskHandle as _;
 use reports::{RunDetail, RunFacts};
 
+pub(crate) use self::activity::{Feature, Overlaps};
+pub(crate) use self::addresses::{CLONE, SWAP};
 use self::agreement::Agreement;
 use self::backups::Restored;
 use self::detail::Reports;
@@ -163,6 +170,10 @@ struct Observed {
     answers: Answers,
     /// The result of restoring a backup, if one was made.
     restored: Restored,
+    /// When faults and features were active, and which nodes ran.
+    timeline: activity::Timeline,
+    /// Readiness checks; made only if the scenario expects `recovers_within`.
+    probes: Vec<liveness::Probe>,
     /// Empty unless requested. Times count from the start of the run.
     messages: MessageLog,
     /// When the workload started, since the run began.
@@ -172,6 +183,13 @@ struct Observed {
 /// Runs `plan` with `seed` in a new simulation and checks the result.
 pub fn run(plan: &Plan, seed: u64) -> Run {
     run_watched(plan, seed, &Progress::default(), 0)
+}
+
+/// Like [`run`], and also returns the faults and features that were active at the same time.
+pub(crate) fn run_with_overlaps(plan: &Plan, seed: u64) -> (Run, Overlaps) {
+    let (watch, sealed) = (StopWatch::start(), sealed(plan, seed, &Progress::default(), Recording::last(0), None));
+    let overlaps = sealed.value.timeline.overlaps();
+    (judged(plan, seed, watch, sealed), overlaps)
 }
 
 /// Like [`run`], but updates `progress` (virtual microseconds of the workload) and keeps the last `trace_tail` events.
@@ -304,14 +322,23 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let memory = memory::watch(&laboratory, &cluster, &plan);
     let scheduled = schedule(&plan, &laboratory.rng(FAULTS));
     let operators = operators::begin(&laboratory, &cluster, &plan, zero);
-    let asking = monitoring::begin(&laboratory, &cluster, &plan, (&scheduled, operators.are_at_work()), zero);
+    let restarts_nodes = operators.are_at_work() || plan.extras().operator.swaps_addresses;
+    let asking = monitoring::begin(&laboratory, &cluster, &plan, (&scheduled, restarts_nodes), zero);
     let keeping = backups::begin(&laboratory, &cluster, &plan, zero);
     let writers = cold::begin(&laboratory, &cluster, &plan, zero);
     let drivers = models::begin(&laboratory, &cluster, &plan, zero);
+    activity::begin(&laboratory, &cluster, &plan, zero);
+    let probes = liveness::begin(&laboratory, &cluster, &plan, zero);
+    let restarter = reopening::begin(&laboratory, &cluster, &plan);
+    let mistakes = addresses::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
     let sessions::Seen { history, replica_states, refused_early, swaps, rewrites, wrong } =
         sessions::run_workload(&laboratory, &cluster, &plan, zero, &progress, reports).await;
     let injected = injections.finish().await;
+    for mistake in mistakes {
+        mistake.join().await.expect("these tasks are not cancelled");
+    }
+    restarter.into_iter().for_each(|task| task.cancel());
     // Operators need a metadata quorum to finish their work.
     cluster.reopen_what_stopped();
     let wrongly_moved = operators.finish().await;
@@ -350,6 +377,8 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         disks: cluster.disks(),
         answers,
         restored: Restored::default(),
+        timeline: cluster.activity.take(),
+        probes: probes.take(),
         messages: laboratory.take_messages(),
         zero_micros: zero,
     };

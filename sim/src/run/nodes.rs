@@ -69,6 +69,7 @@ pub(super) struct Cluster {
     away: Arc<Mutex<BTreeSet<NodeId>>>,
     /// Takes the snapshots for the durability ledger.
     pub(super) ledger: super::ledger::Recorder,
+    pub(super) activity: super::activity::Activity,
 }
 
 impl Cluster {
@@ -90,7 +91,10 @@ impl Cluster {
             if beginning == Beginning::Joins {
                 config.nodes = BTreeMap::from([(node, address(node, 0))]);
             }
-            members.insert(node, Machine::new(machine, config, beginning, gc_grace));
+            let (member, operator) = (Machine::new(machine, config, beginning, gc_grace), plan.extras().operator);
+            member.lock().address = operator.uses_addresses().then(|| address(node, 0));
+            member.lock().reopens = operator.reopens;
+            members.insert(node, member);
         }
         let placement = config(plan, NodeId(1)).placement();
         let placement = placement.and_then(|placement| placement.in_zones(plan.workload.zones.clone()));
@@ -118,6 +122,7 @@ impl Cluster {
             requests: Arc::default(),
             away: Arc::default(),
             ledger: super::ledger::Recorder::new(laboratory, plan),
+            activity: Default::default(),
         };
         cluster.nodes().for_each(|node| cluster.member(node).start());
         let deadline = laboratory.now_micros() + START_MICROS;
@@ -301,7 +306,7 @@ impl Cluster {
         for node in self.nodes().filter(|node| !away.contains(node)) {
             let member = self.member(node);
             let (serving, failed) = (member.serving(), member.lock().failure.is_some());
-            if failed || serving.is_some_and(|node| node.poisoned().is_some()) {
+            if failed || member.lock().waits_for_restart() || serving.is_some_and(|node| node.poisoned().is_some()) {
                 self.kill(node);
                 member.start();
             }

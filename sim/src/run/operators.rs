@@ -15,7 +15,6 @@ use cluster::metadata::{Balance, Command};
 use cluster::world::NodeId;
 use engine::world::{Rng, TaskHandle as _};
 
-use super::machine::address;
 use super::members::Operator;
 use super::nodes::{Cluster, LOOK_MICROS};
 use super::setup::keyspace_of;
@@ -328,7 +327,7 @@ impl Shift<'_> {
         let member = self.cluster.member(node);
         member.start();
         self.wait_until_serving(node).await;
-        let (address, zones) = (address(node, member.lock().moves), &self.plan.workload.zones);
+        let (address, zones) = (member.address(), &self.plan.workload.zones);
         let zone = self.rng.pick(&zones.values().collect::<Vec<_>>()).map(|zone| zone.to_string());
         let add = match zone {
             Some(zone) => Command::AddNodeInZone { node, address, zone },

@@ -135,7 +135,9 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
                 | Target::Cells => rows(&readers.cluster, readers.keyspace, key).await,
                 Target::Settings => settings_held(&readers.cluster, key).await,
             };
-            let all_answer = readers.target != Target::Settings || unreadable.is_empty();
+            // Unless a disk was damaged, a block that was quarantined after a failed read must become readable again.
+            let may_refuse = readers.target != Target::Settings && readers.cluster.may_lose_disks;
+            let all_answer = may_refuse || unreadable.is_empty();
             let rests = all_answer && rows.values().all(|row| Some(row) == rows.values().next());
             if rests || late {
                 let reads = if rows.is_empty() { BTreeMap::new() } else { readers.read_twice(key).await };

@@ -50,19 +50,15 @@ pub(super) async fn finish(
     await_confirmations(laboratory, cluster).await;
     let Err(reason) = wait(laboratory, cluster, deadline_micros).await else { return Ok(Vec::new()) };
     let corrupt: Vec<NodeId> = cluster.nodes().filter(|node| is_corrupt(cluster, *node)).collect();
+    if is_group_lost(cluster, &corrupt) {
+        return Err(Blocked::GroupLost);
+    }
     if corrupt.is_empty() {
         if !give_up_corrupt_blocks(cluster).await {
             return Err(Blocked::Stuck(reason));
         }
         let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
         return wait(laboratory, cluster, deadline_micros).await.map(|()| Vec::new()).map_err(Blocked::Stuck);
-    }
-    let newest =
-        cluster.nodes().filter_map(|node| status(cluster, node)).max_by_key(|status| (status.term, status.last));
-    let voters = newest.map(|status| status.voters).unwrap_or_default();
-    let is_lost = |node: &&NodeId| corrupt.contains(node) || status(cluster, **node).is_some_and(|it| it.cluster == 0);
-    if voters.iter().filter(is_lost).count() * 2 >= voters.len() {
-        return Err(Blocked::GroupLost);
     }
     for node in corrupt.iter().copied() {
         cluster.ledger.destroy(cluster, node, Cause::Operator, || {
@@ -74,6 +70,20 @@ pub(super) async fn finish(
     let deadline_micros = laboratory.now_micros() + REBUILD_MICROS;
     cluster.wait_until_started(laboratory, deadline_micros).await;
     wait(laboratory, cluster, deadline_micros).await.map(|()| corrupt).map_err(Blocked::Stuck)
+}
+
+/// Whether half of the voters or more have lost their metadata. Without a leader, a voter that is still being rebuilt counts as lost:
+/// the change that gives it its vote back needs a majority of the others.
+fn is_group_lost(cluster: &Cluster, corrupt: &[NodeId]) -> bool {
+    let newest =
+        cluster.nodes().filter_map(|node| status(cluster, node)).max_by_key(|status| (status.term, status.last));
+    let (voters, placement) = (newest.map(|status| status.voters).unwrap_or_default(), cluster.placement());
+    let is_new = |it: GroupStatus| {
+        it.cluster == 0 || (cluster.metadata_leader().is_none() && placement.is_filling(it.node, it.disk))
+    };
+    let lost =
+        voters.iter().filter(|node| corrupt.contains(node) || status(cluster, **node).is_some_and(is_new)).count();
+    (lost >= 2 || !corrupt.is_empty()) && lost * 2 >= voters.len()
 }
 
 /// An old copy of a disk looks like a healthy member until the group rejects it. Only then does its rebuild begin.

@@ -65,6 +65,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     let balance = ledger::check(plan, observed, &observed.evidence, &final_values(observed));
     let mut expectations: Vec<ExpectationFact> =
         plan.expect.iter().map(|expectation| hold(expectation, plan, observed, &found)).collect();
+    expectations.extend(super::liveness::judge(plan, observed));
     expectations.push(no_phantoms(&found));
     expectations.extend(balance.as_ref().map(ledger::fact));
     expectations.push(sound(&found));

@@ -27,6 +27,9 @@ pub(crate) struct Extras {
     pub(crate) operator: OperatorPlan,
     #[serde(default)]
     pub(crate) models: BTreeSet<DataModel>,
+    /// The expectation `recovers_within`.
+    #[serde(default)]
+    pub(crate) recovers_within_micros: Option<u64>,
 }
 
 /// A keyspace whose shapes and requests are drawn from the seed, and whose replies are compared with a reference model.
@@ -87,6 +90,22 @@ pub(crate) struct OperatorPlan {
     pub(crate) foreign_node: bool,
     /// Whether `accept-loss` is run when a rebuild asks for it.
     pub(crate) accepts_loss: bool,
+    /// Whether nodes probe their disks, and reopen their data after a disk failure.
+    #[serde(default)]
+    pub(crate) reopens: bool,
+    /// Whether a snapshot of a running node is started at another address.
+    #[serde(default)]
+    pub(crate) clone: bool,
+    /// Whether two nodes are restarted at each other's addresses.
+    #[serde(default)]
+    pub(crate) swaps_addresses: bool,
+}
+
+impl OperatorPlan {
+    /// Whether frames are routed by address instead of by identity.
+    pub(crate) fn uses_addresses(self) -> bool {
+        self.clone || self.swaps_addresses
+    }
 }
 
 impl Plan {
@@ -132,11 +151,11 @@ mod tests {
              models: [cells, keys]",
         )
         .unwrap();
-        let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models } = full.extras();
+        let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models, .. } = full.extras();
         assert_eq!(models, [DataModel::Keys, DataModel::Cells].into());
         assert_eq!((gc_grace_micros, buggify_sites.unwrap().len()), (Some(5_000_000), 1));
         assert_eq!(keyspaces.iter().map(|keyspace| keyspace.replication).collect::<Vec<_>>(), [3, 1]);
-        assert_eq!(operator, OperatorPlan { backups: Some(true), foreign_node: false, accepts_loss: true });
+        assert_eq!(operator, OperatorPlan { backups: Some(true), accepts_loss: true, ..OperatorPlan::default() });
         assert!(is_valid(&full) && full.description() == "b");
         full.change_extras(|extras| *extras = Extras::default());
         assert_eq!((full.about.as_str(), plan("").unwrap().about.as_str()), ("b", "b"));
@@ -153,6 +172,11 @@ mod tests {
             ("cluster: { metadata: true }\nkeyspaces: [{ replication: 1 }]", "kind"),
             ("cluster: { metadata: true }\noperator: { foreign_node: true }", "backups: true"),
             ("models: [keys]", "metadata group"),
+            ("operator: { clone: true }", "metadata group"),
+            (
+                "cluster: { metadata: true, nodes: 2, replication: 1 }\noperator: { swap_addresses: true }",
+                "three nodes",
+            ),
             ("operator: { accepts_loss: true }", "metadata group"),
         ] {
             let error = plan(lines).unwrap_err();

@@ -103,6 +103,9 @@ pub(super) struct Operator {
     pub(super) backups: Option<Text>,
     pub(super) foreign_node: Option<Text>,
     pub(super) accepts_loss: Option<Text>,
+    pub(super) reopens: Option<Text>,
+    pub(super) clone: Option<Text>,
+    pub(super) swap_addresses: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -216,6 +219,7 @@ pub(super) struct Expect {
     pub(super) memory: Option<Text>,
     pub(super) unhealed: Option<Text>,
     pub(super) missing_rows: Option<Text>,
+    pub(super) recovers_within: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

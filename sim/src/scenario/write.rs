@@ -52,7 +52,7 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
         at_least: PerKind { read, write, delete },
         at_least_recoveries: Recoveries { torn_tails, interrupted },
     } = plan;
-    let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models } = plan.extras();
+    let Extras { gc_grace_micros, buggify_sites, keyspaces, operator, models, recovers_within_micros } = plan.extras();
     let mut text = String::new();
     for line in comments.iter().flat_map(|comment| comment.lines()) {
         let line: String = line.chars().map(|letter| if is_plain(letter) { letter } else { '?' }).collect();
@@ -88,7 +88,9 @@ pub fn write(plan: &Plan, comments: &[String]) -> String {
         }
     }
     text.push_str("expect:\n");
-    for line in self::expect(expect) {
+    for line in
+        self::expect(expect).into_iter().chain(recovers_within_micros.map(|it| field("recovers_within", time_text(it))))
+    {
         let _ = writeln!(text, "  {line}");
     }
     let at_least = [
@@ -150,9 +152,16 @@ fn cold_keyspace(ColdKeyspace { kind, replication }: &ColdKeyspace) -> String {
     map([field("kind", kind.name()), field("replication", replication)])
 }
 
-fn operator(OperatorPlan { backups, foreign_node, accepts_loss }: OperatorPlan) -> String {
+fn operator(
+    OperatorPlan { backups, foreign_node, accepts_loss, reopens, clone, swaps_addresses }: OperatorPlan,
+) -> String {
     let backups = backups.map(|backups| field("backups", backups));
-    map(backups.into_iter().chain([field("foreign_node", foreign_node), field("accepts_loss", accepts_loss)]))
+    let rare = [("reopens", reopens), ("clone", clone), ("swap_addresses", swaps_addresses)];
+    let rare = rare.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| field(key, true));
+    map(backups
+        .into_iter()
+        .chain([field("foreign_node", foreign_node), field("accepts_loss", accepts_loss)])
+        .chain(rare))
 }
 
 fn cluster(cluster: &ClusterPlan, zones: &BTreeMap<NodeId, String>, gc_grace_micros: Option<u64>) -> String {

@@ -189,10 +189,13 @@ pub(super) fn keep_to_what_a_group_bears(plan: &mut Plan) {
         (Times::At { micros: one }, Times::At { micros: next }) => one + REBUILD_MICROS <= next,
         _ => false,
     });
+    // A voter that was rolled back is harmless while the others are a majority by themselves and none of them lags.
+    let is_undisturbed = plan.faults.len() == 1 && plan.at_least.write > 0 && plan.cluster.node_count >= 5;
     plan.faults.retain(|fault| {
         let rots = matches!(fault.action, Action::BitRot { file: Some(FileKind::Table), .. });
         let is_one_disk = (fault.action.loses_a_disk() || rots) && !matches!(fault.times, Times::Every { .. });
-        let is_repairable = is_one_disk || is_recognisably_old_copy(&drawn, fault);
+        let is_lone_rollback = is_undisturbed && matches!(fault.action, Action::RestoreBackup { .. });
+        let is_repairable = is_one_disk || is_lone_rollback || is_recognisably_old_copy(&drawn, fault);
         damage(&drawn, &fault.action).is_none()
             || (is_repairable && may_lose_a_disk && std::mem::replace(&mut may_lose_a_disk, are_apart))
     });

@@ -34,6 +34,14 @@ fn local_quorums_intersect(plan: &Plan) -> bool {
         && (0..workload.client_count).all(|client| centre(client) == centre(0))
 }
 
+/// Whether the only faults are brief jumps of running clocks, each too large to be followed. Buggify restarts nodes, and shortens the
+/// time for which they ignore a jump.
+fn ignores_all_jumps(plan: &Plan) -> bool {
+    let is_large = |by_micros: i64| by_micros.unsigned_abs() > 2 * plan.cluster.max_clock_offset_micros;
+    let is_ignored = |action: &Action| matches!(action, Action::ClockSkew { by_micros, .. } if is_large(*by_micros));
+    plan.clocks.is_empty() && !plan.cluster.buggify && plan.faults.iter().all(|fault| is_ignored(&fault.action))
+}
+
 /// An old disk copy that the group recognises is rebuilt before it serves, so it costs no more than an empty disk.
 fn budget(plan: &Plan) -> Budget {
     let mut equivalent = plan.clone();
@@ -63,7 +71,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     }
     // These reads return sets, not single values.
     let are_sets = matches!(plan.workload.target, Target::Carts | Target::Cells);
-    let (budget, in_step) = (budget(plan), plan.clocks_in_step() || plan.needs_no_clocks());
+    let (budget, in_step) = (budget(plan), plan.clocks_in_step() || plan.needs_no_clocks() || ignores_all_jumps(plan));
     let (keeps, fresh) = (budget.keeps() && in_step, budget.is_fresh() && budget.keeps());
     let locally_fresh = keeps && budget.forgetful == 0 && local_quorums_intersect(plan);
     let majority = budget.copies / 2 + 1;

@@ -17,6 +17,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
         extras.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
         extras.keyspaces.extend(keyspaces);
         extras.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, it)| it));
+        extras.operator.reopens = true;
         let backs_up = *extras.operator.backups.get_or_insert(backups.chance(1, 3));
         extras.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
     });

@@ -29,10 +29,16 @@ mod themes;
 pub use corpus::{Corpus, GROWN};
 use engine::world::Rng;
 
+use crate::run::Feature;
 use crate::scenario::{self, PerKind, Plan, Recoveries};
 
 /// The name of generated scenarios in results and, together with a seed, on the command line.
 pub const NAME: &str = "swarm";
+
+const NAME_PREFIX: &str = "generated from seed ";
+
+/// How long nodes may need after a fault: two elections, or the detection of a dead node.
+const RECOVERY_MICROS: u64 = 4_000_000;
 
 /// How long clients send operations, in virtual time.
 const DURATION_MICROS: u64 = 10_000_000;
@@ -48,9 +54,27 @@ pub fn draw(seed: u64) -> Plan {
     setting::add_cold_keys(&mut plan.workload, &mut rng.fork("cold keys"));
     absence::draw(&mut plan, &mut rng.fork("absence"));
     themes::draw(&mut plan, &mut rng.fork("theme"));
+    if plan.workload.duration_micros == DURATION_MICROS && rng.fork("aftermath").chance(1, 4) {
+        // Faults start as early as in other runs, so the liveness check sees the recovery from late ones.
+        plan.workload.duration_micros += 2 * RECOVERY_MICROS;
+    }
     agreement::relax_durability(&mut plan, &mut rng.fork("durability"));
     extras::draw(&mut plan, &rng.fork("extras"));
     complete(plan)
+}
+
+/// Whether a plan was generated, possibly saved and loaded since. Such a plan has no specific purpose, so it passes even if one of its
+/// faults has no effect.
+pub fn is_generated(plan: &Plan) -> bool {
+    plan.name.starts_with(NAME_PREFIX)
+}
+
+/// Why no generated run combines a fault with a feature; `None` if some do.
+pub(crate) fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
+    let loses_acknowledged_writes = ["misdirected_write", "lost_write", "stale_block"].contains(&fault);
+    (loses_acknowledged_writes && feature.needs_group()).then_some(
+        "the feature needs a metadata group, and Raft does not tolerate a disk that silently loses synced writes",
+    )
 }
 
 /// Derives a plan's expectations and removes conflicting faults.
@@ -59,6 +83,7 @@ fn complete(mut plan: Plan) -> Plan {
     if !expectations::keeps_models(&plan) {
         plan.change_extras(|extras| extras.models.clear());
     }
+    plan.change_extras(|extras| extras.recovers_within_micros = Some(RECOVERY_MICROS));
     plan.expect = expectations::of(&plan);
     if !scenario::is_valid(&plan) {
         plan.faults = scenario::possible_faults(&plan);
@@ -69,7 +94,7 @@ fn complete(mut plan: Plan) -> Plan {
 
 /// The name, description and file name of a generated plan.
 fn named(seed: u64) -> (String, String, String) {
-    let name = format!("generated from seed {seed}");
+    let name = format!("{NAME_PREFIX}{seed}");
     let about = "Cluster, workload and faults are generated from the seed; expectations follow from the consistency \
         levels, disk damage and clocks.";
     (name, about.to_string(), NAME.to_string())

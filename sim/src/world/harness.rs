@@ -140,6 +140,18 @@ impl Laboratory {
         SimulatedNode::new(Arc::clone(&self.shared), seat)
     }
 
+    /// Creates a second machine with the identity of node `id`. Only frames for its address reach it.
+    pub(crate) fn twin(&self, id: NodeId, settings: NodeSettings) -> SimulatedNode {
+        let original = self.shared.lock().peers.remove(&Peer::Node(id)).expect("the original exists");
+        let twin = self.node(id, settings);
+        let mut state = self.shared.lock();
+        let seat = state.peers.insert(Peer::Node(id), original).expect("the twin was just added");
+        // The number of a process selects its random streams, which must differ from the original's.
+        state.seat_mut(seat).starts = 1 << 32;
+        drop(state);
+        twin
+    }
+
     /// Starts a client. Traffic between it and the `near` node uses the near link. Panics if `id` was used before: a restarted
     /// client needs a new id.
     pub fn client(&self, id: ClientId, near: Option<NodeId>) -> ClientWorld {

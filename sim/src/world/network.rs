@@ -194,6 +194,17 @@ impl State {
         self.network.default_link
     }
 
+    /// The machine that a frame reaches. As in the real handshake, another node at the known address does not get it.
+    fn route(&self, sender: &Identity, to: Peer) -> Option<SeatIndex> {
+        let first = self.peers.get(&to).copied();
+        let (Peer::Node(node), true) = (to, first.is_some_and(|seat| self.seat(seat).address.is_some())) else {
+            return first;
+        };
+        let Some(address) = self.processes[sender.process.0 as usize].routes.get(&node) else { return first };
+        let place = self.seats.iter().position(|seat| seat.peer == to && seat.address.as_ref() == Some(address))?;
+        Some(SeatIndex(place as u32))
+    }
+
     fn send(&mut self, identity: &Identity, to: Peer, frame: Bytes) {
         let from = identity.peer;
         let frame_hash = xxh3_64(&frame);
@@ -204,7 +215,7 @@ impl State {
         }
         self.record("send", from, &[who(to), frame_hash, frame.len() as u64]);
         self.watch_message(from, to, &frame);
-        let to_seat = self.peers.get(&to).copied();
+        let to_seat = self.route(identity, to);
         let receiver = to_seat.and_then(|seat| self.seat(seat).process);
         self.network.frames_sent += 1;
         let number = self.network.frames_sent;
@@ -321,8 +332,10 @@ impl SimulatedNetwork {
 }
 
 impl Network for SimulatedNetwork {
-    fn know(&self, _: NodeId, _: &str) {
-        // Simulated peers are addressed by id.
+    fn know(&self, node: NodeId, address: &str) {
+        self.identity.shared.lock().processes[self.identity.process.0 as usize]
+            .routes
+            .insert(node, address.to_string());
     }
 
     fn identity(&self) -> Peer {

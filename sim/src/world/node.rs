@@ -221,6 +221,11 @@ impl SimulatedNode {
         }
     }
 
+    /// From now on, a node's frames reach this machine only if the sender knows this address.
+    pub(crate) fn listen_at(&self, address: String) {
+        self.shared.lock().seat_mut(self.seat).address = Some(address);
+    }
+
     fn note(&self, kind: &'static str) -> Option<ProcessIndex> {
         let mut state = self.shared.lock();
         let process = state.seat(self.seat).process?;

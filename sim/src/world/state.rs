@@ -54,6 +54,8 @@ pub(super) struct Seat {
     pub(super) process: Option<ProcessIndex>,
     /// How many processes were started here.
     pub(super) starts: u64,
+    /// Where it listens. Without an address, it gets every frame for its identity.
+    pub(super) address: Option<String>,
 }
 
 /// One incarnation.
@@ -63,6 +65,8 @@ pub(super) struct Process {
     pub(super) alive: bool,
     pub(super) inbox: VecDeque<(Peer, Bytes)>,
     pub(super) receiver: Option<Waker>,
+    /// The address that it knows for each node.
+    pub(super) routes: BTreeMap<NodeId, String>,
 }
 
 /// The complete state of one run.
@@ -162,6 +166,7 @@ impl State {
             counters: SeatCounters::default(),
             process: None,
             starts: 0,
+            address: None,
         });
         index
     }
@@ -169,7 +174,13 @@ impl State {
     /// Starts a process on an idle machine. Returns it and its incarnation number, counted from 1.
     pub(super) fn start_process(&mut self, seat: SeatIndex) -> (ProcessIndex, u64) {
         let index = ProcessIndex(u32::try_from(self.processes.len()).expect("fewer than four billion processes"));
-        self.processes.push(Process { seat, alive: true, inbox: VecDeque::new(), receiver: None });
+        self.processes.push(Process {
+            seat,
+            alive: true,
+            inbox: VecDeque::new(),
+            receiver: None,
+            routes: BTreeMap::new(),
+        });
         let place = self.seat_mut(seat);
         assert!(place.process.is_none(), "{} was started while already running", place.peer);
         place.process = Some(index);

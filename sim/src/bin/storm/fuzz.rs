@@ -15,7 +15,6 @@ use sim::campaign::{
     Campaign, Cause, Folder, FolderError, Found, Ran, ScenarioSummary, Shard, Shrinking, Signature, Source, Summary,
     write_failures,
 };
-use sim::run;
 use sim::scenario::{self, Plan};
 use sim::swarm;
 use xxhash_rust::xxh3::Xxh3;
@@ -86,7 +85,7 @@ pub(crate) fn fuzz(arguments: &Fuzz, json: bool) -> Result<ExitCode, Failed> {
         shard: arguments.shard,
         jobs: jobs(arguments.jobs),
         deadline: arguments.time.and_then(|time| started.checked_add(time)),
-        runner: &|plan, seed| Ran::of(&run::run(plan, seed)),
+        runner: &Ran::by_running,
     };
     let mut folder = match &arguments.out {
         Some(path) => Some(Folder::open(path, &campaign.identity(program())).map_err(failed)?),

@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use reports::campaign::{ResultsError, read_results};
+use reports::campaign::{OverlapMatrix, ResultsError, read_results};
 use serde_json::json;
 use sim::run::Choice;
 use sim::scenario::Window;
 
-use crate::{Failed, exit_code, named, print, results};
+use crate::{Failed, named, print, results};
 
 /// The file of a campaign that holds its runs.
 const RESULTS: &str = "results.jsonl";
@@ -96,7 +96,7 @@ fn run(arguments: &RunReport, json: bool) -> Result<ExitCode, Failed> {
         print(&format!("{verdict}  {}", run.facts.scenario));
         print(&page.display().to_string());
     }
-    Ok(ExitCode::from(exit_code(verdict)))
+    Ok(crate::run::exit_code_of(&plan, verdict))
 }
 
 fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> {
@@ -109,12 +109,16 @@ fn campaign(arguments: &CampaignReport, json: bool) -> Result<ExitCode, Failed> 
         ResultsError::Line { .. } => Failed::usage(format!("{name}: {error}")),
     })?;
     let out = arguments.out.clone().unwrap_or_else(|| results.parent().unwrap_or(Path::new(".")).to_path_buf());
-    let page = reports::write_campaign(&out, &facts).map_err(Failed::environment)?;
+    let matrix = File::open(&results).and_then(|file| sim::campaign::read_matrix(BufReader::new(file)));
+    let matrix = matrix.map_err(|error| Failed::environment(format!("{name}: {error}")))?;
+    let gaps = matrix.as_ref().map(OverlapMatrix::gaps);
+    let page = reports::write_campaign_with_matrix(&out, &facts, matrix.as_ref()).map_err(Failed::environment)?;
     let failed = facts.runs.iter().filter(|run| !run.holds()).count();
     if json {
-        print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed }).to_string());
+        print(&json!({ "page": page, "runs": facts.runs.len(), "not_held": failed, "gaps": gaps }).to_string());
     } else {
         print(&format!("{} runs, {failed} did not pass", facts.runs.len()));
+        gaps.iter().for_each(|gaps| print(&format!("{} pairs of a fault and a feature never overlapped", gaps.len())));
         print(&page.display().to_string());
     }
     Ok(ExitCode::SUCCESS)

@@ -11,6 +11,7 @@ use std::thread;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use reports::facts::Verdict;
 use reports::{RunDetail, Style};
 use serde_json::json;
 use sim::history::write_json_lines;
@@ -50,7 +51,13 @@ pub(crate) fn run(arguments: &arguments::Run, json: bool) -> Result<ExitCode, Fa
         let style = Style { colours: std::io::stdout().is_terminal() };
         print(reports::text(&run.facts, style).trim_end());
     }
-    Ok(ExitCode::from(exit_code(run.facts.verdict)))
+    Ok(exit_code_of(&plan, run.facts.verdict))
+}
+
+/// As in a campaign, a generated scenario passes even if it is vacuous.
+pub(crate) fn exit_code_of(plan: &Plan, verdict: Verdict) -> ExitCode {
+    let passes = verdict == Verdict::Vacuous && sim::swarm::is_generated(plan);
+    ExitCode::from(if passes { 0 } else { exit_code(verdict) })
 }
 
 /// Which events are shown, and how.

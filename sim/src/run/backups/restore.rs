@@ -97,7 +97,11 @@ impl Keeper {
                 false => Beginning::Fixed,
             };
             let machine = self.cluster.member(node).machine.clone();
-            machines.insert(node, Machine::new(machine, config, beginning, self.cluster.gc_grace));
+            let restored = Machine::new(machine, config, beginning, self.cluster.gc_grace);
+            // The backup may record other addresses.
+            let address = self.plan.extras().operator.uses_addresses().then(|| restored.address());
+            restored.lock().address = address;
+            machines.insert(node, restored);
         }
         machines.values().for_each(Machine::start);
         if self.rng.chance(1, 3) {

@@ -47,7 +47,7 @@ impl Checker {
         expect.extend(self.comparison(&raw.memory, Unit::Size).map(Expectation::Memory));
         expect.extend(self.comparison(&raw.unhealed, Unit::Count).map(Expectation::Unhealed));
         expect.extend(self.comparison(&raw.missing_rows, Unit::Count).map(Expectation::MissingRows));
-        if expect.is_empty() && self.notes.len() == notes_before {
+        if expect.is_empty() && raw.recovers_within.is_none() && self.notes.len() == notes_before {
             self.refuse(FieldPath::root().key("expect"), Contradiction::NothingExpected);
         }
         expect

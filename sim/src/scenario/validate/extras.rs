@@ -1,4 +1,4 @@
-//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models` and `operator`.
+//! The keys `cluster.gc_grace`, `buggify_sites`, `keyspaces`, `models`, `operator` and `expect.recovers_within`.
 //!
 //! A key that could have no effect in its scenario is refused.
 
@@ -29,6 +29,10 @@ impl Checker {
             keyspaces: self.cold_keyspaces(raw.keyspaces.as_deref().unwrap_or_default(), cluster),
             operator: self.operator(&raw.operator.clone().unwrap_or_default(), cluster),
             models: self.models(raw.models.as_deref().unwrap_or_default(), cluster),
+            recovers_within_micros: raw
+                .expect
+                .as_ref()
+                .and_then(|raw| self.optional(&raw.recovers_within, units::time)),
         }
     }
 
@@ -90,9 +94,16 @@ impl Checker {
             backups: self.optional(&raw.backups, truth),
             foreign_node: self.value(&raw.foreign_node, false, truth),
             accepts_loss: self.value(&raw.accepts_loss, false, truth),
+            reopens: self.value(&raw.reopens, false, truth),
+            clone: self.value(&raw.clone, false, truth),
+            swaps_addresses: self.value(&raw.swap_addresses, false, truth),
         };
         let path = FieldPath::root().key("operator");
-        if (operator.foreign_node || operator.accepts_loss) && !cluster.metadata {
+        if operator.uses_addresses() && cluster.node_count < 3 {
+            let key = if operator.clone { "clone" } else { "swap_addresses" };
+            self.refuse(path.key(key), Contradiction::MeansNothing { key, reason: "it needs at least three nodes" });
+        }
+        if (operator.foreign_node || operator.accepts_loss || operator.uses_addresses()) && !cluster.metadata {
             self.refuse(path.clone(), Contradiction::NoMetadataGroup);
         }
         if operator.foreign_node && operator.backups != Some(true) {

@@ -10,6 +10,8 @@ mod data_centres;
 mod lost_disks;
 mod moves;
 mod old_copies;
+mod outages;
+mod pairs;
 mod parts;
 mod single_replicas;
 mod wrong_clocks;
@@ -21,7 +23,7 @@ use crate::scenario::Plan;
 
 /// Gives some plans a theme.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    match rng.below(48) {
+    match rng.below(56) {
         // The plan already has a long outage from `absence`.
         _ if plan.workload.duration_micros != DURATION_MICROS => {}
         0..4 => moves::draw(plan, rng),
@@ -32,6 +34,8 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         14..16 => lost_disks::draw(plan, rng),
         16..18 => backups::draw(plan, rng),
         18 => single_replicas::draw(plan, rng),
+        19..24 => outages::draw(plan, rng),
+        24..30 => pairs::draw(plan, rng),
         _ => {}
     }
 }

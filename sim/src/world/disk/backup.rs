@@ -45,6 +45,8 @@ impl FileSystem {
             .iter()
             .map(|(inode, names)| (*inode, Thing::Folder { now: names.clone(), durable: names.clone() }));
         self.things = files.chain(folders).collect();
+        // The copy may come from another machine.
+        self.next_number = self.things.keys().fold(self.next_number, |next, inode| next.max(inode.0 + 1));
         self.changes.clear();
         self.syncs.clear();
         self.open.clear();

@@ -1,0 +1,91 @@
+//! Operator mistakes with addresses. In these runs a node's frames go to the address that it knows for the receiver.
+//!
+//! ```text
+//!   clone           a snapshot of n2's disk runs at another address, next to n2 ─▶ it is stopped; nothing may have changed
+//!   swap_addresses  n1 and n3 stop ─▶ each starts at the other's address ─▶ the cluster must find both
+//! ```
+
+use std::collections::BTreeSet;
+
+use cluster::world::NodeId;
+use engine::world::Rng;
+
+use super::activity::{Disturbance, Reach};
+use super::nodes::{Cluster, LOOK_MICROS};
+use super::setup::settings;
+use crate::scenario::Plan;
+use crate::world::{Laboratory, SimulatedTask};
+
+/// Their keys under `operator`, which are also their names in a campaign's matrix.
+pub(crate) const CLONE: &str = "clone";
+pub(crate) const SWAP: &str = "swap_addresses";
+
+/// How long the others may take to find two nodes that have moved at once.
+const SEARCH_MICROS: u64 = 8_000_000;
+
+/// Starts the mistakes that the plan asks for. Each begins in the first quarter of the workload.
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Vec<SimulatedTask<()>> {
+    let (operator, duration) = (plan.extras().operator, plan.workload.duration_micros);
+    let wanted = [(operator.clone, CLONE), (operator.swaps_addresses, SWAP)];
+    let spawn = |(_, key): (bool, &'static str)| {
+        let (own, cluster, plan, mut rng) = (laboratory.clone(), cluster.clone(), plan.clone(), laboratory.rng(key));
+        laboratory.spawn(async move {
+            own.sleep_until_micros(zero + rng.below(duration / 4 + 1)).await;
+            let (began, mut nodes) = (own.now_micros(), Vec::from_iter(plan.cluster.nodes()));
+            rng.shuffle(&mut nodes);
+            let (until, affected) = match key {
+                CLONE => (run_clone(&own, &cluster, &plan, nodes[0], (zero + duration, &mut rng)).await, &[][..]),
+                _ => (swap(&own, &cluster, [nodes[0], nodes[1]], &mut rng).await, &nodes[..2]),
+            };
+            let reach = Reach::Nodes(BTreeSet::from_iter(affected.iter().copied()));
+            cluster.activity.note_fault(Disturbance {
+                key,
+                during: began..until,
+                reach,
+                damages: false,
+                has_hit: true,
+            });
+        })
+    };
+    wanted.into_iter().filter(|(is_wanted, _)| *is_wanted).map(spawn).collect()
+}
+
+/// Runs a copy of a node until `end`, or for as long as the original runs: a copy of a silent node replaces it by design.
+async fn run_clone(
+    laboratory: &Laboratory,
+    cluster: &Cluster,
+    plan: &Plan,
+    node: NodeId,
+    (end, rng): (u64, &mut Rng),
+) -> u64 {
+    let original = cluster.member(node);
+    let snapshot = original.machine.disk().copy();
+    laboratory.sleep_micros(rng.below(1_000_000)).await;
+    let clone = original.twin(laboratory.twin(node, settings(plan, node)), format!("clone-of-{node}:7101"));
+    clone.machine.disk().replace(Some(&snapshot));
+    clone.start();
+    while laboratory.now_micros() < end && original.serving().is_some() {
+        laboratory.sleep_micros(LOOK_MICROS).await;
+    }
+    clone.forget();
+    clone.machine.kill();
+    laboratory.now_micros()
+}
+
+/// Returns the time by which both nodes must be found.
+async fn swap(laboratory: &Laboratory, cluster: &Cluster, nodes: [NodeId; 2], rng: &mut Rng) -> u64 {
+    for node in nodes {
+        while !cluster.leaves(node) {
+            laboratory.sleep_micros(LOOK_MICROS).await;
+        }
+        cluster.shut_down(node).await;
+    }
+    let addresses = nodes.map(|node| cluster.member(node).address());
+    for (node, address) in nodes.into_iter().rev().zip(addresses) {
+        laboratory.sleep_micros(rng.below(500_000)).await;
+        cluster.member(node).lock().address = Some(address);
+        cluster.member(node).start();
+        cluster.is_back(node);
+    }
+    laboratory.now_micros() + SEARCH_MICROS
+}

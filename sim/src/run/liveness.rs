@@ -1,0 +1,302 @@
+//! The expectation `recovers_within`: while enough nodes work, requests succeed and nodes report that they are ready.
+//!
+//! ```text
+//!   a node works      it has run without a restart, with an accurate clock and untouched by faults, for `recovers_within`
+//!   a request is due  its coordinator works, and so do enough of its key's replicas, of the members and of the voters
+//!   a violation       due requests keep failing: through one node, or in one partition
+//! ```
+//!
+//! Faults on other nodes may stay. Single failures are tolerated, because frames are lost and writers conflict in a healthy cluster too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use cluster::coordinator::{Level, majority};
+use cluster::ring::{PartitionId, Placement};
+use cluster::world::NodeId;
+use reports::facts::{ExpectationFact, Held};
+
+use super::activity::{Reach, Sample, Timeline};
+use super::nodes::Cluster;
+use super::{Observed, cells};
+use crate::history::{Operation, OperationKind, Outcome};
+use crate::scenario::{Injection, Member, MetadataFault, Plan, ReadBy, Target, time_text};
+use crate::world::Laboratory;
+
+/// A violation takes this many failures in a row, over at least this time.
+const FAILURES_LEAST: usize = 8;
+const OUTAGE_MICROS: u64 = 2_000_000;
+
+const PROBE_INTERVAL_MICROS: u64 = 250_000;
+
+/// A timeout must allow for this many of the slowest round trips and disk calls.
+const SLACK: u64 = 8;
+
+/// One readiness check. Times count from the start of the run.
+#[derive(Debug, Clone)]
+pub(super) struct Probe {
+    node: NodeId,
+    during: Range<u64>,
+    failure: Option<String>,
+}
+
+/// The readiness checks so far.
+#[derive(Default)]
+pub(super) struct Probes(Arc<Mutex<Vec<Probe>>>);
+
+impl Probes {
+    pub(super) fn take(self) -> Vec<Probe> {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+/// Checks the readiness of one node throughout the workload, as a load balancer would.
+pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zero: u64) -> Probes {
+    let probes = Probes::default();
+    if plan.extras().recovers_within_micros.is_none() {
+        return probes;
+    }
+    let node = NodeId(1 + laboratory.rng("readiness").below(plan.cluster.node_count.into()) as u16);
+    let (end, timeout) = (zero + plan.workload.duration_micros, plan.cluster.coordinator_timeout_micros);
+    let (own, cluster, found) = (laboratory.clone(), cluster.clone(), probes.0.clone());
+    drop(laboratory.spawn(async move {
+        while own.now_micros() < end {
+            let (began, timeout) = (own.now_micros(), Duration::from_micros(timeout));
+            if let Some(serving) = cluster.member(node).serving() {
+                let ready = cluster.unless_it_dies(serving.check_ready(timeout), timeout).await;
+                let failure = ready.unwrap_or_else(|| Err("no response".to_string())).err();
+                let probe = Probe { node, during: began..own.now_micros(), failure };
+                found.lock().unwrap_or_else(PoisonError::into_inner).push(probe);
+            }
+            own.sleep_micros(PROBE_INTERVAL_MICROS).await;
+        }
+    }));
+    probes
+}
+
+/// The nodes that a fault may keep from working. Crashes show in the samples instead.
+pub(super) fn reach(injection: &Injection) -> Reach {
+    let nodes = |members: &[&Member]| {
+        let node = |member: &&Member| if let Member::Node(node) = member { Some(*node) } else { None };
+        members.iter().map(node).collect::<Option<_>>().map_or(Reach::All, Reach::Nodes)
+    };
+    match injection {
+        Injection::Partition { groups } | Injection::Flapping { groups, .. } => {
+            let mut groups: Vec<&Vec<Member>> = groups.iter().collect();
+            groups.sort_by_key(|group| group.len());
+            match groups.iter().flat_map(|group| *group).all(|member| matches!(member, Member::Node(_))) {
+                true => nodes(&groups.into_iter().rev().skip(1).flatten().collect::<Vec<_>>()),
+                false => Reach::All,
+            }
+        }
+        Injection::PartitionOneWay { from, to }
+        | Injection::SlowLink { from, to, .. }
+        | Injection::Way { from, to, .. } => nodes(&from.iter().chain(to).collect::<Vec<_>>()),
+        Injection::Messages { from, to, .. } if !from.is_empty() || !to.is_empty() => {
+            nodes(&from.iter().chain(to).collect::<Vec<_>>())
+        }
+        Injection::Messages { .. }
+        | Injection::Network { .. }
+        | Injection::Bridge { .. }
+        | Injection::MajoritiesRing { .. }
+        | Injection::Metadata(
+            MetadataFault::IsolateLeader | MetadataFault::PauseLeader | MetadataFault::StrandLeader,
+        ) => Reach::All,
+        Injection::ClockStep { .. } => Reach::Nodes(BTreeSet::new()),
+        other => Reach::Nodes(other.nodes().into_iter().collect()),
+    }
+}
+
+/// Decides which requests were due.
+struct Judge<'r> {
+    plan: &'r Plan,
+    timeline: &'r Timeline,
+    within_micros: u64,
+}
+
+impl Judge<'_> {
+    /// The samples from `within_micros` before a request, or from the first, until its end; none if they end earlier.
+    fn samples(&self, during: &Range<u64>) -> &[Sample] {
+        let (all, from) = (&self.timeline.samples, during.start.saturating_sub(self.within_micros));
+        let (first, last) =
+            (all.partition_point(|it| it.at_micros <= from), all.partition_point(|it| it.at_micros < during.end));
+        all.get(first.saturating_sub(1)..=last).unwrap_or_default()
+    }
+
+    fn is_fast_enough(&self, node: NodeId) -> bool {
+        let Plan { cluster, network, disk, .. } = self.plan;
+        let own = disk.nodes.iter().find(|(slow, _)| *slow == node).map_or(disk.latency, |(_, latency)| *latency);
+        (network.latency.p99_micros + own.p99_micros) * SLACK <= cluster.coordinator_timeout_micros
+    }
+
+    fn working(&self, samples: &[Sample], during: &Range<u64>) -> BTreeSet<NodeId> {
+        let Some(first) = samples.first() else { return BTreeSet::new() };
+        let is_steady =
+            |(node, process): &(&NodeId, &u64)| samples.iter().all(|it| it.running.get(node) == Some(process));
+        let mut working: BTreeSet<NodeId> = first.running.iter().filter(is_steady).map(|(node, _)| *node).collect();
+        working.retain(|node| self.is_fast_enough(*node));
+        for fault in self.timeline.disturbances.iter().filter(|fault| fault.during.start <= during.end) {
+            if fault.damages || fault.during.end >= first.at_micros {
+                working.retain(|node| matches!(&fault.reach, Reach::Nodes(nodes) if !nodes.contains(node)));
+            }
+        }
+        working
+    }
+
+    /// Whether a request had to succeed. `partition` is `None` if it needs them all, and `level` if it needs every replica.
+    fn is_due(&self, node: NodeId, during: &Range<u64>, partition: Option<PartitionId>, level: Option<Level>) -> bool {
+        let samples = self.samples(during);
+        let working = self.working(samples, during);
+        let count = |nodes: &[NodeId]| nodes.iter().filter(|node| working.contains(node)).count();
+        let has_majority = |nodes: &[NodeId]| count(nodes) >= majority(nodes.len());
+        let suffice = |nodes: &[NodeId]| {
+            let required = level.and_then(|level| level.required(nodes.len()).ok()).unwrap_or(nodes.len());
+            count(nodes) >= required.max(majority(nodes.len()))
+        };
+        let is_served = |placement: &Placement| {
+            let mut needed = placement.all().filter(|one| partition.is_none_or(|partition| partition == *one));
+            has_majority(placement.members())
+                && placement.pending_sources().keys().all(|source| working.contains(source))
+                && needed.all(|one| suffice(placement.replicas(one)) && suffice(placement.next_replicas(one)))
+        };
+        let mut epochs = samples.chunk_by(|one, next| one.placement.epoch() == next.placement.epoch());
+        working.contains(&node)
+            && samples.iter().flat_map(|it| &it.voters).all(|voters| has_majority(voters))
+            && epochs.all(|epoch| is_served(&epoch[0].placement))
+    }
+
+    /// The partition and the level of an operation, as [`Self::is_due`] takes them.
+    fn demand(&self, operation: &Operation) -> (Option<PartitionId>, Option<Level>) {
+        let (workload, placement) = (&self.plan.workload, &self.timeline.samples[0].placement);
+        let may_scan = workload.read_by != ReadBy::Get || matches!(workload.target, Target::Documents | Target::Cells);
+        let partition = match workload.target {
+            _ if may_scan && operation.kind == OperationKind::Read => None,
+            Target::Cells => Some(cells::explain(placement, &operation.key).partition),
+            _ => Some(placement.partition_of(operation.key.as_bytes())),
+        };
+        // A cart is read before it is written, and a keyspace's default levels change.
+        let is_as_stated = workload.target != Target::Defaults
+            && (workload.target != Target::Carts || workload.consistency.read == workload.consistency.write);
+        let level = operation.consistency.parse().ok().filter(|level| is_as_stated && *level != Level::LocalQuorum);
+        (partition, level)
+    }
+}
+
+/// Whether a failure is the system's answer to the load or to other clients, and says nothing about its health.
+fn is_expected(reason: &str) -> bool {
+    ["overload", "condition", "competing", "concurrent"].iter().any(|word| reason.contains(word))
+}
+
+/// Runs of consecutive failures, by what they have in common.
+#[derive(Default)]
+struct Streaks {
+    open: BTreeMap<String, (u64, usize)>,
+    violation: Option<String>,
+    examined: u64,
+}
+
+impl Streaks {
+    fn note(&mut self, of: String, at_micros: u64, failure: Option<&str>) {
+        let Some(failure) = failure else {
+            self.open.remove(&of);
+            return;
+        };
+        let (since, count) = self.open.entry(of.clone()).or_insert((at_micros, 0));
+        *count += 1;
+        if *count >= FAILURES_LEAST && at_micros >= *since + OUTAGE_MICROS {
+            let (since, until) = (time_text(*since / 1_000 * 1_000), time_text(at_micros / 1_000 * 1_000));
+            self.violation.get_or_insert(format!("all {count} {of} failed from {since} to {until}: {failure}"));
+        }
+    }
+}
+
+/// The verdict row; `None` if the scenario does not ask for it, or nothing was sampled.
+pub(super) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact> {
+    let within_micros = plan.extras().recovers_within_micros.filter(|_| !observed.timeline.samples.is_empty())?;
+    let (judge, zero) = (Judge { plan, timeline: &observed.timeline, within_micros }, observed.zero_micros);
+    let mut streaks = Streaks::default();
+    for operation in &observed.history.operations {
+        let failure = match &operation.outcome {
+            Outcome::Ok { .. } => None,
+            Outcome::Fail { reason } | Outcome::Unknown { reason } if is_expected(reason) => continue,
+            Outcome::Fail { reason } | Outcome::Unknown { reason } => Some(reason.as_str()),
+        };
+        let (Ok(node), Some(completed)) = (operation.coordinator.parse(), operation.completed_micros) else { continue };
+        let (at, (partition, level)) = (operation.invoked_micros, judge.demand(operation));
+        let is_due = judge.is_due(node, &(zero + at..zero + completed), partition, level);
+        streaks.examined += u64::from(is_due);
+        if is_due || failure.is_none() {
+            let kind = if operation.kind == OperationKind::Read { "reads" } else { "writes" };
+            streaks.note(format!("{kind} through {node}"), at, failure);
+            partition.into_iter().for_each(|it| streaks.note(format!("{kind} in partition {it}"), at, failure));
+        }
+    }
+    // Readiness concerns the default keyspace, which the samples describe only if the workload uses it.
+    let level = (plan.workload.target == Target::Rows).then_some(Level::Quorum);
+    for Probe { node, during, failure } in &observed.probes {
+        let samples = judge.samples(during);
+        let all_work =
+            samples.first().is_some_and(|it| judge.working(samples, during).len() >= it.placement.members().len());
+        if failure.is_none() || ((all_work || level.is_some()) && judge.is_due(*node, during, None, level)) {
+            streaks.note(format!("readiness checks of {node}"), during.start - zero, failure.as_deref());
+        }
+    }
+    Some(ExpectationFact {
+        name: "recovers_within".to_string(),
+        demanded: time_text(within_micros),
+        observed: if streaks.violation.is_none() { "yes" } else { "no" }.to_string(),
+        examined: streaks.examined,
+        held: if streaks.violation.is_none() { Held::Yes } else { Held::No },
+        note: streaks.violation.unwrap_or_default(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::activity::Disturbance;
+    use super::*;
+
+    const SECOND: u64 = 1_000_000;
+
+    /// The verdict on ten seconds in which writes through n1 fail from the third on, while `impaired` have faults until `until`.
+    fn verdict(impaired: &[u16], until: u64, reason: &str) -> Held {
+        let plan =
+            crate::scenario::parse("x.yaml", "name: a\nabout: b\nexpect: { recovers_within: 3s }\n").expect("a plan");
+        let nodes = [1, 2, 3].map(NodeId);
+        let placement = Arc::new(Placement::new(1, &nodes, 3, 4).expect("a placement"));
+        let mut observed = Observed::default();
+        for (id, at_micros) in (0..).zip((0..10 * SECOND).step_by(100_000)) {
+            let (running, placement) = (nodes.map(|node| (node, 1)).into(), placement.clone());
+            observed.timeline.samples.push(Sample { at_micros, running, placement, voters: [nodes.to_vec()].into() });
+            let failed = Outcome::Fail { reason: reason.to_string() };
+            observed.history.operations.push(Operation {
+                id,
+                session: 0,
+                coordinator: "n1".to_string(),
+                key: "k1".to_string(),
+                kind: OperationKind::Write,
+                written: None,
+                consistency: "quorum".to_string(),
+                invoked_micros: at_micros,
+                completed_micros: Some(at_micros + 1),
+                outcome: if at_micros < 2 * SECOND { Outcome::acknowledged() } else { failed },
+            });
+        }
+        let reach = Reach::Nodes(impaired.iter().copied().map(NodeId).collect());
+        let fault =
+            Disturbance { key: "pause", during: 2 * SECOND..until * SECOND, reach, damages: false, has_hit: true };
+        observed.timeline.disturbances.push(fault);
+        judge(&plan, &observed).expect("the plan asks for it").held
+    }
+
+    #[test]
+    fn an_outage_is_a_violation_only_while_enough_nodes_have_worked_for_long_enough() {
+        assert_eq!(verdict(&[3], 10, "timed out"), Held::No, "a quorum works throughout");
+        assert_eq!(verdict(&[2, 3], 4, "timed out"), Held::No, "the outage outlasts its cause");
+        assert_eq!(verdict(&[2, 3], 6, "timed out"), Held::Yes);
+        assert_eq!(verdict(&[1], 10, "timed out"), Held::Yes);
+        assert_eq!(verdict(&[3], 10, "the node is overloaded"), Held::Yes);
+    }
+}
