@@ -10,7 +10,7 @@
 use bytes::Bytes;
 
 use super::log::Log;
-use super::machine::Machine;
+use super::machine::{Machine, Role};
 use super::membership::Membership;
 use super::message::MessageBody;
 use super::progress::Mode;
@@ -51,6 +51,15 @@ impl Machine {
             self.snapshot = Snapshot { index, term, membership, data };
         }
         &self.snapshot
+    }
+
+    /// Whether a follower that responds is receiving the snapshot. Compacting now would make it start again.
+    pub(crate) fn is_sending_snapshot(&self) -> bool {
+        let Role::Leader(leadership) = &self.role else { return false };
+        leadership
+            .progress
+            .values()
+            .any(|progress| progress.is_active && matches!(progress.mode, Mode::Snapshot { offset: 1.., .. }))
     }
 
     /// Sends the next piece of the snapshot.

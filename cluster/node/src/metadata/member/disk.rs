@@ -111,6 +111,10 @@ impl<W: ClusterWorld> Participant<W> {
         if self.applied <= log.start_index() + entries_max {
             return;
         }
+        // Under steady changes, a slow follower would otherwise never receive a whole snapshot.
+        if !is_heavy && self.machine.is_sending_snapshot() {
+            return;
+        }
         // After a restart, the commit index is unknown until the leader sends it.
         if self.applied > self.machine.status().committed {
             return;
