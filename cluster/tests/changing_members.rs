@@ -371,6 +371,31 @@ fn members_that_come_back_at_other_addresses_are_found_there() {
 }
 
 #[test]
+fn a_new_member_catches_up_from_a_leader_whose_disk_and_address_it_does_not_know_yet() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut nodes = Nodes::new(folder.path(), 4);
+    let mut servers: Vec<Server> = (1..=3).map(|node| nodes.serve(node)).collect();
+    done(&nodes.found(&[1, 2, 3]));
+    wait_until("every start is known", || nodes.ask("metadata get start/").out.lines().count() == 3);
+    servers.pop().unwrap().kill();
+    move_to_other_ports(&mut nodes, &[3], |_| "listen: OWN\n".to_string());
+    let moved = nodes.serve(3);
+    wait_until("n3 is known at its new address", || nodes.document("member/n3")["address"] == nodes.address(3));
+    let disk = nodes.document("member/n3")["disk"].clone();
+    moved.kill();
+    std::fs::remove_dir_all(folder.path().join("data-n3")).unwrap();
+    servers.extend([nodes.serve(3), nodes.serve(4)]);
+    wait_until("n3 is readmitted", || {
+        nodes.document("member/n3")["disk"].as_u64() > Some(0) && nodes.document("member/n3")["disk"] != disk
+    });
+    wait_until("n3 leads", || nodes.ask("cluster transfer-leader n3").code == 0);
+
+    // The first entry that n4 gets has n3's first disk and address.
+    done(&nodes.ask(&format!("cluster add n4 {}", nodes.address(4))));
+    wait_until("n4 has joined", || nodes.ask("metadata get start/").out.lines().count() == 4);
+}
+
+#[test]
 fn a_node_joins_and_gets_its_share_and_another_leaves_without_a_row_missing() {
     let folder = tempfile::tempdir().unwrap();
     let nodes = Nodes::new(folder.path(), 4);

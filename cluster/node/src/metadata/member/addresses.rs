@@ -83,11 +83,16 @@ impl<W: ClusterWorld> Participant<W> {
         // After a restore, every node has a new disk.
         let is_member = member.disk == message.from_disk
             || (self.restored.is_some() && ([0, cluster].contains(&message.cluster) || message.follows == cluster));
-        if !is_member || member.address == address {
+        // A member that lags may know neither the sender's current disk nor its address, and cannot catch up without replying.
+        let is_successor = message.cluster == cluster && message.said.is_some();
+        if !(is_member || is_successor) || member.address == address {
             return true;
         }
         let routes = &mut self.addresses.routes;
         routes.offer(from, (address, Source::Member), &member.address, self.world.clock().now());
+        if !is_member {
+            return true;
+        }
         // A copy of a sole voter elects itself. Older builds do not say which process responds, so they cannot be told apart.
         message.said.is_none() || routes.reaches(from, address) || self.metadata.version() < CLUSTER_VERSION
     }
