@@ -245,6 +245,9 @@ fn restored_nodes_resume_without_a_lost_member_after_cluster_recover() {
     cluster.start(&[1, 2]);
     let waiting = cluster.ask(1, "get plain --timeout 1s");
     assert!(waiting.code == 3 && waiting.err.contains("`stormglass cluster recover`"), "{waiting:?}");
+    // Its member list might lead to a live cluster.
+    let backup = cluster.ask(1, "cluster backup");
+    assert!(backup.code != 0 && backup.err.contains("has not joined a cluster yet"), "{backup:?}");
     // Only the node with the latest metadata may recover.
     wait_until("one goes on", || [1, 2].into_iter().any(|node| cluster.ask(node, "cluster recover").code == 0));
     wait_until("both serve", || cluster.ask(1, "get plain").out == "1" && cluster.ask(2, "put plain 2").code == 0);

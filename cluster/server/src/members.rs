@@ -39,6 +39,16 @@ pub async fn members<W: ClusterWorld>(
     Ok(documents.into_iter().filter_map(member).collect())
 }
 
+/// Explains that the connected node is not the member whose metadata it has, as after a restore; `None` if it is.
+pub async fn describe_copy<W: ClusterWorld>(
+    client: &mut Client<W>,
+    timeout: Duration,
+) -> Result<Option<String>, Error> {
+    let GroupStatus { node, disk, .. } = status_of(client, timeout).await?;
+    let member = members(client, timeout).await?.remove(&node).filter(|member| ![0, disk].contains(&member.disk));
+    Ok(member.map(|_| format!("this {node} was restored or replaced and has not joined a cluster yet; its member list is that of the original cluster")))
+}
+
 /// The members of one cluster, with their addresses.
 #[derive(Debug, Clone)]
 pub struct Roster {

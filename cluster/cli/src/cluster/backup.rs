@@ -32,7 +32,11 @@ use crate::storage::backup::{defect_of, restore_directory};
 
 pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCode, Failed> {
     let BackupCluster { without, asked } = backup;
-    let metadata = connect(&asked.address).await?.topology(asked.timeout, true).await?;
+    let mut client = connect(&asked.address).await?;
+    let metadata = client.topology(asked.timeout, true).await?;
+    if let Ok(Some(copy)) = stormglass_server::members::describe_copy(&mut client, asked.timeout).await {
+        return Err(Failed::new(ErrorCode::NoCluster, format!("backup not started: {copy}")));
+    }
     let members = metadata.members();
     for node in without.iter().filter(|node| !members.contains_key(node)) {
         say(&format!("stormglass: `--without {node}` has no effect: {node} is not a member"));

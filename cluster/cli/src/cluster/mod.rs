@@ -69,7 +69,9 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
                 format!("recovered the metadata on {node} as cluster {cluster}; see `stormglass cluster status`");
             print(&if json { json!({ "cluster": cluster, "node": node }).to_string() } else { text });
             if !json {
-                say(&format!("on each other node that kept its disk, run `stormglass cluster rejoin {cluster}`"));
+                say(&format!(
+                    "unless this is a restore drill: on each other node that kept its disk, run `stormglass cluster rejoin {cluster}`"
+                ));
             }
             Ok(ExitCode::SUCCESS)
         }

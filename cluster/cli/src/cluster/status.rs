@@ -8,19 +8,24 @@ use serde_json::json;
 use stormglass_node::metadata::{GroupStatus, Member, Stranger};
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
-use stormglass_server::members::{Roster, members, status_of};
+use stormglass_server::members::{Roster, describe_copy, members, status_of};
 
 use super::STATUS;
 use super::durability::Transitions;
 use crate::arguments::Asked;
 use crate::connection::connect;
 use crate::error::{Failed, query_failed};
-use crate::output::{print, wrapped};
+use crate::output::{print, say, wrapped};
 
 pub(crate) async fn status(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {
     let mut client = connect(&asked.address).await?;
     let own = status_of(&mut client, asked.timeout).await.map_err(query_failed)?;
     let members = members(&mut client, asked.timeout).await.map_err(query_failed)?;
+    describe_copy(&mut client, asked.timeout)
+        .await
+        .map_err(query_failed)?
+        .iter()
+        .for_each(|copy| say(&format!("stormglass: {copy}")));
     // Query every node: only the leader knows the followers' log positions, and only each node its applied index and rebuild progress.
     let mut all: BTreeMap<NodeId, GroupStatus> = BTreeMap::new();
     let mut filling: BTreeMap<NodeId, String> = BTreeMap::new();
