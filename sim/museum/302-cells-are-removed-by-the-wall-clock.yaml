@@ -9,4 +9,4 @@ edits:
     replace: |-
       let now_micros = self.gc_micros();
     with: |-
-      let now_micros = self.wall().micros;
+      let now_micros = self.world.clock().wall().micros;

@@ -1,5 +1,5 @@
 //! Checks this node's clock before it issues a stamp. Quorum consistency depends on it, so a quorum write waits until a majority has
-//! confirmed the clock. Every reply carries a clock sample; the node sends probes only when its samples are stale.
+//! confirmed the clock. Every reply carries a clock sample; the node sends probes only when its samples are stale or disagree.
 //!
 //! ```text
 //!   agrees with the majority      the write proceeds       unknown: no recent samples, or the wall clock has jumped
@@ -32,7 +32,7 @@ const RECENT: Duration = Duration::from_secs(1);
 impl<W: ClusterWorld> Coordinator<W> {
     /// Fails if this node's clock disagrees with the majority.
     pub(super) fn check_clock(&self) -> Result<(), Failure> {
-        if self.standing() == Standing::OutOfStep { Err(self.out_of_step()) } else { Ok(()) }
+        if self.is_out_of_step() { Err(self.out_of_step()) } else { Ok(()) }
     }
 
     /// Like `check_clock`, but first waits for enough samples.
@@ -46,6 +46,16 @@ impl<W: ClusterWorld> Coordinator<W> {
                 self.check_clock()
             }
         }
+    }
+
+    /// Whether the majority is known to disagree with this node's time.
+    pub(crate) fn is_out_of_step(&self) -> bool {
+        self.standing() == Standing::OutOfStep
+    }
+
+    /// The guarded time, or that of the majority if it is earlier.
+    pub(super) fn time_not_ahead(&self) -> WallTime {
+        self.with_watch(|watch, now, guarded| watch.as_most_say(now, guarded).min(guarded))
     }
 
     fn out_of_step(&self) -> Failure {
@@ -88,10 +98,10 @@ impl<W: ClusterWorld> Coordinator<W> {
         }
     }
 
-    /// Probes all other nodes once, if the guarded time differs from the wall clock or from the peers.
+    /// Probes all other nodes once, unless recent samples confirm this node's time and it follows the wall clock.
     pub(crate) async fn compare_clocks_if_needed(&self) {
         let (clock, time) = (self.world.clock(), self.replica.time());
-        if time.with(clock, |guard, _, _| guard.lead().is_some()) || self.standing() == Standing::OutOfStep {
+        if time.with(clock, |guard, _, _| guard.lead().is_some()) || self.standing() != Standing::InStep {
             self.probe_round(clock.now() + CHECK_TIMEOUT, |have_all| have_all).await;
             // A node without peers gets no sample.
             time.with(clock, |guard, now, _| guard.reconcile(self.placement.members().len().max(1), now));

@@ -66,7 +66,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut obstacles = Obstacles::default();
         let own = self.replica.takes_writes();
         obstacles.general.extend(own.as_ref().err().map(|refusal| refusal.reason.clone()));
-        obstacles.general.extend(self.check_clock().err().map(|failure| failure.message().to_string()));
+        let deadline = self.world.clock().now() + patience;
         if self.placement.members() == [self.node] {
             // On a single node, the local checks cover everything.
             return obstacles;
@@ -81,6 +81,10 @@ impl<W: ClusterWorld> Coordinator<W> {
                 false => obstacles.of_named_keyspaces.push(format!("{shortfall}{why}")),
             }
         }
+        // Like a write at `quorum`, wait for a majority to confirm the clock.
+        let needs_confirmation = obstacles.general.is_empty() && self.placement.replication() > 1;
+        let clock = if needs_confirmation { self.know_clock(deadline).await } else { self.check_clock() };
+        obstacles.general.extend(clock.err().map(|failure| failure.message().to_string()));
         obstacles
     }
 
@@ -100,7 +104,8 @@ impl<W: ClusterWorld> Coordinator<W> {
         let mut refused = BTreeMap::<_, String>::new();
         let mut exchange = self.exchanges.open();
         self.ask(&exchange, &asked, &Body::ReplicaScan(ReplicaScan { limit: 1, is_probe: true, ..Default::default() }));
-        let deadline = self.world.clock().sleep_until(self.world.clock().now() + patience);
+        let began = self.world.clock().now();
+        let deadline = self.world.clock().sleep_until(began + patience);
         tokio::pin!(deadline);
         while !tally.is_complete() {
             let silent = asked.iter().filter(|node| !tally.able.contains(node) && !refused.contains_key(*node));
@@ -115,6 +120,7 @@ impl<W: ClusterWorld> Coordinator<W> {
                 let refused = refused.iter().map(|(node, reason)| super::refusal_by(*node, reason));
                 return silent.into_iter().chain(refused).collect();
             };
+            self.watch_clock(node, &reply, began);
             match reply.refused {
                 None => tally.count(node),
                 Some(refusal) => drop(refused.insert(node, refusal.reason)),

@@ -33,7 +33,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::{Clock, Instant, Tasks, linger};
+use engine::world::{Clock, Instant, Tasks, WallTime, linger};
 
 use crate::data_model::DataModel;
 use crate::limits;
@@ -328,8 +328,12 @@ impl<W: ClusterWorld> Coordinator<W> {
 
     /// Issues a stamp for a new write. The caller must have checked that the clock can be trusted.
     fn stamp(&self, floor: Option<Stamp>) -> Result<Stamp, Failure> {
+        self.stamp_at(|| self.replica.guarded_time(), floor)
+    }
+
+    fn stamp_at(&self, time: impl FnOnce() -> WallTime, floor: Option<Stamp>) -> Result<Stamp, Failure> {
         let mut clock = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
-        let wall = self.replica.wall();
+        let wall = time();
         clock.forget_future(wall);
         clock.next(wall, floor).map_err(|error| Failure::not_applied(FailureKind::Refused, error.to_string()))
     }

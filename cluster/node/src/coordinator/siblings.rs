@@ -33,9 +33,10 @@ impl From<Failure> for NotBegun {
 }
 
 impl<W: ClusterWorld> Coordinator<W> {
-    /// The hybrid time of a new write. It is kept across epochs, so that a replica recognizes a retry.
+    /// The hybrid time of a new write. It is kept across epochs, so that a replica recognizes a retry. A fast clock is corrected:
+    /// the other replicas would refuse the key's row until its time had come.
     pub(crate) fn time_of_update(&self) -> Result<u64, Failure> {
-        Ok(self.stamp(None)?.time)
+        Ok(self.stamp_at(|| self.time_not_ahead(), None)?.time)
     }
 
     /// Replaces the siblings covered by the client's context on one replica (`None` deletes). The result is not yet replicated.

@@ -60,7 +60,7 @@ impl<W: World> Replica<W> {
         self.admit(partition, Request::Fill)?;
         let of = (self.placement.keyspace(), partition);
         let kept_micros = self.floors.kept().as_micros() as u64;
-        if step.promised > Stamp::time_of_wall(self.wall().micros.saturating_sub(kept_micros / 4)) {
+        if step.promised > Stamp::time_of_wall(self.guarded_time().micros.saturating_sub(kept_micros / 4)) {
             return Err(Refusal::definite(
                 "the requested GC watermark is too recent: clients may still write below it; synchronize the clocks",
             ));
@@ -132,7 +132,8 @@ impl<W: World> Replica<W> {
         let now_micros = Stamp { time: range.before, node: self.node }.wall_micros();
         let floor = self.floors.of((self.placement.keyspace(), partition));
         let purged = self.floors.purged(floor, self.world.clock().now());
-        let old = Stamp::time_of_wall(self.wall().micros.saturating_sub(self.floors.kept().as_micros() as u64 / 2));
+        let old =
+            Stamp::time_of_wall(self.guarded_time().micros.saturating_sub(self.floors.kept().as_micros() as u64 / 2));
         // Cells dropped by retention are treated like deleted rows.
         let (page, mut old_deletions) = self.leave_out_dropped(partition, &range.from, (now_micros, old), page).await?;
         let (mut rows, mut gone) = (Vec::with_capacity(page.entries.len()), Vec::new());

@@ -282,8 +282,7 @@ impl<W: World> Replica<W> {
         &self.time
     }
 
-    /// The guarded time.
-    pub(crate) fn wall(&self) -> WallTime {
+    pub(crate) fn guarded_time(&self) -> WallTime {
         self.time.read(self.world.clock()).guarded
     }
 
@@ -379,11 +378,11 @@ impl<W: World> Replica<W> {
 
     /// Whether a stamp is more than `max_clock_offset` ahead of this node's clock.
     pub(crate) fn is_too_far_ahead(&self, stamp: Stamp) -> bool {
-        HybridClock::too_far_ahead(stamp, self.wall(), self.max_clock_offset)
+        HybridClock::too_far_ahead(stamp, self.guarded_time(), self.max_clock_offset)
     }
 
     fn judge(&self, stamp: Stamp) -> Result<(), Refusal> {
-        let wall = self.wall();
+        let wall = self.guarded_time();
         if HybridClock::too_far_ahead(stamp, wall, self.max_clock_offset) {
             let ahead = Duration::from_micros(stamp.wall_micros() - wall.micros);
             return Err(Refusal::definite(format!(

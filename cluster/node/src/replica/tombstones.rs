@@ -18,7 +18,7 @@ impl<W: World> Replica<W> {
             return newest;
         }
         // The clock has been corrected since that write, which must not block all others.
-        let time = Stamp::time_of_wall(self.wall().micros);
+        let time = Stamp::time_of_wall(self.guarded_time().micros);
         self.newest_write.fetch_min(time, Ordering::AcqRel);
         Stamp { time, ..newest }
     }

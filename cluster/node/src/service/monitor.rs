@@ -115,6 +115,10 @@ impl<W: ClusterWorld> Monitor<W> {
         let (placement, db) = (coordinator.placement(), coordinator.replica().db());
         let mut facts = status::facts(&context.config, placement, db, self.disk_fault(), &context.metrics);
         facts.extend(self.workers.facts());
+        let ignored = coordinator.replica().time().ignored_micros(context.world.clock());
+        let jump =
+            || Fact { name: "clock_jump".to_string(), value: format!("{:+.1} s, ignored", ignored as f64 / 1e6) };
+        facts.extend((ignored != 0).then(jump));
         let reopenings = self.reopenings.load(Ordering::Relaxed);
         facts.extend((reopenings > 0).then(|| Fact { name: "reopenings".to_string(), value: reopenings.to_string() }));
         facts

@@ -93,7 +93,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
         if message.epoch != own_epoch {
             Metrics::add(&context.metrics.replica_epoch_refused, 1);
             return Ok(ReplicaReply {
-                wall_micros: coordinator.replica().wall().micros,
+                wall_micros: coordinator.replica().guarded_time().micros,
                 ..outdated(message.epoch, own_epoch)
             });
         }
@@ -120,7 +120,7 @@ impl<W: ClusterWorld> ReplicaService<W> {
     }
 
     fn refusal(&self, failure: &Failure) -> ReplicaReply {
-        let wall_micros = self.context.coordinator().replica().wall().micros;
+        let wall_micros = self.context.coordinator().replica().guarded_time().micros;
         ReplicaReply { refused: Some(failure.to_wire()), wall_micros, ..Default::default() }
     }
 

@@ -108,7 +108,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
                 if tried == EPOCHS_MAX {
                     let equal_micros = self.repairs.equal_micros(&coordinator, partition);
                     let obstacle = "interrupted by a rebalance or a disk replacement; run the repair again".to_string();
-                    let ended_micros = coordinator.replica().wall().micros;
+                    let ended_micros = coordinator.replica().guarded_time().micros;
                     self.repairs.note(
                         keyspace,
                         partition,
@@ -163,7 +163,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         begun: u64,
     ) -> Option<Pass> {
         let (clock, node) = (self.context.world.clock(), self.context.config.node);
-        let before = coordinator.replica().wall().micros.saturating_sub(IN_FLIGHT.as_micros() as u64);
+        let before = coordinator.replica().guarded_time().micros.saturating_sub(IN_FLIGHT.as_micros() as u64);
         let others = coordinator.placement().replicas(partition).iter().copied().filter(|other| *other != node);
         let (silent, others): (Vec<NodeId>, Vec<NodeId>) = others.partition(|other| heard.away.contains(other));
         let mut pass = Pass { equal_micros: self.repairs.equal_micros(coordinator, partition), ..Pass::default() };
@@ -207,7 +207,7 @@ impl<W: ClusterWorld> AntiEntropy<W> {
         }
         let Comparison { mut pass, silent, .. } = comparison;
         heard.away.extend(silent);
-        pass.ended_micros = coordinator.replica().wall().micros;
+        pass.ended_micros = coordinator.replica().guarded_time().micros;
         if pass.obstacle.is_empty() {
             pass.equal_micros = before;
         }

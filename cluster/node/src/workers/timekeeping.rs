@@ -1,14 +1,15 @@
 //! Maintains the node's guarded time (`versioning/guarded_clock.rs`).
 //!
 //! ```text
-//!   while a jump is ignored, or the peers disagree   compare with all other nodes, so that an idle node recovers too
-//!   every 5 s, unless the node is idle               store the time reached
+//!   unless recent replies confirm the time   compare with all other nodes, so that an idle node notices skew and recovers too
+//!   every 5 s, unless the node is idle       store the time reached
 //! ```
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Sequence;
+use engine::world::WallTime;
 
 use super::{Next, Worker};
 use crate::context::NodeContext;
@@ -22,11 +23,12 @@ const STORE_INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) struct ClockComparison<W: ClusterWorld> {
     context: Arc<NodeContext<W>>,
     was_held: bool,
+    was_out_of_step: bool,
 }
 
 impl<W: ClusterWorld> ClockComparison<W> {
     pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
-        Self { context, was_held: false }
+        Self { context, was_held: false, was_out_of_step: false }
     }
 }
 
@@ -44,6 +46,11 @@ impl<W: ClusterWorld> Worker for ClockComparison<W> {
             (true, false) => tracing::info!("the node follows the wall clock again"),
             _ => {}
         }
+        if !std::mem::replace(&mut self.was_out_of_step, coordinator.is_out_of_step()) && self.was_out_of_step {
+            tracing::warn!(
+                "this node's clock differs from most others, so it refuses to coordinate writes; correct the clock"
+            );
+        }
         Next::Sleep(COMPARISON_INTERVAL)
     }
 }
@@ -52,11 +59,17 @@ pub(crate) struct TimeWriter<W: ClusterWorld> {
     context: Arc<NodeContext<W>>,
     /// The engine's sequence number after the last record.
     stored_at: Sequence,
+    /// The guarded time at the last step. The record must follow when that goes back.
+    before: WallTime,
 }
 
 impl<W: ClusterWorld> TimeWriter<W> {
     pub(crate) fn new(context: Arc<NodeContext<W>>) -> Self {
-        Self { stored_at: context.db().snapshot().sequence(), context }
+        Self {
+            stored_at: context.db().snapshot().sequence(),
+            before: context.coordinator().replica().guarded_time(),
+            context,
+        }
     }
 }
 
@@ -66,8 +79,11 @@ impl<W: ClusterWorld> Worker for TimeWriter<W> {
     async fn step(&mut self) -> Next {
         let coordinator = self.context.coordinator();
         let (time, db) = (coordinator.replica().time(), coordinator.replica().db());
+        let has_gone_back = std::mem::replace(&mut self.before, coordinator.replica().guarded_time()) > self.before;
         // A full or failed disk is reported elsewhere.
-        if db.snapshot().sequence() != self.stored_at && time.store(db, self.context.world.clock()).await.is_ok() {
+        if (has_gone_back || db.snapshot().sequence() != self.stored_at)
+            && time.store(db, self.context.world.clock()).await.is_ok()
+        {
             self.stored_at = db.snapshot().sequence();
         }
         Next::Sleep(STORE_INTERVAL)
