@@ -57,7 +57,7 @@ impl OverlapMatrix {
             (Rows::new([Column::Words("fault")].into_iter().chain(features).collect()), self.reasons());
         let text = |(runs, reason): &Cell| match reasons.iter().position(|known| *runs == 0 && Some(*known) == *reason)
         {
-            Some(place) => format!("({})", place + 1),
+            Some(place) => mark(place),
             None => count(*runs),
         };
         for (fault, cells) in &self.faults {
@@ -70,12 +70,21 @@ impl OverlapMatrix {
     pub(super) fn notes(&self) -> Vec<String> {
         let (gaps, all) = (self.gaps().len(), self.cells().count());
         let summary = format!(
-            "Runs in which the fault had an effect while the feature was active. {gaps} of {all} pairs could occur and did not."
+            "Runs in which the fault had an effect while the feature was active. {gaps} of {all} pairs could occur and did \
+             not; filling them takes some thousand generated runs. scenarios/FAULTS.md describes the faults."
         );
-        let reasons =
-            (1..).zip(self.reasons()).map(|(number, reason)| format!("({number}) Never generated: {reason}."));
+        let reasons = self
+            .reasons()
+            .into_iter()
+            .enumerate()
+            .map(|(place, reason)| format!("{} Never generated: {reason}.", mark(place)));
         [summary].into_iter().chain(reasons).collect()
     }
+}
+
+/// The footnote mark of a reason.
+fn mark(place: usize) -> String {
+    "†".repeat(place + 1)
 }
 
 #[cfg(test)]
@@ -86,8 +95,8 @@ mod tests {
     fn an_empty_cell_is_a_gap_unless_it_has_a_reason() {
         let mut matrix = OverlapMatrix::new(vec!["move", "backup", "repair"]);
         matrix.push("crash", vec![(1_200, Some("unused")), (0, Some("it cannot be")), (0, None)]);
-        assert_eq!(matrix.rows().cells(), [["crash", "1,200", "(1)", "0"]]);
+        assert_eq!(matrix.rows().cells(), [["crash", "1,200", "†", "0"]]);
         assert_eq!(matrix.gaps(), [("crash", "repair")]);
-        assert_eq!(matrix.notes()[1..], ["(1) Never generated: it cannot be."]);
+        assert_eq!(matrix.notes()[1..], ["† Never generated: it cannot be."]);
     }
 }

@@ -184,9 +184,12 @@ impl Judge<'_> {
     }
 }
 
-/// Whether a failure is the system's answer to the load or to other clients, and says nothing about its health.
+/// Whether a failure is the system's answer to the load, to other clients or to a level that the placement rules out. It then says
+/// nothing about its health.
 fn is_expected(reason: &str) -> bool {
-    ["overload", "condition", "competing", "concurrent"].iter().any(|word| reason.contains(word))
+    ["overload", "condition", "competing", "concurrent", "no replica is in data centre"]
+        .iter()
+        .any(|word| reason.contains(word))
 }
 
 /// Runs of consecutive failures, by what they have in common.

@@ -45,6 +45,9 @@ const FIRST_CLIENT: u64 = 1 << 43;
 const TIMEOUT: Duration = Duration::from_millis(400);
 const PATIENCE: Duration = Duration::from_millis(100);
 
+/// How long a summary waits for a silent peer, such as one that has lost its disk and is not readmitted yet.
+const SUMMARY_PROBE: Duration = Duration::from_millis(500);
+
 /// How long a fault's effects may remain visible after it ends.
 const CALM_MICROS: u64 = 2_000_000;
 
@@ -324,7 +327,8 @@ impl Questioner {
     async fn table(&mut self, node: NodeId, table: &'static str) -> Option<Vec<Value>> {
         let starts = self.cluster.member(node).machine.starts();
         let key = Bytes::from(key_name(self.rng.below(u64::from(self.plan.workload.key_count)) as u32));
-        let rows = async |client: &mut Client<ClientWorld>| client.system_table(table, key, TIMEOUT).await;
+        let timeout = if table == "summary" { TIMEOUT + SUMMARY_PROBE } else { TIMEOUT };
+        let rows = async |client: &mut Client<ClientWorld>| client.system_table(table, key, timeout).await;
         let rows = self.answered(node, table, rows).await?;
         // The node restarted, so the response may come from either process.
         if self.cluster.member(node).machine.starts() != starts {

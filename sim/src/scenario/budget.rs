@@ -167,6 +167,16 @@ impl Plan {
         self.clocks.is_empty() && !self.faults.iter().any(|fault| fault.action.declaration().moves_clocks())
     }
 
+    /// Whether the nodes' guarded times stay accurate: the clocks do, or the only faults are jumps too large and too brief to be followed.
+    /// Buggify restarts nodes, and shortens the time for which they ignore a jump.
+    pub(crate) fn keeps_true_time(&self) -> bool {
+        let is_large = |by_micros: i64| by_micros.unsigned_abs() > 2 * self.cluster.max_clock_offset_micros;
+        let is_ignored =
+            |action: &Action| matches!(action, Action::ClockSkew { by_micros, .. } if is_large(*by_micros));
+        let is_plain = self.clocks.is_empty() && !self.cluster.buggify && self.workload.duration_micros < 300_000_000;
+        self.clocks_in_step() || (is_plain && self.faults.iter().all(|fault| is_ignored(&fault.action)))
+    }
+
     /// Whether conflict resolution is independent of clocks: siblings are kept, or writes go through consensus.
     pub(crate) fn needs_no_clocks(&self) -> bool {
         matches!(self.workload.target, Target::Settings | Target::Carts | Target::Registers | Target::Documents)

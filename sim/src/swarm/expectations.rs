@@ -19,7 +19,7 @@ use cluster::coordinator::Level;
 use super::agreement::is_recognisably_old_copy;
 use crate::history::OperationKind;
 use crate::scenario::{
-    Action, Budget, Comparison, Coordinators, Expectation, Operator, Plan, ReadBy, Target, Unit, near_node,
+    Action, Budget, Comparison, Coordinators, Durability, Expectation, Operator, Plan, ReadBy, Target, Unit, near_node,
 };
 
 const NONE: Comparison = Comparison { operator: Operator::Equal, bound: 0, unit: Unit::Count };
@@ -32,14 +32,6 @@ fn local_quorums_intersect(plan: &Plan) -> bool {
         && cluster.replication == cluster.node_count
         && workload.coordinators == Coordinators::Any
         && (0..workload.client_count).all(|client| centre(client) == centre(0))
-}
-
-/// Whether the only faults are brief jumps of running clocks, each too large to be followed. Buggify restarts nodes, and shortens the
-/// time for which they ignore a jump.
-fn ignores_all_jumps(plan: &Plan) -> bool {
-    let is_large = |by_micros: i64| by_micros.unsigned_abs() > 2 * plan.cluster.max_clock_offset_micros;
-    let is_ignored = |action: &Action| matches!(action, Action::ClockSkew { by_micros, .. } if is_large(*by_micros));
-    plan.clocks.is_empty() && !plan.cluster.buggify && plan.faults.iter().all(|fault| is_ignored(&fault.action))
 }
 
 /// An old disk copy that the group recognises is rebuilt before it serves, so it costs no more than an empty disk.
@@ -71,7 +63,11 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     }
     // These reads return sets, not single values.
     let are_sets = matches!(plan.workload.target, Target::Carts | Target::Cells);
-    let (budget, in_step) = (budget(plan), plan.clocks_in_step() || plan.needs_no_clocks() || ignores_all_jumps(plan));
+    // Acceptors sync their votes at every durability setting.
+    let mut synced = plan.clone();
+    synced.cluster.durability = Durability::Always;
+    let budget = budget(if plan.workload.target == Target::Registers { &synced } else { plan });
+    let in_step = plan.keeps_true_time() || plan.needs_no_clocks();
     let (keeps, fresh) = (budget.keeps() && in_step, budget.is_fresh() && budget.keeps());
     let locally_fresh = keeps && budget.forgetful == 0 && local_quorums_intersect(plan);
     let majority = budget.copies / 2 + 1;

@@ -21,7 +21,9 @@ pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
         let backs_up = *extras.operator.backups.get_or_insert(backups.chance(1, 3));
         extras.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
     });
+    let of_theme = plan.extras().buggify_sites.unwrap_or_default();
     draw_sites(plan, &rng.fork("sites"));
+    plan.change_extras(|extras| extras.buggify_sites.iter_mut().for_each(|sites| sites.extend(of_theme.clone())));
     let loses_disks = plan.faults.iter().any(|fault| fault.action.replaces_a_disk());
     plan.change_extras(|extras| {
         extras.operator.accepts_loss |= has_group && loses_disks && rng.fork("loss").chance(3, 4)

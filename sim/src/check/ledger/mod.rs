@@ -163,7 +163,7 @@ enum Loss {
 /// Whether losing one copy can destroy the others too. An acceptor that forgets a vote lets a majority choose the older value again,
 /// and a replica that forgets a dot covers it with its next one.
 fn spreads(cause: Cause, model: Model) -> bool {
-    matches!((model, cause), (Model::Linearizable, Cause::Unsynced | Cause::Silent) | (Model::Siblings, Cause::Silent))
+    cause == Cause::Silent && matches!(model, Model::Linearizable | Model::Siblings)
 }
 
 impl Entry<'_> {

@@ -49,7 +49,7 @@ fn some<T: Clone>(rng: &mut Rng, items: &[T]) -> Vec<T> {
 
 impl Cells {
     pub(super) fn draw(mut rng: Rng, plan: &Plan) -> Self {
-        let family = |name: &str| (name.to_string(), limits(&mut rng, plan.clocks_in_step()));
+        let family = |name: &str| (name.to_string(), limits(&mut rng, plan.keeps_true_time()));
         let families = FAMILIES.map(family);
         let splits = one_of(&mut rng, &[&[][..], &["m1"]]).iter().take(plan.cluster.partition_count as usize - 1);
         let layout = Layout {

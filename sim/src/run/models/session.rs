@@ -41,7 +41,7 @@ pub(super) struct Session {
     pub(super) cluster: Cluster,
     pub(super) keyspace: String,
     pub(super) findings: Findings,
-    /// Whether the nodes' wall clocks show the true time.
+    /// Whether the nodes keep the true time.
     pub(super) has_true_clocks: bool,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     /// The node of the current request.
@@ -67,7 +67,7 @@ impl Session {
             laboratory: laboratory.clone(),
             cluster: cluster.clone(),
             findings: Findings::default(),
-            has_true_clocks: plan.clocks_in_step(),
+            has_true_clocks: plan.keeps_true_time(),
             clients: cluster.machines().keys().copied().map(client).collect(),
             node: NodeId(1),
             is_current: Box::new(move |catalog| catalog.get(&name).is_some()),

@@ -7,6 +7,7 @@
 mod backups;
 mod bit_rot;
 mod data_centres;
+mod failing_writes;
 mod lost_disks;
 mod moves;
 mod old_copies;
@@ -23,7 +24,7 @@ use crate::scenario::Plan;
 
 /// Gives some plans a theme.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    match rng.below(56) {
+    match rng.below(64) {
         // The plan already has a long outage from `absence`.
         _ if plan.workload.duration_micros != DURATION_MICROS => {}
         0..4 => moves::draw(plan, rng),
@@ -34,8 +35,11 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         14..16 => lost_disks::draw(plan, rng),
         16..18 => backups::draw(plan, rng),
         18 => single_replicas::draw(plan, rng),
-        19..24 => outages::draw(plan, rng),
-        24..30 => pairs::draw(plan, rng),
+        19..25 => outages::draw(plan, rng),
+        25..31 => pairs::draw(plan, rng),
+        31..34 => failing_writes::lose_power(plan, rng),
+        34..36 => failing_writes::fail_logs(plan, rng),
+        36..38 => moves::interrupt(plan, rng),
         _ => {}
     }
 }

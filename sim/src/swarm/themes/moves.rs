@@ -1,4 +1,4 @@
-//! Partitions move while the only nodes that hold some writes are unreachable.
+//! Partitions move while the only nodes that hold some writes are unreachable, or their transfers are interrupted.
 //!
 //! ```text
 //!   a minority is cut off and takes writes below a majority ─▶ it may crash ─▶ data moves ─▶ it returns with its disks intact
@@ -7,9 +7,10 @@
 use cluster::coordinator::Level;
 use engine::world::Rng;
 
-use super::parts::{SECOND, at, crash, drop_hints, during, levels, reset, shuffled, split};
+use super::parts::{SECOND, at, crash, drop_hints, during, levels, reset, run_through_gc, shuffled, split};
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, MetadataFault, Plan, Target};
+use crate::scenario::{Action, ColdKeyspace, KeyspaceKind, MessageVerdict, MetadataFault, Plan, Target};
+use crate::world::{Hit, MessageKind};
 
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let (nodes, replication, write) = one_of(rng, &[(3, 2, 1), (4, 3, 1), (4, 3, 1), (5, 3, 1), (6, 5, 2)]);
@@ -19,7 +20,12 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let read = if plan.workload.target == Target::Carts { write } else { one_of(rng, &[write, overlapping]) };
     plan.workload.consistency = levels(Level::Number(read), Level::Number(write));
     let away = &shuffled(plan, rng)[..usize::from(write)];
-    let (cut, absence) = (rng.within(SECOND / 2..2 * SECOND), rng.within(3 * SECOND..6 * SECOND));
+    let (cut, mut absence) = (rng.within(SECOND / 2..2 * SECOND), rng.within(3 * SECOND..6 * SECOND));
+    if rng.chance(1, 2) {
+        // The absence outlasts the GC grace period.
+        run_through_gc(plan);
+        (plan.workload.duration_micros, absence) = (20 * SECOND, absence + 10 * SECOND);
+    }
     let moves = cut + rng.within(SECOND / 2..2 * SECOND);
     plan.faults.push(during(cut, moves - cut + absence, split(plan, away)));
     if rng.chance(1, 2) {
@@ -36,4 +42,23 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     if rng.chance(1, 2) {
         plan.faults.push(drop_hints());
     }
+}
+
+/// Several keyspaces with one replica move in small pages, some of which are lost, so that transfers resume in the middle.
+pub(super) fn interrupt(plan: &mut Plan, rng: &mut Rng) {
+    reset(plan, (3, 1), one_of(rng, &[Target::Rows, Target::Keyspace, Target::Carts]));
+    plan.cluster.buggify = true;
+    let keyspaces = [(); 2].map(|()| ColdKeyspace { kind: one_of(rng, &KeyspaceKind::ALL).1, replication: 1 });
+    plan.change_extras(|extras| {
+        extras.keyspaces.extend(keyspaces);
+        extras.buggify_sites = Some(["a disk is filled with a few rows at a time".to_string()].into());
+    });
+    let (moves, message) = (rng.within(4 * SECOND..6 * SECOND), Some(MessageKind::ReplicaReply));
+    let (verdict, hit) = (MessageVerdict::Drop, Hit::Share { ppm: 50_000 });
+    plan.faults.push(during(moves, 4 * SECOND, Action::Metadata(MetadataFault::Drain)));
+    plan.faults.push(during(
+        moves,
+        2 * SECOND,
+        Action::Messages { verdict, message, from: Vec::new(), to: Vec::new(), hit },
+    ));
 }

@@ -9,7 +9,7 @@ use engine::world::Rng;
 
 use super::parts::{SECOND, at, crash, during, reset, run_through_gc, shuffled, split};
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, NodeChoice, Plan, Target, TimeRange};
+use crate::scenario::{Action, NodeChoice, Plan, Power, Target, TimeRange, Victims};
 
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let purges = rng.chance(1, 3);
@@ -26,6 +26,11 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     plan.faults.push(at(taken_micros + SECOND / 2, crash(nodes[0], SECOND / 10, rng)));
     plan.faults.push(at(restored, Action::RestoreBackup { node, taken_micros, down }));
     if !purges {
+        if rng.chance(2, 3) {
+            // A new leader does not know what the disk had acknowledged, so only its incarnation shows that it is old.
+            let action = Action::Crash { victims: Victims::All, power: Power::Kept, down, again: None };
+            plan.faults.push(at(restored - SECOND / 5, action));
+        }
         plan.faults.push(during(restored - 2 * SECOND, 2 * SECOND, split(plan, &nodes[1..2])));
         plan.faults.push(during(restored, rng.within(4 * SECOND..7 * SECOND), split(plan, &nodes[..2])));
     }

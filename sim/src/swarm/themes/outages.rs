@@ -56,7 +56,8 @@ fn jump(plan: &mut Plan, (begins, lasts): (u64, u64), rng: &mut Rng) {
         1 => plan
             .faults
             .push(at(restarts, Action::Crash { victims: Victims::All, power: Power::Lost, down, again: None })),
-        _ => {}
+        // Then the jump must have no effect at all.
+        _ => plan.cluster.buggify = false,
     }
 }
 
