@@ -10,6 +10,6 @@ campaign: storm fuzz swarm
 edits:
   - item: Coordinator::begin_write
     replace: |-
-      let stamp = self.stamp(known.max(token))?;
+      let floor = known.max(token);
     with: |-
-      let stamp = self.stamp(known.or(token))?;
+      let floor = known.or(token);

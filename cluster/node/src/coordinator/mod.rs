@@ -233,17 +233,23 @@ impl<W: ClusterWorld> Coordinator<W> {
         // Only cluster-wide quorum writes wait for a clock check. A single replica knows its newest versions, and both a minority at `one`
         // and a partitioned data centre must stay available.
         let is_of_all = replicas.len() == self.placement.replication();
+        let is_sole_replica = is_of_all && *replicas == [self.node];
         if is_of_all && required > 1 && required >= majority(replicas.len()) {
             self.know_clock(started + timeout).await?;
         } else {
             self.settle_recent_jump(started + timeout).await;
-            self.check_clock()?;
+            self.check_clock().or_else(|failure| if is_sole_replica { Ok(()) } else { Err(failure) })?;
         }
         let mut known = self.known_version(&key, &replicas).await;
         if self.replica.model().has_covering_tombstones() {
             known = known.max(Box::pin(self.known_deletion(&key, &replicas)).await);
         }
-        let stamp = self.stamp(known.max(token))?;
+        // A sole replica writes despite skew, but avoids the future if the key's version allows it.
+        let floor = known.max(token);
+        let corrected = (is_sole_replica && self.is_out_of_step())
+            .then(|| self.stamp_at(|| self.time_not_ahead(), floor).ok())
+            .flatten();
+        let stamp = corrected.map_or_else(|| self.stamp(floor), Ok)?;
         let row = Row { stamp, value }.encode_expiring(expires);
         Ok(NewWrite { key, row, stamp, level, started, timeout, merges: false })
     }
