@@ -166,7 +166,9 @@ mod tests {
             run(9, "fails", "lost", 0),
             run(4, "fails", "lost", 0),
             run(1, "holds", "", 0),
-            run(2, "vacuous", "", 0),
+            run(2, "vacuous", "vacuous", 0),
+            // A generated run whose fault met no traffic.
+            run(3, "vacuous", "", 0),
         ];
         let facts = facts(runs);
         let found: Vec<(String, u64, u64)> =

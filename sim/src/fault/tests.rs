@@ -11,7 +11,7 @@ use super::*;
 use crate::scenario::{Plan, library, parse, schedule};
 
 /// Faults that no library scenario uses. Do not add names: write a scenario instead.
-const SHOWN_BY_NO_SCENARIO: [&str; 12] = [
+const SHOWN_BY_NO_SCENARIO: [&str; 11] = [
     "bridge",
     "slow_link",
     "duplicate",
@@ -22,7 +22,6 @@ const SHOWN_BY_NO_SCENARIO: [&str; 12] = [
     "misdirected_read",
     "misdirected_write",
     "lost_write",
-    "clock_skew",
     "clock_drift",
 ];
 

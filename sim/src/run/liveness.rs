@@ -187,7 +187,7 @@ impl Judge<'_> {
 /// Whether a failure is the system's answer to the load, to other clients or to a level that the placement rules out. It then says
 /// nothing about its health.
 fn is_expected(reason: &str) -> bool {
-    ["overload", "condition", "competing", "concurrent", "no replica is in data centre"]
+    ["overload", "condition", "competing", "concurrent", "a data centre that has a replica"]
         .iter()
         .any(|word| reason.contains(word))
 }
