@@ -200,11 +200,15 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
         disk.sync_dir(directory).await?;
     }
     for (number, was_to_replace) in &log.copies {
-        disk.remove(&directory.join(copy_name(*number))).await?;
+        let old_copy = directory.join(copy_name(*number));
         if *was_to_replace {
-            // The segment was just validated but the old copy was not, so copy it again.
+            // The segment was just validated but the old copy was not, so copy it again. The old copy gives up its space and keeps
+            // its name, which is the only record that the replacement is due.
+            disk.open(&old_copy, Access::Append).await?.truncate(0).await?;
             write_anew(disk, directory, *number).await?;
             replace(disk, directory, *number).await?;
+        } else {
+            disk.remove(&old_copy).await?;
         }
     }
     let mut torn_tail = None;
