@@ -81,9 +81,12 @@ fn is_group_lost(cluster: &Cluster, corrupt: &[NodeId]) -> bool {
     let is_new = |it: GroupStatus| {
         it.cluster == 0 || (cluster.metadata_leader().is_none() && placement.is_filling(it.node, it.disk))
     };
-    let lost =
-        voters.iter().filter(|node| corrupt.contains(node) || status(cluster, **node).is_some_and(is_new)).count();
-    (lost >= 2 || !corrupt.is_empty()) && lost * 2 >= voters.len()
+    let lost = Vec::from_iter(
+        cluster.nodes().filter(|node| corrupt.contains(node) || status(cluster, *node).is_some_and(is_new)),
+    );
+    // A group must survive the loss of one disk, whatever its voters are.
+    (lost.len() >= 2 || !corrupt.is_empty())
+        && voters.iter().filter(|voter| lost.contains(voter)).count() * 2 >= voters.len()
 }
 
 /// An old copy of a disk looks like a healthy member until the group rejects it. Only then does its rebuild begin.
