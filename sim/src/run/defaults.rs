@@ -152,12 +152,19 @@ impl Guests {
 
     /// Creates a keyspace, reusing the previous name if that is allowed; `None` at the deadline.
     async fn create(&mut self) -> Option<String> {
+        let first = self.last;
         while self.laboratory.now_micros() < self.end {
             let name = format!("guests-{}", self.last);
             let create = Command::CreateKeyspace { name: name.clone(), keyspace: self.settings.clone() };
             match self.cluster.operate(Request::Change(create), TIMEOUT).await {
                 Some(Ok(_)) => return Some(name),
-                Some(Err(failure)) if is_refused(&failure) => self.last += 1,
+                Some(Err(failure)) if is_refused(&failure) => {
+                    self.last += 1;
+                    // A node may refuse every name, and without taking any time.
+                    if self.last - first > 16 {
+                        self.laboratory.sleep_micros(LOOK_MICROS).await;
+                    }
+                }
                 _ => self.laboratory.sleep_micros(LOOK_MICROS).await,
             }
         }
