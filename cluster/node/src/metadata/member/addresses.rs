@@ -8,9 +8,10 @@
 //! A node announces the address under `advertise`. Without one, it announces its listen address, and only if the recorded address
 //! equals its previous one: the two differ behind a mapped port or an alias. If all nodes have moved, no recorded address works, so
 //! a member without a leader also tries those in its configuration file. Two members that have moved cannot reach each other, so
-//! the response to an announcement lists the addresses that the responder uses.
+//! the response to an announcement lists the addresses that the responder uses. It also introduces members that joined in the
+//! announcer's absence, one of which may be the leader.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use engine::world::Clock;
@@ -31,6 +32,8 @@ pub(super) struct Addresses {
     /// From the configuration file. This node's entry is its advertised address, or else its listen address.
     of_file: BTreeMap<NodeId, String>,
     routes: Routes,
+    /// Members that a peer lists and this node's metadata does not.
+    introduced: BTreeSet<NodeId>,
     /// This node's entry at its previous start.
     listened: String,
     /// Whether this node's entry is from `advertise`, and the metadata has not had it since the start.
@@ -85,7 +88,13 @@ impl<W: ClusterWorld> Participant<W> {
             || (self.restored.is_some() && ([0, cluster].contains(&message.cluster) || message.follows == cluster));
         // A member that lags may know neither the sender's current disk nor its address, and cannot catch up without replying.
         let is_successor = message.cluster == cluster && message.said.is_some();
-        if !(is_member || is_successor) || member.address == address {
+        if !(is_member || is_successor) {
+            return true;
+        }
+        if member.address == address {
+            if self.addresses.routes.forget_guesses(|node| node == from) {
+                self.reach_members();
+            }
             return true;
         }
         let routes = &mut self.addresses.routes;
@@ -125,6 +134,14 @@ impl<W: ClusterWorld> Participant<W> {
                 && !["", &member.address].contains(&address.as_str())
             {
                 routes.offer(*node, (address, Source::Peer), &member.address, now);
+            }
+        }
+        for (node, address) in &responder.peers {
+            if let Ok(node) = u16::try_from(*node).map(NodeId)
+                && !(address.is_empty() || node == self.node || self.members.contains_key(&node))
+            {
+                self.world.network().know(node, address);
+                self.addresses.introduced.insert(node);
             }
         }
     }
@@ -169,7 +186,8 @@ impl<W: ClusterWorld> Participant<W> {
         let now = self.world.clock().now();
         let led = self.led_by.map_or(self.began, |(_, at)| at);
         let Addresses { of_file, routes, .. } = &mut self.addresses;
-        if !self.machine.is_leader() && now.saturating_since(led) > LOST {
+        let is_lost = !self.machine.is_leader() && now.saturating_since(led) > LOST;
+        if is_lost {
             for (node, address) in of_file.iter().filter(|(node, _)| **node != self.node) {
                 if let Some(member) = self.members.get(node)
                     && !["", address].contains(&member.address.as_str())
@@ -178,13 +196,14 @@ impl<W: ClusterWorld> Participant<W> {
                 }
             }
         }
-        if routes.in_doubt().next().is_some() {
+        if routes.forget_guesses(|_| !is_lost) || routes.in_doubt().next().is_some() {
             routes.tick(now);
             self.reach_members();
         }
         match self.moved() {
             Some((address, _)) => {
-                let others = self.members.keys().filter(|node| **node != self.node);
+                self.addresses.introduced.retain(|node| !self.members.contains_key(node));
+                let others = self.members.keys().chain(&self.addresses.introduced).filter(|node| **node != self.node);
                 others.for_each(|node| self.probe(*node, address.clone(), 0));
             }
             None => self.addresses.routes.in_doubt().for_each(|node| self.probe(node, String::new(), 0)),

@@ -56,7 +56,7 @@ impl Routes {
     /// Offers an address that differs from the `recorded` one. It replaces only a candidate from a less reliable source.
     pub(super) fn offer(&mut self, node: NodeId, (address, source): (&str, Source), recorded: &str, now: Instant) {
         match self.candidates.get_mut(&node) {
-            Some(known) if known.address == address => known.offered = now,
+            Some(known) if known.address == address => (known.offered, known.source) = (now, known.source.max(source)),
             Some(known) if known.source >= source => {}
             _ => {
                 let candidate = Candidate {
@@ -101,6 +101,15 @@ impl Routes {
     /// Forgets the candidates of members whose recorded address has changed.
     pub(super) fn keep_current<'a>(&mut self, recorded: impl Fn(NodeId) -> Option<&'a str>) {
         self.candidates.retain(|node, known| recorded(*node) == Some(&known.instead_of));
+    }
+
+    /// Forgets the file's addresses at which nothing has responded, because a wrong one cuts a member off. Returns whether there were any.
+    pub(super) fn forget_guesses(&mut self, is_needless: impl Fn(NodeId) -> bool) -> bool {
+        let count = self.candidates.len();
+        self.candidates.retain(|node, known| {
+            known.source != Source::File || (known.is_used && !known.responds_as.is_empty()) || !is_needless(*node)
+        });
+        self.candidates.len() < count
     }
 
     /// Applies the timeouts.
@@ -154,6 +163,21 @@ mod tests {
         assert!(routes.detour(N3).is_none() && routes.reaches(N3, "h:9"));
         routes.keep_current(|_| Some("h:9"));
         assert_eq!(routes.in_doubt().count(), 0);
+    }
+
+    #[test]
+    fn a_guess_from_the_file_is_dropped_unless_the_member_responds_there() {
+        for (responds, detour) in [(false, None), (true, Some("file:3"))] {
+            let (mut routes, now) = (Routes::default(), Instant::from_micros(0));
+            for now in [now, now + CHALLENGE] {
+                routes.offer(N3, ("file:3", Source::File), "h:3", now);
+                routes.tick(now);
+            }
+            if responds {
+                routes.hear(N3, "file:3".to_string(), now + CHALLENGE);
+            }
+            assert_eq!((routes.forget_guesses(|_| true), routes.detour(N3)), (!responds, detour));
+        }
     }
 
     #[test]
