@@ -279,7 +279,9 @@ impl Cluster {
         let closed = async {
             let serving = self.member(node).serving()?;
             serving.finish_requests().await;
-            serving.close().await.ok()
+            // A failed engine may have been closed already. Closing it again succeeds, and says nothing about its WAL.
+            let has_failed = serving.needs_reopening();
+            serving.close().await.ok().filter(|()| !has_failed)
         };
         match self.unless_it_dies(closed, CLOSING).await.flatten() {
             Some(()) if self.keeps_what_is_synced => 1 + self.power_loss(node),

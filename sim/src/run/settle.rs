@@ -205,47 +205,39 @@ impl Readers {
         // A node that is not serving will never respond.
         let is_node_missing = count < self.cluster.nodes().count();
         let mut level = if is_node_missing { answering(&self.cluster, self.keyspace, key).await } else { Level::All };
-        if self.target == Target::Settings {
-            return (*node, read_setting(client, key, &self.laboratory, self.deadline).await);
-        }
         let mut reads = 0;
         loop {
             reads += 1;
-            if level == Level::Number(0) {
+            if level == Level::Number(0) && self.target != Target::Settings {
                 return (*node, FinalRead::Failed("every replica is unavailable".to_string()));
             }
-            if self.target == Target::Cells {
-                let now = || self.laboratory.now_micros();
-                // The level fits this key's replicas only, and a scan needs it in every partition.
-                let way = if is_node_missing { 0 } else { key % 3 };
-                let read = cells::read(client, (&key_name(key), way), level, READ_TIMEOUT, &now).await;
-                match read {
-                    Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
-                    Err(failure) if reads >= self.reads_least && self.laboratory.now_micros() >= self.deadline => {
-                        return (*node, FinalRead::Failed(failure.reason));
-                    }
-                    Err(_) => {}
+            let read = match self.target {
+                Target::Settings => settings::read(client, &key_name(key), READ_TIMEOUT).await,
+                Target::Cells => {
+                    let now = || self.laboratory.now_micros();
+                    // The level fits this key's replicas only, and a scan needs it in every partition.
+                    let way = if is_node_missing { 0 } else { key % 3 };
+                    cells::read(client, (&key_name(key), way), level, READ_TIMEOUT, &now).await
                 }
-                level = answering(&self.cluster, self.keyspace, key).await;
-                self.laboratory.sleep_micros(super::nodes::LOOK_MICROS).await;
-                continue;
-            }
-            let read = client.get_all(Bytes::from(key_name(key)), level, READ_TIMEOUT).await;
-            let read = match read.result {
-                Ok(read) if self.target == Target::Carts => {
-                    carts::contents(&read).map_or(FinalRead::Absent, FinalRead::Value)
+                target => {
+                    let read = client.get_all(Bytes::from(key_name(key)), level, READ_TIMEOUT).await;
+                    read.result.map(|read| match target {
+                        Target::Carts => carts::contents(&read),
+                        _ => read.values.first().map(|value| value_text(value)),
+                    })
                 }
-                Ok(read) => read.values.first().map_or(FinalRead::Absent, |value| FinalRead::Value(value_text(value))),
-                Err(failure) if reads < self.reads_least || self.laboratory.now_micros() < self.deadline => {
-                    if failure.kind == FailureKind::Refused {
-                        level = answering(&self.cluster, self.keyspace, key).await;
-                    }
-                    self.laboratory.sleep_micros(super::nodes::LOOK_MICROS).await;
-                    continue;
-                }
-                Err(failure) => FinalRead::Failed(failure.reason),
             };
-            return (*node, read);
+            match read {
+                Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
+                Err(failure) if reads >= self.reads_least && self.laboratory.now_micros() >= self.deadline => {
+                    return (*node, FinalRead::Failed(failure.reason));
+                }
+                Err(failure) if failure.kind == FailureKind::Refused || self.target == Target::Cells => {
+                    level = answering(&self.cluster, self.keyspace, key).await;
+                }
+                Err(_) => {}
+            }
+            self.laboratory.sleep_micros(super::nodes::LOOK_MICROS).await;
         }
     }
 
@@ -299,17 +291,6 @@ impl Readers {
 async fn answering(cluster: &Cluster, keyspace: &str, key: u32) -> Level {
     let (rows, unreadable) = rows(cluster, keyspace, key).await;
     if unreadable.is_empty() { Level::All } else { Level::Number(u8::try_from(rows.len()).unwrap_or(u8::MAX)) }
-}
-
-/// Reads a setting until there is an answer, or the deadline passes.
-async fn read_setting(client: &mut Client<ClientWorld>, key: u32, laboratory: &Laboratory, deadline: u64) -> FinalRead {
-    loop {
-        match settings::read(client, &key_name(key), READ_TIMEOUT).await {
-            Ok(value) => return value.map_or(FinalRead::Absent, FinalRead::Value),
-            Err(_) if laboratory.now_micros() < deadline => laboratory.sleep_micros(super::nodes::LOOK_MICROS).await,
-            Err(failure) => return FinalRead::Failed(failure.reason),
-        }
-    }
 }
 
 /// Every node's local value of a setting, and the errors of the nodes that cannot read it.
