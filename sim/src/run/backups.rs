@@ -6,7 +6,7 @@
 //!   after the run       every write acknowledged before the backup began is there; later ones may be               verdict.rs
 //! ```
 //!
-//! Nothing is restored if a fault has damaged data, because the backup may be damaged too.
+//! Nothing is restored if a fault has damaged data, because the backup may be damaged too. After one wipe, later backups are restored.
 
 mod restore;
 mod verdict;
@@ -48,6 +48,8 @@ struct Made {
     /// The nodes that `--without` named, and what the backup claims to cover.
     excluded: BTreeSet<NodeId>,
     coverage: Vec<Coverage>,
+    /// How many replicas of a write may have been lost before the backup.
+    replicas_lost: usize,
 }
 
 impl Made {
@@ -70,6 +72,8 @@ pub(super) struct Keeper {
     foreign: Option<Client<ClientWorld>>,
     /// By number.
     made: BTreeMap<u32, Made>,
+    /// Whether a wipe has destroyed a part of the earlier backups.
+    has_lost_backups: bool,
 }
 
 /// Takes backups until the workload ends, if the plan enables them. If the plan does not say, one run in four takes them, unless it
@@ -101,6 +105,7 @@ pub(super) fn begin(
         clients: cluster.nodes().map(|node| (node, client(node))).collect(),
         foreign: operator.foreign_node.then(|| client(start_foreign_node(laboratory, cluster, plan))),
         made: BTreeMap::new(),
+        has_lost_backups: false,
     };
     Some(laboratory.spawn(keeper.keep_until(zero + plan.workload.duration_micros)))
 }
@@ -170,7 +175,7 @@ impl Keeper {
         let defect = made.manifest.defect();
         let Manifest { number, excluded, coverage, .. } = made.manifest;
         let ended_micros = defect.is_none().then(|| self.laboratory.now_micros() - self.zero);
-        self.made.insert(number, Made { began_micros, ended_micros, excluded, coverage });
+        self.made.insert(number, Made { began_micros, ended_micros, excluded, coverage, replicas_lost: 0 });
         let failed = made.nodes.iter().find(|(_, state)| !state.failure.is_empty());
         failed.map(|(node, state)| format!("{node}: {}", state.failure)).or(defect).map_or(Ok(number), Err)
     }

@@ -383,7 +383,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
         zero_micros: zero,
     };
     // Must come last, because it stops all nodes.
-    observed.restored = backups::restore(keeping, is_whole, &observed.cold).await;
+    observed.restored = backups::restore(keeping, rests, &observed).await;
     observed
 }
 

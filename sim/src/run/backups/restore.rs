@@ -19,8 +19,8 @@ use crate::run::machine::{Beginning, Machine};
 use crate::run::nodes::LOOK_MICROS;
 use crate::run::sessions::{key_name, value_text};
 use crate::run::setup::{config, keyspace_of};
-use crate::run::{carts, cells, cold, settings};
-use crate::scenario::Target;
+use crate::run::{Injected, Observed, carts, cells, cold, settings};
+use crate::scenario::{Action, Target};
 use crate::world::{NodeWorld, SimulatedTask, Survival};
 
 /// The backup directory, with one subdirectory per node.
@@ -45,22 +45,38 @@ pub(in crate::run) struct Restored {
     pub(super) failures: Vec<String>,
 }
 
-/// Restores a backup into a new cluster, if there is a backup and nothing was damaged.
+/// Restores a backup into a new cluster, if the old one `rests` and has a backup that no fault may have damaged.
 pub(in crate::run) async fn restore(
     keeping: Option<SimulatedTask<Keeper>>,
-    is_whole: bool,
-    cold: &[cold::Written],
+    rests: bool,
+    observed: &Observed,
 ) -> Restored {
     let mut restored = Restored::default();
     let Some(keeping) = keeping else { return restored };
     let mut keeper = keeping.join().await.expect("the task is not cancelled");
-    if is_whole && let Err(failure) = keeper.restore(&mut restored, cold).await {
+    if rests
+        && keeper.keep_undamaged(&observed.injected)
+        && let Err(failure) = keeper.restore(&mut restored, &observed.cold).await
+    {
         restored.failures.push(failure);
     }
     restored
 }
 
 impl Keeper {
+    /// Forgets the backups from before a wipe, which destroyed a part of each. Returns false after any other damage.
+    fn keep_undamaged(&mut self, injected: &[Injected]) -> bool {
+        let damaging: Vec<&Injected> = injected.iter().filter(|fault| !fault.damaged.is_empty()).collect();
+        let [wipe] = damaging[..] else { return damaging.is_empty() };
+        let cold = self.plan.extras().keyspaces.into_iter().map(|cold| cold.replication);
+        let is_redundant = cold.chain([self.plan.cluster.replication]).all(|replication| replication >= 3);
+        self.has_lost_backups = true;
+        self.made.retain(|_, made| made.began_micros > wipe.at_micros);
+        self.made.values_mut().for_each(|made| made.replicas_lost = 1);
+        let is_wipe = matches!(self.plan.faults[wipe.fault].action, Action::Wipe { .. });
+        is_wipe && is_redundant && self.plan.cluster.metadata
+    }
+
     async fn restore(&mut self, restored: &mut Restored, cold: &[cold::Written]) -> Result<(), String> {
         let nodes: Vec<NodeId> = self.cluster.nodes().collect();
         let loses_power = self.rng.chance(1, 2);
@@ -111,7 +127,7 @@ impl Keeper {
             machines[&node].machine.power_loss(Survival::Random);
             machines[&node].start();
         }
-        if restored.made.excluded.len() > 1 {
+        if restored.made.excluded.len() + restored.made.replicas_lost > 1 {
             self.accept_losses(&machines).await;
         }
         let deadline = self.laboratory.now_micros() + REST_MICROS;
@@ -206,9 +222,8 @@ impl Keeper {
                 .map(|node| (*node, *number))
                 .collect());
         }
-        found
-            .values_mut()
-            .for_each(|backups| backups.retain(|number, _| !self.made.get(number).is_some_and(is_partial)));
+        let is_full = |number: &u32| self.made.get(number).map_or(!self.has_lost_backups, |made| !is_partial(made));
+        found.values_mut().for_each(|backups| backups.retain(|number, _| is_full(number)));
         let is_common = |(number, _): &(&u32, _)| found.values().all(|backups| backups.contains_key(number));
         let Some((latest, owners)) = found.values().next().and_then(|backups| backups.iter().rev().find(is_common))
         else {

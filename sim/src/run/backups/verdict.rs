@@ -22,7 +22,7 @@ impl Made {
             self.coverage.iter().filter(|coverage| coverage.keyspaces.iter().any(|name| name == keyspace));
         coverage.all(|coverage| {
             let replicas = if level == Level::LocalQuorum { Ok(1) } else { level.required(coverage.replication) };
-            replicas.is_ok_and(|replicas| replicas >= coverage.write_replicas_min)
+            replicas.is_ok_and(|replicas| replicas >= coverage.write_replicas_min && replicas > self.replicas_lost)
         })
     }
 }
