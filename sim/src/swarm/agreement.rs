@@ -191,13 +191,23 @@ pub(super) fn keep_to_what_a_group_bears(plan: &mut Plan) {
     });
     // A voter that was rolled back is harmless while the others are a majority by themselves and none of them lags.
     let is_undisturbed = plan.faults.len() == 1 && plan.at_least.write > 0 && plan.cluster.node_count >= 5;
+    let mut damaged = None;
     plan.faults.retain(|fault| {
         let rots = matches!(fault.action, Action::BitRot { file: Some(FileKind::Table), .. });
         let is_one_disk = (fault.action.loses_a_disk() || rots) && !matches!(fault.times, Times::Every { .. });
         let is_lone_rollback = is_undisturbed && matches!(fault.action, Action::RestoreBackup { .. });
         let is_repairable = is_one_disk || is_lone_rollback || is_recognisably_old_copy(&drawn, fault);
-        damage(&drawn, &fault.action).is_none()
-            || (is_repairable && may_lose_a_disk && std::mem::replace(&mut may_lose_a_disk, are_apart))
+        if damage(&drawn, &fault.action).is_none() {
+            return true;
+        }
+        let named =
+            Some(fault.action.victims()).filter(|victims| matches!(victims, Victims::One(NodeChoice::Named(_))));
+        let is_same_disk = named.is_some() && named == damaged;
+        let stays = is_repairable && (may_lose_a_disk || is_same_disk);
+        if stays && !is_same_disk {
+            (may_lose_a_disk, damaged) = (are_apart, named);
+        }
+        stays
     });
 }
 

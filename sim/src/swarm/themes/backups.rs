@@ -1,12 +1,12 @@
-//! Backups are taken while partitions keep moving, one disk is slow, and perhaps a node is down.
+//! Backups are taken while partitions keep moving, one disk is slow, and perhaps a node is down; or while a disk is rebuilt.
 //!
 //! With one replica, a backup whose parts are of different placements has no copy of a partition that moved in between.
 
 use engine::world::Rng;
 
-use super::parts::{SECOND, at, crash, reset, shuffled};
+use super::parts::{SECOND, at, crash, drop_hints, during, reset, shuffled, split};
 use crate::fault::dice::one_of;
-use crate::scenario::{Action, FaultPlan, Latency, MetadataFault, Plan, Target, TimeRange, Times};
+use crate::scenario::{Action, FaultPlan, Latency, MetadataFault, NodeChoice, Plan, Target, TimeRange, Times};
 
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     let target = one_of(rng, &[Target::Rows, Target::Carts, Target::Cells, Target::Registers]);
@@ -24,4 +24,19 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     if rng.chance(1, 2) {
         plan.faults.push(at(rng.within(3 * SECOND..6 * SECOND), crash(nodes[1], 4 * SECOND, rng)));
     }
+}
+
+/// One replica misses writes. Then a second loses its disk, and its rebuild waits for the third, which is down.
+pub(super) fn rebuild(plan: &mut Plan, rng: &mut Rng) {
+    reset(plan, (5, 3), one_of(rng, &[Target::Rows, Target::Carts, Target::Cells, Target::Registers]));
+    (plan.workload.key_count, plan.workload.operations_per_second) = (200, 40);
+    plan.change_extras(|extras| extras.operator.backups = Some(true));
+    let (nodes, wiped) = (shuffled(plan, rng), rng.within(2 * SECOND..4 * SECOND));
+    let (node, down) = (NodeChoice::Named(nodes[1]), TimeRange::fixed(SECOND / 10));
+    plan.faults.extend([
+        drop_hints(),
+        during(SECOND / 10, wiped - SECOND / 10, split(plan, &nodes[..1])),
+        at(wiped, Action::Wipe { node, down }),
+        at(wiped, crash(nodes[2], rng.within(3 * SECOND..6 * SECOND), rng)),
+    ]);
 }

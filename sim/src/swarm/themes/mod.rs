@@ -8,6 +8,7 @@ mod backups;
 mod bit_rot;
 mod data_centres;
 mod failing_writes;
+mod leaders;
 mod lost_disks;
 mod moves;
 mod old_copies;
@@ -24,9 +25,10 @@ use crate::scenario::Plan;
 
 /// Gives some plans a theme.
 pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
-    match rng.below(64) {
+    match rng.below(60) {
         // The plan already has a long outage from `absence`.
         _ if plan.workload.duration_micros != DURATION_MICROS => {}
+        _ if pairs::has_turn(plan.seed) => pairs::draw(plan, rng),
         0..4 => moves::draw(plan, rng),
         4..6 => data_centres::draw(plan, rng),
         6..9 => old_copies::draw(plan, rng),
@@ -36,7 +38,8 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         16..18 => backups::draw(plan, rng),
         18 => single_replicas::draw(plan, rng),
         19..25 => outages::draw(plan, rng),
-        25..31 => pairs::draw(plan, rng),
+        25..28 => leaders::draw(plan, rng),
+        28..31 => backups::rebuild(plan, rng),
         31..34 => failing_writes::lose_power(plan, rng),
         34..36 => failing_writes::fail_logs(plan, rng),
         36..38 => moves::interrupt(plan, rng),

@@ -40,7 +40,11 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         3 | 4 => jump(plan, (begins, lasts), rng),
         5 => roll_back(plan, node, (begins, lasts), rng),
         6 => plan.change_extras(|extras| extras.operator.clone = true),
-        _ => plan.change_extras(|extras| extras.operator.swaps_addresses = true),
+        _ => {
+            plan.change_extras(|extras| extras.operator.swaps_addresses = true);
+            // A node without a leader falls back on the addresses in its file, which are outdated by now.
+            plan.faults.extend(rng.chance(1, 2).then(|| during(9 * SECOND, 5 * SECOND, Action::Isolate { node })));
+        }
     }
 }
 
