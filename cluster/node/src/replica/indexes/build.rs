@@ -24,6 +24,9 @@ use crate::ring::PartitionId;
 /// Bytes of rows backfilled per batch. Reduced when client writes cause conflicts.
 const PAGE_BYTES: usize = 128 << 10;
 
+/// Empty partitions skipped per batch. A synced write for each would make a build take minutes on a slow disk.
+const EMPTY_PARTITIONS_MAX: usize = 256;
+
 /// What is left to do for the indexes of a keyspace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Work {
@@ -110,7 +113,7 @@ impl<W: World> Replica<W> {
         // partition returned before then.
         let all: Vec<PartitionId> = self.placement.all().collect();
         let done = all.iter().filter(|partition| u32::from(partition.0) < first).count();
-        let Some(partition) = all.iter().copied().find(|partition| u32::from(partition.0) >= first) else {
+        let Some(mut partition) = all.get(done).copied() else {
             let mut indexes = catalogue.indexes.clone();
             indexes.iter_mut().filter(|other| *other == index).for_each(|index| index.stage = Stage::Built);
             self.write_catalogue(catalogue, indexes, Batch::new().delete(key)).await?;
@@ -118,7 +121,8 @@ impl<W: World> Replica<W> {
             return Ok(());
         };
         self.index_usage.note_built(index.id, done, all.len());
-        let from = if u32::from(partition.0) == first { from } else { Bytes::new() };
+        let mut from = if u32::from(partition.0) == first { from } else { Bytes::new() };
+        let mut following = all[done + 1..].iter().copied().take(EMPTY_PARTITIONS_MAX);
         let is_small = self.world.buggify().fires_one_in(2, "an index grows by a few rows at a time");
         let mut bytes = if is_small { 1 } else { PAGE_BYTES };
         loop {
@@ -126,6 +130,13 @@ impl<W: World> Replica<W> {
             let limits = ScanLimits { entries: usize::MAX, bytes };
             let page =
                 self.db.scan(keys, limits, &self.db.snapshot()).await.map_err(|error| Refusal::of_read(&error))?;
+            if page.entries.is_empty()
+                && page.next.is_none()
+                && let Some(next) = following.next()
+            {
+                (partition, from) = (next, Bytes::new());
+                continue;
+            }
             let prefix = prefix(self.placement.keyspace(), partition, index.id);
             let mut batch = Batch::new().require(catalogue.key.clone(), catalogue.at);
             for (row_key, entry) in page.entries {
