@@ -113,6 +113,7 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     let mut restless: Vec<u32> = (0..plan.workload.key_count).collect();
     // Repair does not cover settings.
     let mut must_be_read = readers.target == Target::Settings;
+    let mut lacks_quorum = false;
     while !restless.is_empty() {
         if must_be_read {
             for key in &restless {
@@ -140,7 +141,11 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
             let all_answer = may_refuse || unreadable.is_empty();
             let rests = all_answer && rows.values().all(|row| Some(row) == rows.values().next());
             if rests || late {
-                let reads = if rows.is_empty() { BTreeMap::new() } else { readers.read_twice(key).await };
+                // Consensus needs a majority of the replicas, whatever the level.
+                let needs_majority = matches!(readers.target, Target::Registers | Target::Documents);
+                let is_readable = rows.len() > if needs_majority { unreadable.len() } else { 0 };
+                lacks_quorum |= !is_readable;
+                let reads = if is_readable { readers.read_twice(key).await } else { BTreeMap::new() };
                 keys.insert(key_name(key), KeyAtRest { rows, reads });
                 refusals.extend(unreadable);
             } else {
@@ -154,6 +159,9 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     }
     if readers.target == Target::Documents {
         false_claims.extend(documents::at_rest(&readers.laboratory, &readers.cluster).await);
+    }
+    // The error of the replica that breaks the quorum is a failure itself, unless its disk was damaged.
+    if readers.target == Target::Documents && !lacks_quorum {
         let keys = plan.workload.key_count;
         let wrong = documents::misshaped(&readers.laboratory, &readers.cluster, keys).await;
         false_claims.extend(wrong.into_iter().map(|(node, fault)| format!("after a migration, {node}: {fault}")));
