@@ -29,15 +29,23 @@ pub(crate) fn contents(values: &Values) -> Option<String> {
     (!items.is_empty()).then(|| items.into_iter().collect::<Vec<_>>().join(" "))
 }
 
-/// Reads a cart, adds an item or removes items.
+/// Reads a cart, adds an item or removes items. If `adds_blindly`, some items are added without a read.
 pub(super) async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     (read, write): (Level, Level),
-    timeout: Duration,
+    (timeout, adds_blindly): (Duration, bool),
     now_micros: impl Fn() -> u64,
 ) -> Asked {
     let key = Bytes::from(key_name(order.key));
+    if let Some((number, _)) = order.value.filter(|(number, _)| adds_blindly && number.is_multiple_of(2)) {
+        let done = client.put(key, format!("v{number}").into(), write, timeout).await;
+        let (outcome, rewrite) = (
+            done.result.map_or_else(outcome, |_| Outcome::acknowledged()),
+            Rewrite { taken: String::new(), found: String::new() },
+        );
+        return Asked { outcome, report: done.report, swap: None, rewrite: Some(rewrite) };
+    }
     let found = client.get_all(key.clone(), read, timeout).await;
     let cart = match found.result {
         Ok(cart) => cart,

@@ -1,7 +1,7 @@
 //! Cold keyspaces: written alongside the workload's keyspace, each with its own kind and replication factor.
 //!
 //! ```text
-//!   cold0   c0.0k c0.1k c0.2k …    a few keys a second, each written once, at `quorum` or at `one`
+//!   cold0   c0.0k c1.0k c2.0k …    a few keys a second, each written once, at `quorum` or at `one`
 //!   cold1   c1.0k c1.1k …          read only at the end, so neither a later write nor read repair hides a loss
 //! ```
 //!
@@ -50,9 +50,10 @@ fn name(index: usize) -> String {
     format!("cold{index}")
 }
 
+/// The keys of different keyspaces interleave, so that a cursor of one is wrong for another.
 /// The last letter keeps a cell out of the family that has an age limit.
 fn key_name(index: usize, number: u64) -> String {
-    format!("c{index}.{number}k")
+    format!("c{number}.{index}k")
 }
 
 /// The position of the keyspace that a stored key belongs to, if it is a cold one.

@@ -301,7 +301,11 @@ pub(crate) async fn ask<W: ClusterWorld>(
     let named = (!is_left_out).then_some(level);
     match (plan.workload.target, plan.workload.read_by) {
         (Target::Settings, _) => (settings::perform(client, order, timeout, compressible).await, None).into(),
-        (Target::Carts, _) => carts::perform(client, order, levels, timeout, now_micros).await,
+        (Target::Carts, _) => {
+            // A read would repair a replica that has forgotten its own unsynced siblings, before it creates the next one.
+            let adds_blindly = plan.cluster.durability != crate::scenario::Durability::Always;
+            carts::perform(client, order, levels, (timeout, adds_blindly), now_micros).await
+        }
         (Target::Registers, _) => registers::perform(client, order, levels, timeout).await.into(),
         (Target::Cells, _) => cells::perform(client, order, (session, level), timeout, &now_micros).await.into(),
         // Boxed, so that this large future does not inflate the sessions of other workloads.

@@ -4,7 +4,7 @@
 
 use engine::world::Rng;
 
-use super::parts::{SECOND, at, crash, drop_hints, during, reset, shuffled, split};
+use super::parts::{SECOND, at, crash, drop_hints, during, replicas_first, reset, shuffled, split};
 use crate::fault::dice::one_of;
 use crate::scenario::{Action, FaultPlan, Latency, MetadataFault, NodeChoice, Plan, Target, TimeRange, Times};
 
@@ -29,9 +29,9 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
 /// One replica misses writes. Then a second loses its disk, and its rebuild waits for the third, which is down.
 pub(super) fn rebuild(plan: &mut Plan, rng: &mut Rng) {
     reset(plan, (5, 3), one_of(rng, &[Target::Rows, Target::Carts, Target::Cells, Target::Registers]));
-    (plan.workload.key_count, plan.workload.operations_per_second) = (200, 40);
+    (plan.workload.key_count, plan.workload.operations_per_second) = (64, 40);
     plan.change_extras(|extras| extras.operator.backups = Some(true));
-    let (nodes, wiped) = (shuffled(plan, rng), rng.within(2 * SECOND..4 * SECOND));
+    let (nodes, wiped) = (replicas_first(plan, rng), rng.within(2 * SECOND..4 * SECOND));
     let (node, down) = (NodeChoice::Named(nodes[1]), TimeRange::fixed(SECOND / 10));
     plan.faults.extend([
         drop_hints(),

@@ -18,6 +18,8 @@ pub(super) fn lose_power(plan: &mut Plan, rng: &mut Rng) {
     let target = one_of(rng, &[Target::Registers, Target::Carts]);
     reset(plan, (3, 3), target);
     (plan.cluster.durability, plan.disk.survival) = (Durability::None, Survival::Nothing);
+    // A flush or a new WAL segment would sync everything.
+    (plan.cluster.wal_segment_bytes, plan.cluster.memtable_bytes, plan.cluster.buggify) = (64 << 20, 1 << 20, false);
     // Votes are synced, so they survive everywhere at once. Siblings need an intact replica, and collide only on few keys.
     let (victims, key_count) = match target {
         Target::Registers => (Victims::All, 16),

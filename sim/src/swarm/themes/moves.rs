@@ -24,7 +24,8 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
     if rng.chance(1, 2) {
         // The absence outlasts the GC grace period.
         run_through_gc(plan);
-        (plan.workload.duration_micros, absence) = (20 * SECOND, absence + 10 * SECOND);
+        (plan.workload.duration_micros, absence) = (24 * SECOND, absence + 14 * SECOND);
+        plan.change_extras(|extras| extras.buggify_sites = Some(["replicas are compared again at once".into()].into()));
     }
     let moves = cut + rng.within(SECOND / 2..2 * SECOND);
     plan.faults.push(during(cut, moves - cut + absence, split(plan, away)));
@@ -55,7 +56,8 @@ pub(super) fn interrupt(plan: &mut Plan, rng: &mut Rng) {
     });
     let (moves, message) = (rng.within(4 * SECOND..6 * SECOND), Some(MessageKind::ReplicaReply));
     let (verdict, hit) = (MessageVerdict::Drop, Hit::Share { ppm: 50_000 });
-    plan.faults.push(during(moves, 4 * SECOND, Action::Metadata(MetadataFault::Drain)));
+    plan.faults.push(during(moves, 10 * SECOND, Action::Metadata(MetadataFault::Drain)));
+    plan.workload.duration_micros = 16 * SECOND;
     plan.faults.push(during(
         moves,
         2 * SECOND,

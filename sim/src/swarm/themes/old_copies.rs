@@ -7,7 +7,7 @@
 
 use engine::world::Rng;
 
-use super::parts::{SECOND, at, crash, during, reset, run_through_gc, shuffled, split};
+use super::parts::{SECOND, at, crash, during, replicas_first, reset, run_through_gc, split};
 use crate::fault::dice::one_of;
 use crate::scenario::{Action, NodeChoice, Plan, Power, Target, TimeRange, Victims};
 
@@ -21,7 +21,7 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         plan.workload.duration_micros = 15 * SECOND;
     }
     let (taken_micros, restored) = if purges { (10 * SECOND, 36 * SECOND) } else { (SECOND, 7 * SECOND) };
-    let (nodes, restored) = (shuffled(plan, rng), restored + rng.below(SECOND));
+    let (nodes, restored) = (replicas_first(plan, rng), restored + rng.below(SECOND));
     let (node, down) = (NodeChoice::Named(nodes[0]), TimeRange::fixed(SECOND / 10));
     plan.faults.push(at(taken_micros + SECOND / 2, crash(nodes[0], SECOND / 10, rng)));
     plan.faults.push(at(restored, Action::RestoreBackup { node, taken_micros, down }));

@@ -3,6 +3,7 @@
 //! Times are microseconds of the workload.
 
 use cluster::coordinator::Level;
+use cluster::ring::Placement;
 use cluster::world::NodeId;
 use engine::world::Rng;
 
@@ -56,6 +57,16 @@ pub(super) fn levels(read: Level, write: Level) -> PerKind<Level> {
 pub(super) fn shuffled(plan: &Plan, rng: &mut Rng) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     rng.shuffle(&mut nodes);
+    nodes
+}
+
+/// The nodes in random order, except that the replicas of one partition come first.
+pub(super) fn replicas_first(plan: &Plan, rng: &mut Rng) -> Vec<NodeId> {
+    let (members, mut nodes) = (Vec::from_iter(plan.cluster.nodes()), shuffled(plan, rng));
+    let placement = Placement::new(1, &members, usize::from(plan.cluster.replication), plan.cluster.partition_count);
+    let placement = placement.expect("a theme's placement is valid");
+    let replicas = placement.replicas(one_of(rng, &Vec::from_iter(placement.all())));
+    nodes.sort_by_key(|node| !replicas.contains(node));
     nodes
 }
 
