@@ -58,7 +58,8 @@ fn key_name(index: usize, number: u64) -> String {
 
 /// The position of the keyspace that a stored key belongs to, if it is a cold one.
 pub(super) fn index_of(key: &[u8]) -> Option<usize> {
-    std::str::from_utf8(key.strip_prefix(b"c")?.split(|byte| *byte == b'.').next()?).ok()?.parse().ok()
+    let after_number = key.strip_prefix(b"c")?.split(|byte| *byte == b'.').nth(1)?;
+    std::str::from_utf8(after_number.split(|byte| *byte == b'k').next()?).ok()?.parse().ok()
 }
 
 pub(super) fn create_keyspaces(plan: &Plan) -> Vec<Command> {

@@ -209,6 +209,8 @@ fn corruption(injection: &Injection, syncs_every_write: bool) -> Option<(NodeId,
             | DiskFault::LyingSyncDir
             | DiskFault::StaleBlock => (node, file),
         },
+        // Its syncs fail too.
+        Injection::ReadOnlyDisk { node } if !syncs_every_write => (node, &None),
         _ => return None,
     };
     Some((*node, if *file == Some(FileKind::Table) { Cause::Detectable } else { Cause::Silent }))
