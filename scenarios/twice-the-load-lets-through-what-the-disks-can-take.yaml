@@ -7,6 +7,8 @@ about: >-
   once.
 seed: 1
 cluster: { nodes: 3, replication: 3, partitions: 64, memtable_bytes: 30000000, memory_bytes: 60000000 }
+# A backup would go to the same disks, and take the capacity that the expectation counts on.
+operator: { backups: false }
 workload:
   clients: 500
   duration: 40s
