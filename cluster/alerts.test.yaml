@@ -197,3 +197,22 @@ tests:
           - { value: 1, labels: 'ALERTS{alertname="StormglassClockJumped", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassBackupOld", alertstate="firing", severity="warning", job="stormglass", instance="n2:8101"}' }
           - { value: 1, labels: 'ALERTS{alertname="StormglassNoBackup", alertstate="firing", severity="warning", job="stormglass", instance="n3:8101"}' }
+
+  - name: certificates near their end on n1 and n2, and a renewal fails on n3
+    interval: 1m
+    input_series:
+      - { series: 'stormglass_certificate_expiry_timestamp_seconds{job="stormglass", instance="n1:8101", kind="node"}', values: '2592600x20' }
+      - { series: 'stormglass_certificate_expiry_timestamp_seconds{job="stormglass", instance="n2:8101", kind="ca"}', values: '31536000x9 86400x10' }
+      - { series: 'stormglass_certificate_expiry_timestamp_seconds{job="stormglass", instance="n3:8101", kind="node"}', values: '31536000x20' }
+      - { series: 'stormglass_certificate_files_invalid{job="stormglass", instance="n3:8101"}', values: '0x9 1x10' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateExpiring", alertstate="firing", severity="warning", job="stormglass", instance="n1:8101", kind="node"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateExpiring", alertstate="firing", severity="warning", job="stormglass", instance="n2:8101", kind="ca"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateAlmostExpired", alertstate="firing", severity="critical", job="stormglass", instance="n2:8101", kind="ca"}' }
+          - { value: 1, labels: 'ALERTS{alertname="StormglassCertificateFilesInvalid", alertstate="firing", severity="warning", job="stormglass", instance="n3:8101"}' }

@@ -77,6 +77,19 @@ groups:
         for: 2d
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} has no backup" }
+      - alert: StormglassCertificateExpiring
+        expr: stormglass_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations: { summary: "The {{ $labels.kind }} certificate of {{ $labels.instance }} expires within 30 days" }
+      - alert: StormglassCertificateAlmostExpired
+        expr: stormglass_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        labels: { severity: critical }
+        annotations: { summary: "The {{ $labels.kind }} certificate of {{ $labels.instance }} expires within 3 days" }
+      - alert: StormglassCertificateFilesInvalid
+        expr: stormglass_certificate_files_invalid == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} cannot load its changed certificate files" }
       - alert: StormglassWritersSoonWait
         expr: stormglass_write_pressure_ratio > 0.85
         for: 2m

@@ -18,13 +18,14 @@ use crate::storage::arguments::{
 };
 
 /// The headings of `stormglass --help`. clap cannot group subcommands, so `with_groups` lists them.
-const GROUPS: [(&str, &[&str]); 7] = [
+const GROUPS: [(&str, &[&str]); 9] = [
     ("Run a node", &["serve", "demo"]),
     (
         "Read and write data",
         &["get", "put", "delete", "increment", "scan", "document", "cell", "batch", "import", "export"],
     ),
     ("Administer a cluster", &["cluster", "keyspace", "metadata", "repair"]),
+    ("Secure a cluster", &["cert", "access"]),
     ("Monitor and diagnose", &["status", "health", "top", "hot", "why", "system", "ring"]),
     (
         "Inspect and maintain storage",
@@ -32,6 +33,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ),
     ("Back up and restore", &["checkpoint", "backup", "backups", "restore"]),
     ("Measure performance", &["bench", "experiment"]),
+    ("Install", &["completions", "manuals"]),
 ];
 
 /// The column at which a command's description starts.
@@ -65,7 +67,7 @@ fn with_groups(command: clap::Command) -> clap::Command {
 #[derive(Debug, Parser)]
 #[command(
     name = "stormglass",
-    version,
+    version = concat!(env!("CARGO_PKG_VERSION"), " (", env!("STORMGLASS_BUILD"), ")"),
     max_term_width = 100,
     after_help = "Run `stormglass help COMMAND` for a command's options and examples.\n\n\
                   Exit codes:\n  \
@@ -74,7 +76,8 @@ fn with_groups(command: clap::Command) -> clap::Command {
                   2  invalid input or usage, such as an unknown keyspace\n  \
                   3  environment failure: disk full, port in use, node unreachable\n  \
                   4  outcome unknown: read to find out\n\n\
-    STORMGLASS_NODE=HOST:PORT sets the default for --node in every command.\n\n\
+    STORMGLASS_NODE=HOST:PORT sets the default for --node in every command.\n\
+    STORMGLASS_CERTS=DIR and STORMGLASS_TOKEN=TOKEN set the credentials.\n\n\
     Examples:\n  \
     stormglass serve --config n1.yaml\n  \
     stormglass put user1 Ada\n  \
@@ -84,6 +87,8 @@ pub(crate) struct Arguments {
     /// Print JSON, one value per line.
     #[arg(long, global = true)]
     pub(crate) json: bool,
+    #[command(flatten)]
+    pub(crate) credentials: crate::security::credentials::Credentials,
     #[command(subcommand)]
     pub(crate) command: Command,
 }
@@ -197,6 +202,38 @@ pub(crate) enum Command {
     #[command(subcommand)]
     #[command(after_help = "Example:\n  stormglass experiment filters --keys 100000")]
     Experiment(crate::experiment::Experiment),
+    /// Create a CA, and certificates for nodes and clients.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass cert init n1=db1.example n2=db2.example n3=db3.example")]
+    Cert(crate::security::cert::Cert),
+    /// Manage principals, their grants and their tokens.
+    #[command(subcommand)]
+    #[command(after_help = "Example:\n  stormglass access create shop --read orders --write orders --token")]
+    Access(crate::security::access::Access),
+    /// Print a shell's completion script.
+    #[command(after_help = "Example:\n  source <(stormglass completions bash)")]
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
+    /// Write the manual pages to a directory.
+    #[command(after_help = "Example:\n  stormglass manuals ~/.local/share/man/man1")]
+    Manuals {
+        /// The directory; it is created if missing.
+        directory: std::path::PathBuf,
+    },
+}
+
+impl Command {
+    /// Whether it may connect to a cluster that it did not start itself.
+    pub(crate) fn uses_credentials(&self) -> bool {
+        use Command::{Backup, Backups, Cert, Checkpoint, Completions, Demo, Experiment, Explain, Flush, Inspect};
+        use Command::{Manuals, Relink, Restore, Serve, Statistics, Verify};
+        let starts_nodes = matches!(self, Serve(_) | Demo(_) | Experiment(_));
+        let is_offline = matches!(self, Inspect(_) | Verify(_) | Explain(_) | Statistics(_) | Flush(_) | Relink(_))
+            || matches!(self, Checkpoint(_) | Backup(_) | Backups(_) | Restore(_));
+        !(starts_nodes || is_offline || matches!(self, Cert(_) | Completions { .. } | Manuals { .. }))
+    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 //!   command_line                                           the top-level commands and their help
 //!   bench, demo, experiment                                load generation, the local demo, measurements
 //!   keyspace, cluster, storage, diagnose, data, serve      one module per command group, with its arguments
+//!   security, manuals                                      certificates and principals; generated files
 //!   bulk                                                   batches, import and export
 //!   connection, arguments, values, processes, error, output      shared by the groups
 //! ```
@@ -31,8 +32,10 @@ mod diagnose;
 mod error;
 mod experiment;
 mod keyspace;
+mod manuals;
 mod output;
 mod processes;
+mod security;
 mod serve;
 mod storage;
 mod values;
@@ -85,7 +88,12 @@ fn usage_error(error: &clap::Error) -> ExitCode {
 
 async fn run(arguments: Arguments) -> Result<ExitCode, Failed> {
     let json = arguments.json;
+    if arguments.command.uses_credentials() { arguments.credentials.apply() } else { arguments.credentials.refuse() }?;
     match arguments.command {
+        Command::Cert(command) => security::cert::cert(&command, json),
+        Command::Access(command) => security::access::access(&command, json).await,
+        Command::Completions { shell } => Ok(manuals::completions(shell, json)),
+        Command::Manuals { directory } => manuals::manuals(&directory, json),
         Command::Serve(serve) => serve::serve(&serve, json).await,
         Command::Get(get) => match get.target.data.clone() {
             Some(data) => embedded::get(&data, &get, json).await,

@@ -25,6 +25,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use engine::world::{Clock, WallTime};
 
+use crate::access::Credential;
 use crate::api::{GetReply, NodeStatus, Put, Rpc, ScanReply, WriteOptions, WriteReply, completed, malformed};
 use crate::coordinator::{Completed, Failure, FailureKind, Level, Page};
 use crate::limits;
@@ -68,8 +69,8 @@ pub struct Values {
 pub struct Client<W: ClusterWorld> {
     world: W,
     node: NodeId,
-    /// The in-process node and the client id to use with it, if the network is bypassed.
-    within: Option<(Node<W>, ClientId)>,
+    /// The in-process node and the client id and credential to use with it, if the network is bypassed.
+    within: Option<(Node<W>, ClientId, Credential)>,
     last_request: u64,
     /// Empty for the default keyspace.
     keyspace: String,
@@ -110,7 +111,12 @@ impl<W: ClusterWorld> Client<W> {
 
     /// Creates an in-process client of `node`, for API front ends. [`Client::ask_node`] has no effect on it.
     pub fn within(node: &Node<W>) -> Self {
-        let within = Some((node.clone(), node.new_client()));
+        Self::within_as(node, Credential::Node)
+    }
+
+    /// Like [`Client::within`], with only the permissions of `credential`.
+    pub fn within_as(node: &Node<W>, credential: Credential) -> Self {
+        let within = Some((node.clone(), node.new_client(), credential));
         Self { within, ..Self::new(node.world().clone(), node.id()) }
     }
 
@@ -323,8 +329,8 @@ impl<W: ClusterWorld> Client<W> {
     }
 
     async fn reply(&self, request: u64, body: Body) -> ClientReply {
-        if let Some((node, identity)) = &self.within {
-            return node.execute(*identity, request, body).await;
+        if let Some((node, identity, credential)) = &self.within {
+            return node.execute((*identity, request), credential, body).await;
         }
         self.world.network().send(Peer::Node(self.node), wire::encode(request, 0, body));
         loop {

@@ -23,6 +23,11 @@
 //! max_clock_offset: 500ms       # new versions further in the future are rejected   (default 500ms)
 //! request_timeout: 1s           # for requests that specify no timeout              (default 1s)
 //! ```
+//!
+//! The options of `stormglass serve` are keys too; see [`ServeConfig`].
+
+mod raw;
+mod security;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -31,9 +36,10 @@ use std::time::Duration;
 
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 use engine::{Durability, Options};
-use serde::de::{Error, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer};
 
+pub use self::raw::VARIABLE_PREFIX;
+use self::raw::{RawConfig, Size, with_nearest_key};
+pub use self::security::{SecurityConfig, TlsFiles};
 use crate::ring::{Placement, PlacementError};
 use crate::text::{without_mark, yaml_fault};
 use crate::world::NodeId;
@@ -89,6 +95,20 @@ pub struct ServeConfig {
     pub listen: String,
     /// Whether `advertise` is set; see [`Node::advertise`](crate::node::Node::advertise).
     pub is_advertised: bool,
+    /// The `host:port` of the HTTP API.
+    pub http: Option<String>,
+    /// The origins whose pages may use it.
+    pub http_origins: Vec<String>,
+    /// The directory for backups.
+    pub backups: Option<PathBuf>,
+    /// The hint quota for each other node, in bytes.
+    pub hints: Option<u64>,
+    /// Whether to shut down when standard input closes.
+    pub end_with_input: bool,
+    /// Whether the log is JSON.
+    pub json: bool,
+    /// TLS and access control.
+    pub security: Option<SecurityConfig>,
 }
 
 /// An invalid `node.yaml`, with the location and the reason.
@@ -103,98 +123,34 @@ pub struct ConfigError {
     pub reason: String,
 }
 
-const KEYS: [&str; 14] = [
-    "node",
-    "data",
-    "listen",
-    "advertise",
-    "nodes",
-    "replication",
-    "partitions",
-    "durability",
-    "wal_segment_bytes",
-    "memory_bytes",
-    "memtable_bytes",
-    "compaction",
-    "max_clock_offset",
-    "request_timeout",
-];
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct RawConfig {
-    node: String,
-    data: PathBuf,
-    listen: Option<String>,
-    #[serde(default, deserialize_with = "even_if_empty")]
-    advertise: Option<String>,
-    nodes: Option<Members>,
-    replication: Option<Size>,
-    partitions: Option<Size>,
-    durability: Option<String>,
-    wal_segment_bytes: Option<Size>,
-    memory_bytes: Option<Size>,
-    memtable_bytes: Option<Size>,
-    compaction: Option<String>,
-    max_clock_offset: Option<String>,
-    request_timeout: Option<String>,
-}
-
-/// Reads a key without a value, as an unset template variable leaves it, as empty text instead of as absent.
-fn even_if_empty<'d, D: Deserializer<'d>>(deserializer: D) -> Result<Option<String>, D::Error> {
-    Ok(Some(Option::deserialize(deserializer)?.unwrap_or_default()))
-}
-
-/// A number or a quantity string: `3`, `"3"`, `64MiB`.
-#[derive(Debug, Clone, Copy, Deserialize)]
-struct Size(#[serde(deserialize_with = "engine::quantity::deserialize_bytes")] u64);
-
-impl Size {
-    fn in_memory(self) -> usize {
-        usize::try_from(self.0).unwrap_or(usize::MAX)
-    }
-}
-
-/// Node names and addresses. Deserialization rejects duplicate names.
-#[derive(Debug)]
-struct Members(BTreeMap<String, String>);
-
-impl<'d> Deserialize<'d> for Members {
-    fn deserialize<D: Deserializer<'d>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Entries;
-        impl<'d> Visitor<'d> for Entries {
-            type Value = Members;
-
-            fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                formatter.write_str("a map of node names to addresses, such as n1: 127.0.0.1:7101")
-            }
-
-            fn visit_map<A: MapAccess<'d>>(self, mut entries: A) -> Result<Members, A::Error> {
-                let mut members = BTreeMap::new();
-                while let Some((name, address)) = entries.next_entry::<String, String>()? {
-                    if members.contains_key(&name) {
-                        return Err(A::Error::custom(format!("duplicate node {name}: each node has one address")));
-                    }
-                    members.insert(name, address);
-                }
-                Ok(Members(members))
-            }
-        }
-        deserializer.deserialize_map(Entries)
-    }
-}
-
 impl ServeConfig {
     /// Like [`NodeConfig::parse`].
     pub fn parse(file: &Path, text: &str) -> Result<Self, ConfigError> {
+        Self::parse_with(file, text, &[])
+    }
+
+    /// Like [`Self::parse`]. Of the `environment`, the variables that start with [`VARIABLE_PREFIX`] override the file's keys.
+    pub fn parse_with(file: &Path, text: &str, environment: &[(String, String)]) -> Result<Self, ConfigError> {
         let at = |line, reason| ConfigError { file: file.display().to_string(), line, reason };
+        let in_variable = |name: &str, reason| ConfigError { file: name.to_string(), line: None, reason };
         let text = without_mark(text);
-        let raw: RawConfig = serde_yaml::from_str(text).map_err(|error| {
+        let mut raw: RawConfig = serde_yaml::from_str(text).map_err(|error| {
             let (line, message) = yaml_fault(text, &error);
             at(line, with_nearest_key(&message))
         })?;
-        let field = |name: &str, reason: String| at(line_of(text, name), format!("{name}: {reason}"));
-        let node: NodeId = raw.node.parse().map_err(|error| field("node", format!("{error}")))?;
+        let mut variables = BTreeMap::new();
+        for (name, value) in environment {
+            if let Some(key) = name.strip_prefix(VARIABLE_PREFIX) {
+                variables.insert(raw.set(key, value).map_err(|reason| in_variable(name, reason))?, name);
+            }
+        }
+        let field = |name: &str, reason: String| match variables.get(name) {
+            Some(variable) => in_variable(variable, reason),
+            None => at(line_of(text, name), format!("{name}: {reason}")),
+        };
+        let name = raw.node.ok_or_else(|| at(None, "missing field `node`".to_string()))?;
+        let data = raw.data.ok_or_else(|| at(None, "missing field `data`".to_string()))?;
+        let node: NodeId = name.parse().map_err(|error| field("node", format!("{error}")))?;
         let is_in_group = raw.nodes.is_none();
         let members = match (raw.listen, raw.nodes) {
             (None, Some(nodes)) => nodes.0,
@@ -215,7 +171,7 @@ impl ServeConfig {
                         ));
                     }
                 }
-                BTreeMap::from([(raw.node.clone(), listen)])
+                BTreeMap::from([(name, listen)])
             }
             (None, None) => {
                 let reason = "missing listen address; add one, such as `listen: 127.0.0.1:7101`";
@@ -267,7 +223,7 @@ impl ServeConfig {
         let folder = file.parent().unwrap_or(Path::new(""));
         let config = NodeConfig {
             node,
-            data: folder.join(raw.data),
+            data: folder.join(data),
             is_in_group,
             replication: raw.replication.map_or(nodes.len().min(3), Size::in_memory),
             nodes,
@@ -287,7 +243,20 @@ impl ServeConfig {
             };
             field(name, error.to_string())
         })?;
-        Ok(Self { node: config, listen, is_advertised })
+        raw.http.as_deref().map(check_address).transpose().map_err(|reason| field("http", reason))?;
+        let security = raw.security.map(|security| security.validate(folder));
+        Ok(Self {
+            node: config,
+            listen,
+            is_advertised,
+            http: raw.http,
+            http_origins: raw.http_origins.unwrap_or_default(),
+            backups: raw.backups.map(|backups| folder.join(backups)),
+            hints: raw.hints.map(|size| size.0),
+            end_with_input: raw.end_with_input.unwrap_or(false),
+            json: raw.json.unwrap_or(false),
+            security: security.transpose().map_err(|(name, reason)| field(name, reason))?,
+        })
     }
 }
 
@@ -394,17 +363,6 @@ pub(crate) fn is_wildcard(address: &str) -> bool {
     host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified())
 }
 
-/// Adds the nearest valid key to serde's message about an unknown one.
-fn with_nearest_key(message: &str) -> String {
-    let Some(unknown) = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next()) else {
-        return message.to_string();
-    };
-    let nearest = KEYS
-        .iter()
-        .max_by(|left, right| strsim::jaro_winkler(left, unknown).total_cmp(&strsim::jaro_winkler(right, unknown)));
-    format!("unknown key `{unknown}`; did you mean `{}`? Valid keys: {}", nearest.unwrap_or(&"node"), KEYS.join(", "))
-}
-
 /// Finds the line of a key, for errors detected after parsing.
 fn line_of(text: &str, key: &str) -> Option<usize> {
     let names_it =
@@ -449,6 +407,33 @@ mod tests {
             let error = refused(&format!("{GOOD}advertise: '{address}'\n"));
             assert!(error.starts_with("etc/node.yaml:6: advertise: "), "{error}");
         }
+    }
+
+    #[test]
+    fn the_environment_overrides_the_file_and_is_named_in_errors() {
+        let parse = |variables: &[(&str, &str)]| {
+            let named = |(name, value): &(&str, &str)| (format!("{VARIABLE_PREFIX}{name}"), value.to_string());
+            let text = format!("{GOOD}hints: 1MiB\nsecurity:\n  certs: a\n");
+            ServeConfig::parse_with(Path::new("etc/n.yaml"), &text, &Vec::from_iter(variables.iter().map(named)))
+        };
+        let config = parse(&[("NODE", "n2"), ("HINTS", "0"), ("SECURITY_KEY", "/k: #1"), ("JSON", "true")]).unwrap();
+        assert_eq!((&*config.listen, config.hints, config.json), ("127.0.0.1:7102", Some(0), true));
+        let files = config.security.unwrap().files;
+        assert_eq!((files.ca.to_str(), files.key.to_str()), (Some("etc/a/ca.crt"), Some("/k: #1")));
+        for (variable, expected) in [
+            (("HINT", "1"), "STORMGLASS_SERVE_HINT: no configuration key has this name; did you mean `hints`?"),
+            (("SECURITY_MODE", "off"), "STORMGLASS_SERVE_SECURITY_MODE: invalid mode `off`"),
+            (("DATA", ""), "STORMGLASS_SERVE_DATA: the value is empty"),
+        ] {
+            let error = parse(&[variable]).unwrap_err().to_string();
+            assert!(error.starts_with(expected), "{error}");
+        }
+    }
+
+    #[test]
+    fn an_empty_or_misspelt_security_section_does_not_leave_the_node_open() {
+        assert!(refused(&format!("{GOOD}security:\n")).contains(":6: security: set `certs`"));
+        assert!(refused(&format!("{GOOD}security:\n  cert: a\n")).contains("did you mean `certs`?"));
     }
 
     #[test]

@@ -12,7 +12,7 @@
 //!   algorithms     register (CASPaxos), repair (Merkle trees), hints, transfer (streaming plans), healing, swim
 //!   metadata       metadata (members, placement, keyspaces), raft (a pure state machine)
 //!   foundations    protocol (wire formats, errors, ring, replica sets), model (versions, documents, cells),
-//!                  telemetry, world (the network), config
+//!                  access (grants), telemetry, world (the network), config
 //! ```
 //!
 //! The path of one write: `client` → `node` (drops duplicates) → `service` admits and validates it → `coordinator` timestamps it and sends
@@ -26,6 +26,7 @@
 
 #![warn(missing_docs, unreachable_pub)]
 
+pub mod access;
 mod api;
 pub mod backup;
 pub mod client;

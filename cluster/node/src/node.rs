@@ -8,6 +8,7 @@
 //!
 //! `bootstrap.rs` creates a cluster from a configured member list, and `inspect.rs` has the node's read-only accessors.
 
+mod access;
 mod bootstrap;
 mod health;
 mod inbox;
@@ -25,6 +26,7 @@ use tokio::sync::oneshot;
 
 use self::bootstrap::AddressReporter;
 use self::inbox::Inbox;
+use crate::access::Credential;
 use crate::config::NodeConfig;
 use crate::context::NodeContext;
 use crate::coordinator::Coordinator;
@@ -44,7 +46,7 @@ use crate::startup::ownership::{self, Before};
 use crate::wire::{Body, ClientReply};
 use crate::workers::{
     AntiEntropy, CONFIRMATION_TIMEOUT, ClockComparison, DiskCheck, DroppedKeyspaces, EpochKeeper, FailureDetector,
-    HintReplay, HintWriter, Streaming, TimeWriter, WorkerStatus, placement_record, spawn,
+    HintReplay, HintWriter, PrincipalCheck, Streaming, TimeWriter, WorkerStatus, placement_record, spawn,
 };
 use crate::world::{ClientId, ClusterWorld, Network, NodeId};
 
@@ -233,6 +235,9 @@ impl<W: ClusterWorld> Node<W> {
             }
             spawn(world, Streaming::new(context(), group.clone(), streaming.clone()));
             spawn(world, CellReclaimer { context: context(), repairs: repairs.clone() });
+            if self.context().access.security.get().is_some() {
+                spawn(world, PrincipalCheck { context: context(), group: group.clone() });
+            }
             maintenance.start_workers();
         }
         spawn(world, AntiEntropy { context: context(), repairs: repairs.clone() });
@@ -273,9 +278,9 @@ impl<W: ClusterWorld> Node<W> {
     }
 
     /// Executes a request from an in-process front end. The request continues if the caller drops the future.
-    pub(crate) async fn execute(&self, client: ClientId, request: u64, body: Body) -> ClientReply {
+    pub(crate) async fn execute(&self, number: (ClientId, u64), credential: &Credential, body: Body) -> ClientReply {
         let (sender, reply) = oneshot::channel();
-        self.parts.service.submit((client, request), body, ReplyTo::InProcess(sender));
+        self.parts.service.submit(number, credential, body, ReplyTo::InProcess(sender));
         reply.await.unwrap_or_else(|_| {
             let failure = Failure::unknown(FailureKind::Other, "the request ended without a reply");
             ClientReply { failure: Some(failure.to_wire()), ..Default::default() }

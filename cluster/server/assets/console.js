@@ -41,12 +41,41 @@ function clockTime(micros) {
   return at.toDateString() === new Date().toDateString() ? at.toLocaleTimeString() : at.toLocaleString();
 }
 
+// The token lasts as long as the tab. Unlike a cookie, it is never sent for another site's page.
+const token = sessionStorage.getItem("token");
+
 async function ask(path) {
-  const response = await fetch(path, { headers: { accept: "application/json" } });
+  const headers = { accept: "application/json" };
+  if (token) headers.authorization = "Bearer " + token;
+  const response = await fetch(path, { headers });
   const said = await response.json();
-  if (!response.ok) throw new Error(said.detail || response.statusText);
+  if (!response.ok) throw Object.assign(new Error(said.detail || response.statusText), { code: said.code });
   return said;
 }
+
+const isRefusal = (error) => ["unauthenticated", "permission_denied"].includes(error.code);
+
+function showLogin(error) {
+  sessionStorage.removeItem("token");
+  byId("verdict").className = "verdict";
+  byId("headline").textContent = "Log in to Stormglass";
+  byId("about").textContent = token ? error.message : "Enter a token of a principal with the monitor grant.";
+  document.querySelector("main").hidden = document.querySelector("footer").hidden = true;
+  byId("login").hidden = false;
+  byId("login").elements.token.focus();
+}
+
+byId("login").onsubmit = (event) => {
+  event.preventDefault();
+  // A header cannot hold other characters.
+  sessionStorage.setItem("token", event.target.elements.token.value.replace(/[^!-~]/g, ""));
+  location.reload();
+};
+byId("logout").hidden = !token;
+byId("logout").onclick = () => {
+  sessionStorage.removeItem("token");
+  location.reload();
+};
 
 // ---- the state of the cluster
 
@@ -293,6 +322,7 @@ async function refresh() {
   try {
     show(await ask("v1/overview"));
   } catch (error) {
+    if (isRefusal(error)) return showLogin(error);
     byId("verdict").className = "verdict bad";
     byId("headline").textContent = "This node is unreachable.";
     byId("about").textContent = (latest ? "The data below is stale. " : "") + error.message;
@@ -305,8 +335,11 @@ async function refresh() {
 (async () => {
   try {
     for (const sample of await ask("v1/system/samples?node=all")) if (!sample.error) note(sample.node, sample);
-  } catch { /* The overview reports the error. */ }
+  } catch (error) {
+    // The overview reports any other error.
+    if (isRefusal(error)) return showLogin(error);
+  }
   refresh();
   open(opened);
-  setInterval(() => { if (!document.hidden) open(opened); }, 10000);
+  setInterval(() => { if (!document.hidden && byId("login").hidden) open(opened); }, 10000);
 })();

@@ -6,6 +6,8 @@
 //!   diagnostics   the cluster overview, and the explanation of a slow read
 //!   admin         keyspace administration shared with the command line
 //!   members       connections to the other nodes
+//!   security      a secured node's connections, tokens and audit log
+//!   tls           certificates: loading, reloading, verifying and issuing
 //!   parse         parameters shared with the command line
 //!   render        JSON shared with the command line
 //! ```
@@ -22,5 +24,7 @@ pub mod members;
 mod metrics;
 pub mod parse;
 pub mod render;
+pub mod security;
+pub mod tls;
 
 pub use error::Error;

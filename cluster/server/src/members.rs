@@ -3,6 +3,7 @@
 //! A node of another cluster may be listening at a member's address, so every connection checks which node answers.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use engine::world::World;
@@ -10,11 +11,13 @@ use engine::world::real::RealWorld;
 use serde_json::Value;
 use stormglass_node::client::Client;
 use stormglass_node::metadata::{Answer, GroupStatus, Member, Request};
+use stormglass_node::outcome::Failure;
 use stormglass_node::world::ClusterWorld;
-use stormglass_node::world::real::{RealClusterWorld, TcpNetwork, TcpSettings};
+use stormglass_node::world::real::{Guard, RealClusterWorld, TcpNetwork, TcpSettings};
 use stormglass_node::world::{ClientId, NodeId};
 
 use crate::Error;
+use crate::security::ClientSecurity;
 
 /// The metadata group's status, as the connected node sees it.
 pub async fn status_of<W: ClusterWorld>(client: &mut Client<W>, timeout: Duration) -> Result<GroupStatus, Error> {
@@ -85,6 +88,14 @@ impl Roster {
     }
 }
 
+/// How this process connects to nodes. A command has one credential, and so has a node.
+static SECURITY: OnceLock<Arc<dyn Guard>> = OnceLock::new();
+
+/// Makes every later [`Dial::dial`] of this process use TLS. Call it at most once.
+pub fn dial_securely(security: ClientSecurity) {
+    assert!(SECURITY.set(Arc::new(security)).is_ok(), "a process has one credential");
+}
+
 /// A world in which a client can connect to an address.
 pub trait Dial: ClusterWorld {
     /// A new client's world, and the node that answers at `address`.
@@ -100,11 +111,16 @@ impl Dial for RealClusterWorld {
         let world = RealWorld::new();
         let identity = ClientId(world.rng("client").next_u64());
         let settings = TcpSettings::new(0, world.rng("reconnect"));
-        let network = TcpNetwork::client(identity, BTreeMap::new(), settings);
-        let node = network
-            .dial(address)
-            .await
-            .map_err(|error| Error::Unavailable(format!("cannot connect to a node at {address}: {error}")))?;
+        let network = TcpNetwork::client_guarded(identity, BTreeMap::new(), settings, SECURITY.get().cloned());
+        let node = network.dial(address).await.map_err(|ending| {
+            let failure = Failure { reason: ending.to_string(), ..Failure::bad_request("") };
+            let reason = format!("cannot connect to a node at {address}: {}", failure.message());
+            if ending.is_unauthenticated() {
+                Error::Refused(failure.code(), reason)
+            } else {
+                Error::Unavailable(reason)
+            }
+        })?;
         Ok((RealClusterWorld::new(world, network), node))
     }
 }

@@ -9,6 +9,7 @@
 //! Metrics use base units (seconds, bytes), and no label depends on user data. METRICS.md is generated from the same declarations.
 
 use std::fmt;
+use std::time::SystemTime;
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet, prometheus_text};
@@ -18,6 +19,8 @@ use stormglass_node::node::Node;
 use stormglass_node::system::LatencyHistogram;
 use stormglass_node::vitals::Vitals;
 use stormglass_node::world::ClusterWorld;
+
+use crate::tls::Tls;
 
 pub(crate) const CONTENT_TYPE: &str = prometheus_text::CONTENT_TYPE;
 
@@ -102,6 +105,31 @@ fn label(name: &'static str, value: impl fmt::Display) -> Labels {
     vec![(name, value.to_string())]
 }
 
+fn of_security(vitals: &Vitals, tls: Option<&Tls>) -> [Metric; 4] {
+    let expiries = tls.map(Tls::trust).map(|trust| [("node", trust.own_expires), ("ca", trust.ca_expires)]);
+    let sample = |(kind, at): (&str, Option<SystemTime>)| {
+        Some((label("kind", kind), at?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs_f64()))
+    };
+    [
+        gauge(
+            "certificate_expiry_timestamp_seconds",
+            "When the node's certificate, and the first of its CAs, expires; absent without TLS.",
+            expiries.into_iter().flatten().filter_map(sample).collect(),
+        ),
+        gauge(
+            "certificate_files_invalid",
+            "1 if the certificate files have changed and cannot be loaded.",
+            tls.map(Tls::has_invalid_files).map(flag).unwrap_or_default(),
+        ),
+        counter("requests_denied", "Requests that access control refused.", one(vitals.requests_denied as f64)),
+        counter(
+            "requests_anonymous",
+            "Requests without a credential that a permissive node served.",
+            one(vitals.requests_anonymous as f64),
+        ),
+    ]
+}
+
 fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
     vec![
         gauge("ready", "1 if `/ready` succeeds.", flag(vitals.is_ready)),
@@ -175,7 +203,7 @@ fn of_vitals(vitals: &Vitals) -> Vec<Metric> {
 }
 
 /// All metrics of a node.
-pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> Vec<Metric> {
+pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals, tls: Option<&Tls>) -> Vec<Metric> {
     let (engine, (reads, writes)) = (node.engine_statistics(), node.latencies());
     let streaming = node.filling().unwrap_or_default();
     let by_level = |value: fn(&engine::LevelStatistics) -> u64| {
@@ -263,6 +291,7 @@ pub(crate) fn of<W: ClusterWorld>(node: &Node<W>, vitals: &Vitals) -> Vec<Metric
             flag(streaming.obstacle.is_some()),
         ),
     ]);
+    all.extend(of_security(vitals, tls));
     let counters = node.metrics().described().into_iter();
     all.extend(counters.map(|(name, help, value)| counter(name, help, one(value as f64))));
     all
@@ -338,6 +367,9 @@ rule_files: [alerts.yaml]
 | StormglassClockJumped | A node has ignored a jump of its wall clock for a minute. | Check its time service; see [Clock skew](docs/runbooks.md#clock-skew). |
 | StormglassBackupOld | A node's newest backup is two days old. | Run `stormglass cluster backup`, and check its schedule. |
 | StormglassNoBackup | A node has had no backup for two days. | The same. Remove this rule if you back up in another way. |
+| StormglassCertificateExpiring | A node's certificate or a CA expires within 30 days. | [Renew it](docs/security.md#renewing-certificates). |
+| StormglassCertificateAlmostExpired | It expires within 3 days. | The same, at once. |
+| StormglassCertificateFilesInvalid | Changed certificate files have been unusable for five minutes. | The node's log says why. The node would not start again. |
 | StormglassWritersSoonWait | An engine is close to throttling writes. | Reduce the write load, or use a faster disk. |
 | StormglassWritersWait | An engine is throttling writes. | The same; `stormglass top` shows the cause. |
 | StormglassUnknownOutcomes | Many requests have an unknown outcome. | Look for down nodes and slow disks with `stormglass system requests --all`. |
@@ -357,7 +389,7 @@ This page is generated from `cluster/server/src/metrics.rs` by `UPDATE_TESTDATA=
         let settings = TcpSettings::new(0, world.rng("reconnect"));
         let network = TcpNetwork::client(ClientId(1), [(NodeId(1), "127.0.0.1:1".to_string())].into(), settings);
         let node = Node::start(RealClusterWorld::new(world, network), config).await.unwrap();
-        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await)
+        of(&node, &node.vitals(std::time::Duration::from_secs(1)).await, None)
     }
 
     #[tokio::test]

@@ -29,7 +29,9 @@ const VARIABLE: &str = "CHROMIUM";
 const NAMES: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
 /// Flags that stop the browser from fetching anything but the test's pages.
-const FLAGS: [&str; 8] = [
+const FLAGS: [&str; 9] = [
+    // A secured node has a CA of its own.
+    "--ignore-certificate-errors",
     "--headless",
     "--remote-debugging-pipe",
     "--disable-gpu",

@@ -11,6 +11,9 @@
 #![allow(clippy::disallowed_types, reason = "tests of real processes need the real world")]
 
 mod chromium;
+#[path = "../security/secured.rs"]
+#[allow(dead_code, reason = "the rest is for the security tests")]
+mod secured;
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -160,4 +163,23 @@ fn dashboard_shows_the_cluster(browser: &mut Chromium) {
     browser.says("#table td", "sorted runs in level 0");
     browser.click("nav button", "History");
     browser.says("#table td", "n4 joined");
+}
+
+#[test]
+fn the_dashboard_of_a_secured_node_asks_for_a_token() {
+    // The other test reports a missing browser.
+    let Ok(program) = chromium::find() else { return };
+    let secured = secured::Secured::new();
+    let mut browser = Chromium::start(&program);
+    browser.open(&format!("https://localhost:{}/", secured.http), PHONE);
+    browser.says("h1", "Log in");
+    browser.picture("login");
+    for (grant, selector, shown) in [("--read x", "#about", "needs the monitor grant"), ("--monitor", "#nodes", "n1")] {
+        let token = secured.principal(&grant[2..6], grant);
+        browser.evaluate(&format!("document.querySelector('#login input').value = '{token}'"));
+        browser.click("button", "Log in");
+        browser.says(selector, shown);
+    }
+    browser.click("button", "Log out");
+    browser.says("h1", "Log in");
 }

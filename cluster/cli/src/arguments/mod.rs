@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use stormglass_node::config::{NodeConfig, ServeConfig};
+use stormglass_node::config::{NodeConfig, ServeConfig, VARIABLE_PREFIX};
 use stormglass_node::coordinator::Level;
 use stormglass_server::parse::timeout;
 
@@ -65,7 +65,7 @@ pub(crate) struct Asked {
     pub(crate) timeout: Duration,
 }
 
-/// Reads and validates a node.yaml.
+/// Reads and validates a node.yaml. The environment overrides it as it does for `serve`.
 pub(crate) fn load_config(file: &Path) -> Result<NodeConfig, Failed> {
     load_serve_config(file).map(|config| config.node)
 }
@@ -74,5 +74,15 @@ pub(crate) fn load_serve_config(file: &Path) -> Result<ServeConfig, Failed> {
     let wrong = |why: String| Failed::usage(format!("{}: {why}", file.display()));
     let bytes = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
     let text = stormglass_node::text::decode(bytes).map_err(wrong)?;
-    ServeConfig::parse(file, &text).map_err(|error| Failed::usage(error.to_string()))
+    parse_serve_config(file, &text)
+}
+
+pub(crate) fn parse_serve_config(file: &Path, text: &str) -> Result<ServeConfig, Failed> {
+    let mut environment = Vec::new();
+    for (name, value) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with(VARIABLE_PREFIX)) {
+        let name = name.to_string_lossy().into_owned();
+        let value = value.into_string().map_err(|_| Failed::usage(format!("{name}: the value is not valid UTF-8")))?;
+        environment.push((name, value));
+    }
+    ServeConfig::parse_with(file, text, &environment).map_err(|error| Failed::usage(error.to_string()))
 }

@@ -22,6 +22,8 @@ use stormglass_server::http::Origin;
     request_timeout: 1s\n\n\
     For a node that joins through `stormglass cluster init` or `stormglass cluster add`, replace `nodes` with:\n\n  \
     listen: 127.0.0.1:7101\n\n\
+    Each option can also be a key of the file, such as `http: 127.0.0.1:8101`. A variable such as STORMGLASS_SERVE_HTTP \
+    overrides its key, and an option overrides both.\n\n\
     The log goes to standard error. Each line has a time, a level (INFO, WARN, ERROR) and a message; with --json it is \
     JSON.\n\n\
     On SIGTERM or SIGINT, the node waits up to request_timeout for in-flight requests and closes its data. A second \
@@ -29,23 +31,26 @@ use stormglass_server::http::Origin;
     Example:\n  \
     stormglass serve --config n1.yaml --http 127.0.0.1:8101")]
 pub(crate) struct Serve {
-    /// The node's configuration file.
+    /// The node's configuration file [default: one node on 127.0.0.1:7101, HTTP on 127.0.0.1:8101, data in ./stormglass-data].
     #[arg(long, value_name = "FILE")]
-    pub(crate) config: PathBuf,
+    pub(crate) config: Option<PathBuf>,
+    /// Validate the configuration and its certificates, and exit.
+    #[arg(long)]
+    pub(crate) check: bool,
     /// Store backups from `stormglass cluster backup` in DIR/NODE [default: `backups` next to the data directory].
     #[arg(long, value_name = "DIR")]
     pub(crate) backups: Option<PathBuf>,
     /// Hinted handoff limit for each node that is down. Beyond it, only the affected partitions are recorded, and they are repaired first
-    /// when the node returns. 0 records only partitions.
-    #[arg(long, value_name = "SIZE", default_value = "128MiB", value_parser = engine::quantity::bytes)]
-    pub(crate) hints: u64,
-    /// Also serve the HTTP/JSON API at this address, such as 127.0.0.1:8101. There is no authentication: anyone who can reach it can read
+    /// when the node returns. 0 records only partitions [default: 128MiB].
+    #[arg(long, value_name = "SIZE", value_parser = engine::quantity::bytes)]
+    pub(crate) hints: Option<u64>,
+    /// Also serve the HTTP/JSON API at this address, such as 127.0.0.1:8101. Without `security:`, anyone who can reach it can read
     /// and change all data.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) http: Option<String>,
     /// Let browser pages from this origin use the HTTP API, such as https://db.example.com. Can be repeated. Requests from any other origin
     /// than the node's own address are refused.
-    #[arg(long, value_name = "ORIGIN", requires = "http")]
+    #[arg(long, value_name = "ORIGIN")]
     pub(crate) http_origin: Vec<Origin>,
     /// Shut down, as on SIGTERM, when standard input closes. A parent process that holds the pipe then stops the node however it exits.
     #[arg(long)]

@@ -12,28 +12,32 @@ pub(crate) mod log;
 mod monitor;
 mod network;
 mod reopen;
+mod settings;
 mod signals;
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::panic::PanicHookInfo;
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::Recovery;
-use stormglass_node::config::{NodeConfig, ServeConfig};
+use stormglass_node::config::NodeConfig;
 use stormglass_node::node::Node;
 use stormglass_node::world::ClusterWorld;
 use stormglass_node::world::real::RealClusterWorld;
+use stormglass_server::security::{AuditLog, NodeSecurity};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use self::arguments::Serve;
 use self::monitor::Watch;
 use self::reopen::{Ended, Opening};
+use self::settings::Settings;
 use self::signals::Signals;
-use crate::arguments::load_serve_config;
 use crate::error::Failed;
+use crate::output::{print, say, wrapped};
 
 /// Polling interval and timeout for sending the last responses at shutdown.
 const LOOK: Duration = Duration::from_millis(1);
@@ -41,9 +45,14 @@ const LOOK: Duration = Duration::from_millis(1);
 const LAST_ANSWERS: Duration = Duration::from_millis(500);
 
 pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed> {
-    log::start(json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
+    let settings = Settings::load(serve);
+    if serve.check {
+        return check(&settings?, json);
+    }
+    let logs_json = json || settings.as_ref().is_ok_and(|settings| settings.config.json);
+    log::start(logs_json).map_err(|error| Failed::environment(format!("cannot start the log: {error}")))?;
     std::panic::set_hook(Box::new(log_panic));
-    let ended = run(serve).await.or_else(|failed| {
+    let ended = async { run(&settings?).await }.await.or_else(|failed| {
         tracing::error!("{}", failed.message());
         if json { Err(failed) } else { Ok(failed.exit_code()) }
     });
@@ -51,26 +60,47 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
     ended
 }
 
-async fn run(serve: &Serve) -> Result<ExitCode, Failed> {
-    let config = load_serve_config(&serve.config)?;
+fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
+    let (node, warning) = (settings.config.node.node.to_string(), settings.warning());
+    if json {
+        print(&serde_json::json!({ "valid": true, "node": node, "warning": warning }).to_string());
+    } else {
+        warning.iter().flat_map(|warning| wrapped(&format!("warning: {warning}"))).for_each(|line| say(&line));
+        print(&format!("the configuration of {node} is valid"));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn run(settings: &Settings) -> Result<ExitCode, Failed> {
     let unheard = |error| Failed::environment(format!("cannot install signal handlers: {error}"));
     let mut signals = Signals::listen().map_err(unheard)?;
-    if serve.end_with_input {
+    if settings.config.end_with_input {
         signals.listen_to_input().map_err(unheard)?;
     }
-    reopen::keep_open(&mut signals, async |signals, opening| open(serve, &config, signals, opening).await).await
+    settings.warning().into_iter().for_each(|warning| tracing::warn!("{warning}"));
+    let (security, audit) = settings.start_security()?.unzip();
+    let open = async |signals: &mut Signals, opening| open(settings, security.clone(), signals, opening).await;
+    let ended = reopen::keep_open(&mut signals, open).await;
+    audit.iter().for_each(AuditLog::flush);
+    ended
 }
 
 /// Opens the node and serves, until a signal arrives or the node must be reopened.
-async fn open(serve: &Serve, file: &ServeConfig, signals: &mut Signals, opening: Opening) -> Result<Ended, Failed> {
+async fn open(
+    settings: &Settings,
+    security: Option<Arc<NodeSecurity>>,
+    signals: &mut Signals,
+    opening: Opening,
+) -> Result<Ended, Failed> {
+    let file = &settings.config;
     let (config, listen) = (file.node.clone(), &file.listen);
     has_a_place(&config.data)?;
     let (name, address, data) = (config.node, config.nodes[&config.node].clone(), config.data.clone());
     let fixed = config.nodes.clone();
     // Bind the port first: a node that cannot listen should not touch its data.
-    let world = crate::serve::network::listen(&config, listen).await?;
-    let http_server = match &serve.http {
-        Some(address) => Some(stormglass_server::http::listen(address, &serve.http_origin).await?),
+    let world = crate::serve::network::listen(&config, listen, security.clone()).await?;
+    let http_server = match &file.http {
+        Some(address) => Some(stormglass_server::http::listen(address, &settings.origins, security.clone()).await?),
         None => None,
     };
     let node = tokio::select! {
@@ -81,8 +111,9 @@ async fn open(serve: &Serve, file: &ServeConfig, signals: &mut Signals, opening:
         }
         node = start(world.clone(), config) => node?,
     };
-    serve.backups.iter().for_each(|folder| node.keep_backups_in(folder));
-    node.keep_hints_within(serve.hints);
+    let _attached = security.as_ref().map(|security| security.attach(&node));
+    file.backups.iter().for_each(|folder| node.keep_backups_in(folder));
+    file.hints.into_iter().for_each(|bytes| node.keep_hints_within(bytes));
     node.set_reopenings(opening.reopenings);
     if file.is_advertised {
         node.advertise();
@@ -96,7 +127,8 @@ async fn open(serve: &Serve, file: &ServeConfig, signals: &mut Signals, opening:
     let http_server = http_server.map(|listener| {
         let (node, world) = (node.clone(), world.clone());
         tracing::info!(
-            "{name} serves HTTP on {}",
+            "{name} serves {} on {}",
+            if security.is_some() { "HTTPS" } else { "HTTP" },
             listener.local_addr().map_or_else(|_| "?".into(), |at| at.to_string())
         );
         tokio::spawn(async move {

@@ -3,6 +3,7 @@
 //! `epochs.rs` retries operations across epoch changes, and `keyspaces.rs` resolves a request's keyspace. Everything else keeps its
 //! own state.
 
+mod access;
 mod epochs;
 mod keyspaces;
 
@@ -35,6 +36,7 @@ pub(crate) struct NodeContext<W: ClusterWorld> {
     pub(crate) group: Option<Group<W>>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) down: Arc<DownNodes>,
+    pub(crate) access: access::Access,
     /// The requests that this node has forwarded to others.
     pub(crate) forwarded: Exchanges<ClientReply>,
     /// The coordinator of the default keyspace.
@@ -55,6 +57,7 @@ impl<W: ClusterWorld> NodeContext<W> {
             group,
             metrics: coordinator.metrics().clone(),
             down: coordinator.gone().clone(),
+            access: access::Access::default(),
             forwarded: Exchanges::new(coordinator.world().rng("forwarded requests").next_u64()),
             coordinator: ArcSwap::from_pointee(coordinator),
             of_keyspaces: Coordinators::new(models),

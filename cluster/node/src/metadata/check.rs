@@ -49,6 +49,7 @@ pub(super) fn check(table: &Table) -> Result<(), Unreadable> {
             "origin" => is::<MigrationOrigin>(document),
             "schema" => is::<KeyspaceSchema>(document),
             "setting" => is::<Setting>(document),
+            "principal" => is::<crate::access::Principal>(document),
             "gate" => is::<u64>(document),
             "client" => is::<Remembered>(document),
             "change" => is::<StoredChange>(document),

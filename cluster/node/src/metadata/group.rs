@@ -36,6 +36,7 @@ use super::records::{Answer, Founding, GroupStatus, Keyspace, Reply, Request};
 use super::state::Metadata;
 use super::store::{Identity, OpenError, Store};
 use super::voters;
+use crate::access::Principals;
 use crate::outcome::{ErrorCode, Failure, FailureKind};
 use crate::raft::{HardState, Membership, Snapshot, Stored};
 use crate::ring::Placement;
@@ -74,6 +75,7 @@ struct Shared<W: ClusterWorld> {
     keyspaces: ArcSwap<Keyspaces>,
     /// Notified when the keyspaces change.
     keyspaces_bell: Notify,
+    principals: ArcSwap<Principals>,
     /// Whether a request for a newer placement is in flight.
     is_learning: AtomicBool,
     exchanges: Exchanges<MetadataReply>,
@@ -146,6 +148,7 @@ impl<W: ClusterWorld> Group<W> {
             placement_bell: Notify::new(),
             keyspaces,
             keyspaces_bell,
+            principals: ArcSwap::new(participant.metadata().principals().clone()),
             is_learning,
             exchanges,
             has_file: AtomicBool::new(false),
@@ -195,6 +198,11 @@ impl<W: ClusterWorld> Group<W> {
 
     pub(crate) fn keyspaces(&self) -> Arc<Keyspaces> {
         self.shared.keyspaces.load_full()
+    }
+
+    /// The principals, at least as of the applied index of an earlier [`Self::view`].
+    pub(crate) fn principals(&self) -> Arc<Principals> {
+        self.shared.principals.load_full()
     }
 
     /// Waits until the keyspaces differ from `since`.

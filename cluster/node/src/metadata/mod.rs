@@ -12,6 +12,7 @@
 //!   migrations   document migrations                        version      the cluster version and its commands
 //!   handover     pending sources and accepted losses        replication  replication factor changes
 //!   stored_text  frozen text of stored results              error_codes  error codes of rejections
+//!   principals   users, their grants and token digests
 //! ```
 //!
 //! The consensus algorithm is in `raft`, which treats commands as opaque bytes.
@@ -27,6 +28,7 @@ mod kinds;
 mod member;
 mod migrations;
 mod outcome;
+mod principals;
 mod rebalance;
 mod records;
 mod replication;
@@ -48,6 +50,7 @@ pub(crate) use member::NodesOfFile;
 pub(crate) use migrations::MigrationOrigin;
 pub use migrations::{Migration, MigrationStep, Turn};
 pub use outcome::{Done, Refused};
+pub use principals::PRINCIPAL_PREFIX;
 pub use rebalance::{Planned, PlannedNode};
 pub use records::{
     Answer, Balance, Change, Command, Conflict, ExpectedSetting, Founding, GroupStatus, Keyspace, Member, Plan,

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::gates::gate_names;
 use super::migrations::Turn;
+use super::principals::PRINCIPAL_PREFIX;
 use super::rebalance::WEIGHT_MAX;
 use super::records::{Balance, ExpectedSetting, Setting};
 use super::state::{NAME_BYTES_MAX, VALUE_BYTES_MAX};
@@ -293,7 +294,11 @@ pub(super) fn told(name: &str, mut document: serde_json::Value) -> serde_json::V
         && let Some(done) = fields.get("done").cloned()
         && let Ok(done) = serde_json::from_value::<Done>(done)
     {
-        fields.insert("what".to_string(), done.to_string().into());
+        let what = match &done {
+            Done::Set(name, ..) if name.starts_with(PRINCIPAL_PREFIX) => format!("changed {name}"),
+            _ => done.to_string(),
+        };
+        fields.insert("what".to_string(), what.into());
     }
     document
 }

@@ -22,6 +22,7 @@ use super::records::{Command, ExpectedSetting, Founding, Member, Plan, Proposal,
 use super::stored_text;
 use super::table::{Table, Unreadable};
 use super::version::{CLUSTER_VERSION, SPEAKS_MIN};
+use crate::access::Principals;
 use crate::ring::{Arrangement, Handover, Placement, PlacementError};
 use crate::world::NodeId;
 
@@ -130,6 +131,7 @@ pub struct Metadata {
     plan: Option<Plan>,
     pub(super) arrangement: Arrangement,
     keyspaces: Arc<Keyspaces>,
+    principals: Arc<Principals>,
     follows: u64,
 }
 
@@ -157,7 +159,8 @@ impl Metadata {
     fn of(table: Table) -> Self {
         let (plan, keyspaces) = (table.get("placement"), Arc::new(Keyspaces::of(&table)));
         let follows = table.get("cluster").map_or(0, |cluster: Cluster| cluster.follows);
-        Self { plan, arrangement: arrangement(&table), keyspaces, follows, table }
+        let principals = Arc::new(super::principals::of(&table));
+        Self { plan, arrangement: arrangement(&table), keyspaces, principals, follows, table }
     }
 
     /// Rebuilds the cached fields. Call after the placement or a keyspace changes.
@@ -201,6 +204,10 @@ impl Metadata {
     /// The named keyspaces. Returns the same [`Arc`] until one changes.
     pub fn keyspaces(&self) -> &Arc<Keyspaces> {
         &self.keyspaces
+    }
+
+    pub(super) fn principals(&self) -> &Arc<Principals> {
+        &self.principals
     }
 
     /// Computes the placement from the plan.

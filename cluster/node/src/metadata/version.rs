@@ -18,6 +18,7 @@ use super::outcome::{Done, RULES, Refused};
 use super::records::{Command, Keyspace};
 use super::state::Metadata;
 use super::stored_text::VERSION_3_GATE;
+use crate::access::Principal;
 use crate::cells::Family;
 use crate::ring::Handover;
 use crate::world::NodeId;
@@ -53,6 +54,8 @@ pub(crate) enum Extension {
     CreateKeyspace { name: String, keyspace: Keyspace, model: String },
     /// [`Command::AlterFamilies`], with the time until which raised limits still apply.
     AlterFamilies { keyspace: String, families: BTreeMap<String, Family>, at_micros: u64 },
+    /// See [`Command::set_principal`].
+    SetPrincipal { name: String, principal: Option<Principal>, index: u64 },
 }
 
 impl From<Extension> for Command {
@@ -96,11 +99,16 @@ impl Command {
 
     /// The data model that a [`Command::create_keyspace_of_model`] names.
     pub(crate) fn registered_model(&self) -> Option<String> {
-        let Self::Set { value: Some(encoded), .. } = self else { return None };
-        match self.is_extension().then(|| serde_json::from_str(encoded))? {
-            Ok(Extension::CreateKeyspace { model, .. }) => Some(model),
+        match self.extension()? {
+            Extension::CreateKeyspace { model, .. } => Some(model),
             _ => None,
         }
+    }
+
+    /// The newer command that this one carries.
+    pub(crate) fn extension(&self) -> Option<Extension> {
+        let Self::Set { value: Some(encoded), .. } = self else { return None };
+        self.is_extension().then(|| serde_json::from_str(encoded).ok())?
     }
 
     /// Whether the command does more than change a setting or compare state hashes.
@@ -155,6 +163,9 @@ impl Metadata {
             Extension::SetReplication { keyspace, replication } => self.set_replication(&keyspace, replication),
             Extension::AlterFamilies { keyspace, families, at_micros } => {
                 self.alter_families_at(&keyspace, &families, at_micros)
+            }
+            Extension::SetPrincipal { name, principal, index: expected } => {
+                self.set_principal(index, &name, principal, expected)
             }
             Extension::Resize { after_epoch } => self.begin_resize(after_epoch),
             Extension::Truncate { keyspace } => self.truncate_keyspace(&keyspace),

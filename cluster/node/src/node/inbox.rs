@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use engine::world::{Clock, Tasks};
 
+use crate::access::Credential;
 use crate::context::NodeContext;
 use crate::metadata::Group;
 use crate::metrics::Metrics;
@@ -45,7 +46,8 @@ impl<W: ClusterWorld> Inbox<W> {
         if !is_first {
             return Metrics::add(&self.context.metrics.client_duplicates, 1);
         }
-        self.service.submit((client, message.request), message.body, ReplyTo::Network);
+        let credential = self.context.access.credential(client);
+        self.service.submit((client, message.request), &credential, message.body, ReplyTo::Network);
     }
 
     fn receive_from_node(&self, node: NodeId, message: Message, frame: &[u8]) {
@@ -78,7 +80,8 @@ impl<W: ClusterWorld> Inbox<W> {
                     return Metrics::add(&context.metrics.client_duplicates, 1);
                 }
                 drop(recent);
-                self.service.submit((ClientId(u64::from(node.0)), message.request), message.body, ReplyTo::Node(node));
+                let number = (ClientId(u64::from(node.0)), message.request);
+                self.service.submit(number, &Credential::Node, message.body, ReplyTo::Node(node));
             }
             Body::ClientReply(reply) => {
                 context.coordinator().note_reply(node);

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::{Call, Handler};
+use crate::access::Need;
 use crate::context::{NodeContext, Outcome};
 use crate::kinds;
 use crate::maintenance::{MaintenanceReply, MaintenanceRequest};
@@ -40,7 +41,11 @@ impl<W: ClusterWorld> Handler<Request, W> for Admin<W> {
             }
             other => other,
         };
-        Ok(Outcome::of(group.request(request, (call.client.0, call.request), call.timeout).await))
+        let mut answer = group.request(request, (call.client.0, call.request), call.timeout).await;
+        if let Ok(Answer::Documents { documents, .. }) = &mut answer {
+            documents.retain(|name, _| call.caller.may(Need::of_record(name)));
+        }
+        Ok(Outcome::of(answer))
     }
 }
 

@@ -109,7 +109,7 @@ impl<W: ClusterWorld> Batches<W> {
     /// Reserves memory, and looks the keyspace up once for all items. Returns the reservation and the deadline.
     async fn admit(
         &self,
-        call: Call,
+        call: &Call,
         (keyspace, level, access): (String, u32, Access),
         bytes: usize,
     ) -> Result<(Slot, Instant), Failure> {
@@ -168,7 +168,7 @@ impl<W: ClusterWorld> Shared<W> {
         let mut results = Vec::new();
         while let Some(chain) = run.next_chain() {
             for (position, item) in chain {
-                let result = self.execute(run.call, run.deadline, item).await;
+                let result = self.execute(&run.call, run.deadline, item).await;
                 let bytes = result.as_ref().map_or(0, R::reply_bytes);
                 let before = run.reply_bytes.fetch_add(bytes, Ordering::Relaxed);
                 if before > 0 && before + bytes > MAX_BATCH_BYTES {
@@ -181,7 +181,7 @@ impl<W: ClusterWorld> Shared<W> {
         results
     }
 
-    async fn execute<R: Item>(&self, call: Call, deadline: Instant, item: R) -> Result<R::Reply, Failure>
+    async fn execute<R: Item>(&self, call: &Call, deadline: Instant, item: R) -> Result<R::Reply, Failure>
     where
         DataService<W>: Handler<R, W>,
     {
@@ -191,7 +191,7 @@ impl<W: ClusterWorld> Shared<W> {
         if timeout <= call.timeout / 10 {
             return Err(Failure::not_applied(FailureKind::Timeout, "the batch timed out before this item started"));
         }
-        let Outcome { completed, follow_up } = self.data.handle(Call { timeout, ..call }, item).await?;
+        let Outcome { completed, follow_up } = self.data.handle(Call { timeout, ..call.clone() }, item).await?;
         if let Some(follow_up) = follow_up {
             let follow_ups = self.follow_ups.clone();
             drop(self.context.world.tasks().spawn("batch follow-up", async move { follow_ups.run(follow_up).await }));
@@ -222,7 +222,7 @@ impl<W: ClusterWorld> Handler<PutBatch, W> for Batches<W> {
         let PutBatch { items, schema_version, keyspace, level } = batch;
         let bytes = items.iter().map(|item| item.key.0.len() + item.value.0.len() + item.context.0.len()).sum();
         check_batch(items.len(), bytes)?;
-        let (_memory, deadline) = self.admit(call, (keyspace.clone(), level, Access::Write), bytes).await?;
+        let (_memory, deadline) = self.admit(&call, (keyspace.clone(), level, Access::Write), bytes).await?;
         let put = |PutItem { key, value, context, token, expiry }| Put {
             options: WriteOptions { schema_version, expiry: expiry.map(Into::into) },
             message: ClientPut {
@@ -245,7 +245,7 @@ impl<W: ClusterWorld> Handler<GetBatch, W> for Batches<W> {
     async fn handle(&self, call: Call, batch: GetBatch) -> Result<Outcome<<GetBatch as Rpc>::Reply, W>, Failure> {
         let GetBatch { items, keyspace, level } = batch;
         check_batch(items.len(), items.iter().map(|item| item.key.0.len()).sum())?;
-        let (_memory, deadline) = self.admit(call, (keyspace.clone(), level, Access::Read), MAX_BATCH_BYTES).await?;
+        let (_memory, deadline) = self.admit(&call, (keyspace.clone(), level, Access::Read), MAX_BATCH_BYTES).await?;
         let get = |GetItem { key, token }| ClientGet {
             key: key.0,
             token: token.map(wire_version),

@@ -108,7 +108,7 @@ impl<W: ClusterWorld> DataService<W> {
             return Ok(Outcome::of(Ok(RegisterReply::Inapplicable(error))));
         }
         let access = if matches!(command.operation, RegisterOperation::Read) { Access::Read } else { Access::Write };
-        let target = self.context.resolve(route(call, keyspace, level, access)).await?;
+        let target = self.context.resolve(route(&call, keyspace, level, access)).await?;
         if target.conflict != Conflict::Linearizable {
             return Err(not_linearizable());
         }
@@ -125,7 +125,7 @@ impl<W: ClusterWorld> Handler<ClientGet, W> for DataService<W> {
     async fn handle(&self, call: Call, get: ClientGet) -> Result<Outcome<GetReply, W>, Failure> {
         let ClientGet { key, level, keyspace, token, .. } = get;
         let read = Read { key: key.clone(), token: session_token(token)? };
-        let mut target = self.context.resolve(route(call, keyspace, level, Access::Read)).await?;
+        let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         let replicas = target.coordinator.placement().replication();
         let _memory = self.reserve(&mut target, &self.rows, replicas).await?;
         self.statistics.record_access(&target, &key, Access::Read);
@@ -142,7 +142,7 @@ impl<W: ClusterWorld> Handler<Put, W> for DataService<W> {
     async fn handle(&self, call: Call, put: Put) -> Result<Outcome<WriteReply, W>, Failure> {
         let Put { message: ClientPut { key, value, level, token, keyspace, context, .. }, options } = put;
         let write = Write { key, value: Some(value), token: session_token(token)?, causal_context: context, options };
-        self.write(route(call, keyspace, level, Access::Write), write).await
+        self.write(route(&call, keyspace, level, Access::Write), write).await
     }
 }
 
@@ -156,7 +156,7 @@ impl<W: ClusterWorld> Handler<ClientDelete, W> for DataService<W> {
             causal_context: context,
             options: WriteOptions::default(),
         };
-        self.write(route(call, keyspace, level, Access::Write), write).await
+        self.write(route(&call, keyspace, level, Access::Write), write).await
     }
 }
 
@@ -180,7 +180,7 @@ impl<W: ClusterWorld> Handler<Box<RegisterRequest>, W> for DataService<W> {
 impl<W: ClusterWorld> Handler<ClientScan, W> for DataService<W> {
     async fn handle(&self, call: Call, scan: ClientScan) -> Result<Outcome<ScanReply, W>, Failure> {
         let ClientScan { from, until, limit, level, keyspace, query, .. } = scan;
-        let mut target = self.context.resolve(route(call, keyspace, level, Access::Read)).await?;
+        let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         let plan = |query| {
             let definition = Definition { name: &target.keyspace, catalog: &self.context.keyspaces() };
             IndexScan::plan(definition, query, target.coordinator.placement())
@@ -206,7 +206,7 @@ impl<W: ClusterWorld> Handler<Box<ClientCells>, W> for DataService<W> {
     async fn handle(&self, call: Call, request: Box<ClientCells>) -> Result<Outcome<Box<CellsPage>, W>, Failure> {
         let ClientCells { selection, level, keyspace, .. } = *request;
         let selection = selection.unwrap_or_default();
-        let mut target = self.context.resolve(route(call, keyspace, level, Access::Read)).await?;
+        let mut target = self.context.resolve(route(&call, keyspace, level, Access::Read)).await?;
         let members = target.coordinator.placement().members().len();
         let _memory = self.reserve(&mut target, &self.pages, members).await?;
         if selection.starts_at_a_row() {
@@ -220,7 +220,7 @@ impl<W: ClusterWorld> Handler<Box<ClientCells>, W> for DataService<W> {
     }
 }
 
-fn route(call: Call, keyspace: String, level: u32, access: Access) -> Route {
+fn route(call: &Call, keyspace: String, level: u32, access: Access) -> Route {
     Route { caller: (call.client.0, call.request), keyspace, level, timeout: call.timeout, access }
 }
 

@@ -2,7 +2,7 @@
 //! in-process front end such as HTTP.
 //!
 //! ```text
-//!   decode ─▶ admit ─▶ route to a Handler ─▶ encode ─▶ reply ─▶ follow-up: read repair, hints
+//!   authenticate ─▶ decode ─▶ authorize ─▶ admit ─▶ route to a Handler ─▶ encode ─▶ reply ─▶ follow-up: read repair, hints
 //! ```
 //!
 //! A handler returns a result and never sends a reply. Each owns its state:
@@ -15,10 +15,11 @@
 //! | `admin.rs` | metadata commands, repair, compaction, scrubbing |
 //! | `backups.rs` | online backups |
 //!
-//! `replicas.rs` is the counterpart for requests from other coordinators.
+//! `rules.rs` says what each request needs. `replicas.rs` is the counterpart for requests from other coordinators.
 
 mod admin;
 mod admission;
+mod audit;
 mod backups;
 mod batch;
 mod data;
@@ -26,10 +27,12 @@ mod follow_up;
 mod monitor;
 mod replicas;
 mod router;
+mod rules;
 mod statistics;
 mod system_tables;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use engine::world::{Clock, Tasks};
@@ -40,6 +43,7 @@ pub use self::backups::usual_folder;
 use self::follow_up::FollowUps;
 pub(crate) use self::replicas::ReplicaService;
 use self::router::{Handlers, Request};
+use crate::access::{Caller, Credential};
 use crate::api::Rpc;
 use crate::context::{FollowUp, NodeContext, Outcome};
 use crate::kinds::documents::Migrations;
@@ -50,8 +54,9 @@ use crate::workers::WorkerStatus;
 use crate::world::{ClientId, ClusterWorld, Network, NodeId, Peer};
 
 /// Who is calling, and how long the call may take.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 struct Call {
+    caller: Caller,
     client: ClientId,
     request: u64,
     timeout: Duration,
@@ -84,6 +89,7 @@ pub(crate) struct Service<W: ClusterWorld> {
     admission: Arc<Admission>,
     pub(crate) handlers: Handlers<W>,
     follow_ups: Arc<FollowUps<W>>,
+    auditor: audit::Auditor,
 }
 
 impl<W: ClusterWorld> Service<W> {
@@ -95,29 +101,50 @@ impl<W: ClusterWorld> Service<W> {
     ) -> Self {
         let follow_ups = Arc::new(FollowUps::new(context.clone(), workers.hints.clone()));
         let handlers = Handlers::new(&context, &admission, workers, migrations, follow_ups.clone());
-        Self { context, admission, handlers, follow_ups }
+        Self { context, admission, handlers, follow_ups, auditor: audit::Auditor::default() }
     }
 
     /// Starts a request in its own task, or rejects it at once. Either way the client gets exactly one reply.
-    pub(crate) fn submit(self: &Arc<Self>, (client, request): (ClientId, u64), body: Body, reply_to: ReplyTo) {
-        let admitted = Request::decode(body).and_then(|(decoded, timeout_micros)| {
+    pub(crate) fn submit(
+        self: &Arc<Self>,
+        (client, request): (ClientId, u64),
+        credential: &Credential,
+        body: Body,
+        reply_to: ReplyTo,
+    ) {
+        let admitted = self.authorize(credential, body).and_then(|(caller, decoded, timeout_micros)| {
             let slot = self.admission.admit(decoded.class(), &self.context.metrics)?;
             let (timeout, is_forwarded) = (self.context.timeout(timeout_micros), matches!(reply_to, ReplyTo::Node(_)));
-            Ok((decoded, Call { client, request, timeout, is_forwarded }, slot))
+            Ok((decoded, Call { caller, client, request, timeout, is_forwarded }, slot))
         });
         let (decoded, call, slot) = match admitted {
             Ok(admitted) => admitted,
             Err(failure) => return self.reply((client, request), failed(&failure), reply_to),
         };
-        let service = self.clone();
+        let action = self.context.access.security.get().and_then(|_| decoded.action());
+        let (service, audited) = (self.clone(), action.map(|action| Box::new((call.caller.clone(), action))));
         drop(self.context.world.tasks().spawn("coordinator", async move {
             let Response { reply, follow_up } = service.handlers.call(call, decoded).await;
+            if let Some(event) = audited.and_then(|audited| service.auditor.event(&audited.0, audited.1, &reply)) {
+                service.context.access.audit(|| event);
+            }
             service.reply((client, request), reply, reply_to);
             drop(slot);
             if let Some(follow_up) = follow_up {
                 service.follow_ups.run(follow_up).await;
             }
         }));
+    }
+
+    /// Returns the caller, the request and its timeout in microseconds, if the credential allows the request.
+    fn authorize(&self, credential: &Credential, body: Body) -> Result<(Caller, Request, u64), Failure> {
+        let (access, caller) = (&self.context.access, self.context.authenticate(credential, "request")?);
+        let (request, timeout_micros) = Request::decode(body)?;
+        request.with_rule(|name, need| access.authorize(&caller, need, name))?;
+        if caller.is_anonymous() {
+            access.anonymous.fetch_add(1, Ordering::Relaxed);
+        }
+        Ok((caller, request, timeout_micros))
     }
 
     /// The memory held by requests in progress and their follow-ups.
@@ -149,7 +176,10 @@ impl<W: ClusterWorld> Service<W> {
         };
         Metrics::add(counter, 1);
         if let Some(failure) = &reply.failure {
-            self.handlers.monitor.statistics.requests.note_failure(&failure.reason, context.world.clock().wall());
+            // The summary is for monitoring, and a reason may quote a key or a value.
+            let code = context.access.security.get().map(|_| Failure::from_wire(failure.clone()).code().as_str());
+            let requests = &self.handlers.monitor.statistics.requests;
+            requests.note_failure(code.unwrap_or(&failure.reason), context.world.clock().wall());
         }
     }
 }

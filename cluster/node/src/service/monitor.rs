@@ -15,6 +15,7 @@ use engine::world::{Clock, Disk, Space};
 use super::backups::Backups;
 use super::statistics::RequestStatistics;
 use super::{Admission, Call, Handler};
+use crate::access::Need;
 use crate::api::{IndexStatus, MigrationReport, MigrationReportRequest, NodeStatus, Rpc};
 use crate::context::{NodeContext, Outcome};
 use crate::coordinator::Obstacles;
@@ -98,14 +99,26 @@ impl<W: ClusterWorld> Handler<IndexStatus, W> for Monitor<W> {
 }
 
 impl<W: ClusterWorld> Handler<MigrationReportRequest, W> for Monitor<W> {
-    async fn handle(&self, _: Call, request: MigrationReportRequest) -> Result<Outcome<MigrationReport, W>, Failure> {
-        Ok(Outcome::of(Ok(self.migrations.report(&self.context.keyspaces(), &request.migration_report))))
+    async fn handle(
+        &self,
+        call: Call,
+        request: MigrationReportRequest,
+    ) -> Result<Outcome<MigrationReport, W>, Failure> {
+        let mut report = self.migrations.report(&self.context.keyspaces(), &request.migration_report);
+        if !call.caller.may(Need::Read(&request.migration_report)) {
+            report.examples.clear();
+        }
+        Ok(Outcome::of(Ok(report)))
     }
 }
 
 impl<W: ClusterWorld> Handler<ClientHot, W> for Monitor<W> {
-    async fn handle(&self, _: Call, _: ClientHot) -> Result<Outcome<HotState, W>, Failure> {
-        Ok(Outcome::of(Ok(self.statistics.hot_state(&self.context))))
+    async fn handle(&self, call: Call, _: ClientHot) -> Result<Outcome<HotState, W>, Failure> {
+        let mut state = self.statistics.hot_state(&self.context);
+        for count in &mut state.most {
+            count.key.iter_mut().for_each(|key| call.caller.redact_key(&count.keyspace, key));
+        }
+        Ok(Outcome::of(Ok(state)))
     }
 }
 
@@ -143,6 +156,8 @@ impl<W: ClusterWorld> Monitor<W> {
         let awaits_vote = self.context.group.as_ref().is_some_and(|group| awaits_vote(&group.view().status));
         let out_of_service =
             out_of_service.or_else(|| awaits_vote.then(|| "the node is not a metadata voter yet".to_string()));
+        let unconfirmed = || "the node cannot check credentials until it reaches the metadata leader".to_string();
+        let out_of_service = out_of_service.or_else(|| self.context.confirmed_principals().is_none().then(unconfirmed));
         Health { obstacles, out_of_service: out_of_service.filter(|_| coordinator.placement().epoch() > 0), space }
     }
 
@@ -212,6 +227,8 @@ impl<W: ClusterWorld> Monitor<W> {
             is_rebuilding: replica.is_rebuilding(),
             repair_age: self.workers.repairs.verified_until_micros().map(age).unwrap_or_default(),
             clock_jump_micros: replica.time().ignored_micros(self.context.world.clock()),
+            requests_denied: self.context.access.denials.load(Ordering::Relaxed),
+            requests_anonymous: self.context.access.anonymous.load(Ordering::Relaxed),
             backups: stock.map(|stock| stock.complete),
             backup_age: stock.and_then(|stock| stock.newest_micros).map(age),
         }

@@ -1,6 +1,6 @@
 //! The table of client requests: how each is recognized, admitted and handled.
 //!
-//! A new request type gets a variant of [`Request`], a line in `decode_json` and a line in [`Handlers::call`].
+//! A new request type gets a variant of [`Request`], a line in `decode_json`, a line in [`Handlers::call`] and a rule in `rules.rs`.
 
 use std::sync::Arc;
 

@@ -33,8 +33,9 @@ const CHANGES_MAX: usize = 300;
 const CHANGE_LENGTH_MAX: usize = 300;
 
 impl<W: ClusterWorld> Handler<SystemTable, W> for Monitor<W> {
-    async fn handle(&self, _: Call, request: SystemTable) -> Result<Outcome<(String, Vec<Value>), W>, Failure> {
-        let rows = self.rows_of(&request).await?;
+    async fn handle(&self, call: Call, request: SystemTable) -> Result<Outcome<(String, Vec<Value>), W>, Failure> {
+        let mut rows = self.rows_of(&request).await?;
+        call.caller.redact(&request.table, &mut rows);
         Ok(Outcome::of(Ok((request.table, rows))))
     }
 }
@@ -142,7 +143,7 @@ impl<W: ClusterWorld> Monitor<W> {
         loop {
             // Not every log entry is a change and reads only go forwards, so widen the window until it has enough.
             let first = applied.saturating_sub(entries);
-            let rows = changes_after(group, first).await?;
+            let rows = changes_after(group, first, self.context.access.security.get().is_some()).await?;
             if rows.len() >= CHANGES_MAX || first == 0 {
                 return Ok(rows.into_iter().rev().take(CHANGES_MAX).collect());
             }
@@ -190,7 +191,11 @@ impl<W: ClusterWorld> Monitor<W> {
 }
 
 /// The metadata changes after Raft log index `entry`, oldest first, excluding consistency checks.
-async fn changes_after<W: ClusterWorld>(group: &Group<W>, entry: u64) -> Result<Vec<Value>, Failure> {
+async fn changes_after<W: ClusterWorld>(
+    group: &Group<W>,
+    entry: u64,
+    marks_restricted: bool,
+) -> Result<Vec<Value>, Failure> {
     let (mut rows, mut after) = (Vec::new(), format!("change/{entry:016}"));
     loop {
         let read = Request::Read { prefix: "change/".to_string(), after: after.clone(), stale: true };
@@ -200,11 +205,17 @@ async fn changes_after<W: ClusterWorld>(group: &Group<W>, entry: u64) -> Result<
         for (name, document) in documents {
             let entry: u64 = name.trim_start_matches("change/").parse().unwrap_or(0);
             let is_check = document["done"]["code"] == "compared";
+            // Cluster version 1 stored only text, which may quote a setting too.
+            let is_restricted = document["done"]["code"].as_str().is_none_or(|code| ["set", "unset"].contains(&code));
             if let Ok(Change { at_micros, epoch, what }) = serde_json::from_value(document)
                 && !is_check
             {
                 let what: String = what.chars().take(CHANGE_LENGTH_MAX).collect();
-                rows.push(json!({ "at_micros": at_micros, "what": what, "epoch": epoch, "entry": entry }));
+                let mut row = json!({ "at_micros": at_micros, "what": what, "epoch": epoch, "entry": entry });
+                if is_restricted && marks_restricted {
+                    row["restricted"] = true.into();
+                }
+                rows.push(row);
             }
         }
     }

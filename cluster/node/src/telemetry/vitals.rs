@@ -37,4 +37,8 @@ pub struct Vitals {
     pub backups: Option<usize>,
     /// The age of the newest of them.
     pub backup_age: Option<Duration>,
+    /// Requests and connections that access control has refused.
+    pub requests_denied: u64,
+    /// Requests without a credential that a permissive node has served.
+    pub requests_anonymous: u64,
 }

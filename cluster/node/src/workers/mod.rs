@@ -10,6 +10,7 @@
 //! | `disk_check.rs` | detects a stale copy of the disk at startup |
 //! | `maintenance.rs`, `healing.rs` | reclaims space, scrubs tables, rebuilds corrupt blocks |
 //! | `timekeeping.rs` | compares clocks after a jump, and stores the time reached |
+//! | `principal_check.rs` | confirms that no revocation was missed |
 //! | `dropped_keyspaces.rs` | deletes the data of dropped keyspaces |
 //!
 //! The workers of a data model are in its folder below `kinds/`.
@@ -23,6 +24,7 @@ mod hinted_handoff;
 mod incarnation;
 mod maintenance;
 pub(crate) mod placement_record;
+mod principal_check;
 mod release;
 mod streaming;
 mod timekeeping;
@@ -39,6 +41,7 @@ pub(crate) use self::failure_detector::{FailureDetector, GossipInbox};
 pub(crate) use self::hinted_handoff::{HintReplay, HintWriter};
 pub(crate) use self::maintenance::Maintenance;
 pub(crate) use self::placement_record::EpochKeeper;
+pub(crate) use self::principal_check::PrincipalCheck;
 pub(crate) use self::streaming::{Streaming, StreamingStatus};
 pub(crate) use self::timekeeping::{ClockComparison, TimeWriter};
 use crate::context::NodeContext;

@@ -5,6 +5,7 @@
 //!   options       the user's options, turned into metadata commands  pure
 //!   keyspaces     describe, create, alter, truncate                  I/O
 //!   documents     indexes, schemas and migrations                    I/O
+//!   principals    grants and tokens                                  I/O
 //! ```
 //!
 //! A node that has not applied a drop or a truncation accepts writes that vanish, so truncating and reusing a name wait for all nodes.
@@ -14,6 +15,7 @@ mod description;
 mod documents;
 mod keyspaces;
 mod options;
+mod principals;
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use stormglass_node::client::BatchPut;
 use utoipa::ToSchema;
 
+use super::access::Rule;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::Input;
 use super::parameters::{CONSISTENCY, KEYSPACE, SCHEMA_VERSION, TIMEOUT, TTL};
@@ -64,8 +65,11 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
         let endpoint = Endpoint::new(Method::POST, path, name, summary).takes(&[KEYSPACE, CONSISTENCY, TIMEOUT]);
         endpoint.returns(200, "An outcome for each item, in order.", [Media::json::<schemas::BatchOutcomes>()])
     };
-    api.add(endpoint("/v1/batch/get", "get_batch", "Read many keys").body(Media::json::<BatchGet>()), get);
-    let writes = endpoint("/v1/batch/put", "put_batch", "Write many keys, not atomically");
+    api.add(
+        endpoint("/v1/batch/get", "get_batch", "Read many keys").open_to(Rule::Read).body(Media::json::<BatchGet>()),
+        get,
+    );
+    let writes = endpoint("/v1/batch/put", "put_batch", "Write many keys, not atomically").open_to(Rule::Write);
     api.add(writes.takes(&[TTL, SCHEMA_VERSION]).body(Media::json::<BatchWrites>()), put);
 }
 

@@ -18,6 +18,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderName, HeaderValue, Method};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
+use stormglass_node::access::Need;
 use stormglass_node::client::Client;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::system::TABLES;
@@ -25,6 +26,7 @@ use stormglass_node::world::NodeId;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use super::access::Rule;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::{Input, decoded};
 use super::parameters::{CONSISTENCY, KEY, KEYSPACE, Parameter, Shape, TIMEOUT};
@@ -71,7 +73,9 @@ const FILES: [(&str, &str, &str, &str); 3] = [
 ];
 
 pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
-    let get = |path, name, summary, media| Endpoint::new(Method::GET, path, name, summary).returns(200, "OK", [media]);
+    let get = |path, name, summary, media| {
+        Endpoint::new(Method::GET, path, name, summary).open_to(Rule::Monitor).returns(200, "OK", [media])
+    };
     api.tag = "dashboard";
     for (path, name, kind, text) in FILES {
         let endpoint = get(path, name, "A file of the dashboard", Media::text(kind)).file();
@@ -94,8 +98,9 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
     let why = get("/v1/why/{*key}", "explain_read", "Read a key, and show where the time goes", fields());
     api.add(why.takes(&[KEY, KEYSPACE, CONSISTENCY, TIMEOUT]), explain);
     api.add(get("/metrics", "get_metrics", "Prometheus metrics", Media::text(crate::metrics::CONTENT_TYPE)), metrics);
-    api.add(get("/health", "get_health", "Check that the process responds", fields()), health);
-    api.add(get("/ready", "get_readiness", "Check that the node serves its replicas and can write", fields()), ready);
+    api.add(get("/health", "get_health", "Check that the process responds", fields()).open_to(Rule::Public), health);
+    let readiness = get("/ready", "get_readiness", "Check that the node serves its replicas and can write", fields());
+    api.add(readiness.open_to(Rule::Public), ready);
     let summary = "Check that all keyspaces and the metadata group keep their quorums without a node; 409 if not";
     api.add(
         get("/v1/ok-to-stop/{node}", "check_ok_to_stop", summary, Media::json::<schemas::OkToStop>())
@@ -111,7 +116,7 @@ pub(super) fn routes<W: Dial>(api: &mut Api<W>) {
             ),
         ok_to_stop,
     );
-    api.add(get("/v1/openapi.json", "get_openapi", "This document", fields()), openapi);
+    api.add(get("/v1/openapi.json", "get_openapi", "This document", fields()).open_to(Rule::Service), openapi);
 }
 
 fn json_of(text: String) -> Response {
@@ -159,6 +164,8 @@ async fn table<W: Dial>(served: Shared<W>, input: Input) -> Reply {
         let rows = rows.map_err(|failure| Problem::of_read(failure, None))?;
         return Ok(json_of(Value::Array(rows).to_string()));
     };
+    // The other nodes answer this node, not the caller.
+    served.authorize(&input.identity, Need::of_table(&ask.table, &ask.keyspace), "get_system_table")?;
     let mut nodes = roster(&mut client, &console.fixed).await;
     if of != "all" {
         nodes.addresses.retain(|node, _| node.to_string() == of);
@@ -175,6 +182,7 @@ async fn table<W: Dial>(served: Shared<W>, input: Input) -> Reply {
                 .push(json!({ "node": node.to_string(), "error": error.to_string(), "code": error.code().as_str() })),
         }
     }
+    input.identity.caller.iter().for_each(|caller| caller.redact(&ask.table, &mut rows));
     Ok(json_of(Value::Array(rows).to_string()))
 }
 
@@ -187,7 +195,8 @@ async fn explain<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn metrics<W: Dial>(served: Shared<W>, _: Input) -> Reply {
     let vitals = served.node.vitals(PATIENCE).await;
-    let text = crate::metrics::text(crate::metrics::of(&served.node, &vitals));
+    let text =
+        crate::metrics::text(crate::metrics::of(&served.node, &vitals, served.security.as_ref().map(|it| &*it.tls)));
     Ok(([(CONTENT_TYPE, HeaderValue::from_static(crate::metrics::CONTENT_TYPE))], text).into_response())
 }
 
@@ -198,7 +207,10 @@ async fn health<W: Dial>(_: Shared<W>, _: Input) -> Reply {
 
 /// Readiness: whether the node serves its replicas and can write. A load balancer should route around it until then.
 async fn ready<W: Dial>(served: Shared<W>, _: Input) -> Reply {
-    served.node.check_ready(PATIENCE).await.map_err(|reason| Problem::new(ErrorCode::Unavailable, reason))?;
+    // The endpoint is public, and the reason describes the cluster.
+    let hidden = served.security.as_ref().map(|_| "the node is not ready; `stormglass health` says why".to_string());
+    let ready = served.node.check_ready(PATIENCE).await;
+    ready.map_err(|reason| Problem::new(ErrorCode::Unavailable, hidden.unwrap_or(reason)))?;
     Ok(json_of(json!({ "can_write": true }).to_string()))
 }
 

@@ -16,17 +16,22 @@ use utoipa::ToSchema;
 use utoipa::openapi::path::{HttpMethod, OperationBuilder};
 use utoipa::openapi::request_body::RequestBodyBuilder;
 use utoipa::openapi::schema::{KnownFormat, ObjectBuilder, SchemaFormat, SchemaType, Type};
+use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{
     ComponentsBuilder, Content, InfoBuilder, OpenApi, OpenApiBuilder, Paths, Ref, RefOr, Required, ResponseBuilder,
     Schema,
 };
 
 use super::Shared;
+use super::access::Rule;
 use super::input::Input;
 use super::parameters::{Parameter, Place};
 use super::response::{JSON, OCTETS, Reply};
 use super::schemas;
 use crate::members::Dial;
+
+/// The name of the security scheme in the OpenAPI document.
+const BEARER: &str = "token";
 
 /// One method of one path.
 #[derive(Clone)]
@@ -35,7 +40,8 @@ pub(super) struct Endpoint {
     /// In the router's syntax: `{*name}` is the rest of the path.
     pub(super) path: &'static str,
     /// The name of the operation in generated clients.
-    name: &'static str,
+    pub(super) name: &'static str,
+    pub(super) rule: Rule,
     summary: &'static str,
     pub(super) parameters: Vec<Parameter>,
     /// The accepted request bodies; empty if there must be none.
@@ -91,7 +97,7 @@ impl Media {
 impl Endpoint {
     pub(super) fn new(method: Method, path: &'static str, name: &'static str, summary: &'static str) -> Self {
         let (parameters, bodies, responses) = (Vec::new(), Vec::new(), Vec::new());
-        Self { method, path, name, summary, parameters, bodies, responses, is_file: false }
+        Self { method, path, name, rule: Rule::Service, summary, parameters, bodies, responses, is_file: false }
     }
 
     pub(super) fn takes(mut self, parameters: &[Parameter]) -> Self {
@@ -110,7 +116,11 @@ impl Endpoint {
     }
 
     pub(super) fn file(self) -> Self {
-        Self { is_file: true, ..self }
+        Self { is_file: true, rule: Rule::Public, ..self }
+    }
+
+    pub(super) fn open_to(self, rule: Rule) -> Self {
+        Self { rule, ..self }
     }
 
     /// The declared parameters in one part of the request.
@@ -121,6 +131,9 @@ impl Endpoint {
     /// The statuses of its problem documents.
     fn failures(&self) -> Vec<u16> {
         let mut statuses = vec![400, 403, 404, 503];
+        if self.rule != Rule::Public {
+            statuses.push(401);
+        }
         if self.method != Method::GET {
             statuses.extend([409, 504]);
         }
@@ -158,7 +171,7 @@ impl<W: Dial> Api<W> {
         let filter = MethodFilter::try_from(endpoint.method.clone()).expect("endpoints use standard methods");
         let (path, endpoint, served) = (endpoint.path, Arc::new(endpoint), self.served.clone());
         let handle = move |request: Request| async move {
-            match Input::read(&endpoint, request, &served.bodies).await {
+            match Input::read(&endpoint, request, &served).await {
                 Ok(input) => handler(served, input).await.into_response(),
                 Err(problem) => problem.into_response(),
             }
@@ -171,13 +184,19 @@ impl<W: Dial> Api<W> {
             "Keys, documents, cells and keyspaces of a Stormglass cluster. Any node serves any request. A failure is a \
              problem document (RFC 9457) with a stable `code`; only status 504 leaves its outcome unknown.",
         ));
-        let components = ComponentsBuilder::new().schemas_from_iter(self.components).build();
+        let mut components = ComponentsBuilder::new().schemas_from_iter(self.components).build();
+        if self.served.security.is_some() {
+            components.add_security_scheme(BEARER, SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
+        }
         (self.router, OpenApiBuilder::new().info(info).paths(self.paths).components(Some(components)).build())
     }
 
     fn describe(&mut self, endpoint: &Endpoint) {
         let mut operation =
             OperationBuilder::new().tag(self.tag).operation_id(Some(endpoint.name)).summary(Some(endpoint.summary));
+        if self.served.security.is_some() && endpoint.rule != Rule::Public {
+            operation = operation.security(SecurityRequirement::new(BEARER, [""; 0]));
+        }
         for parameter in &endpoint.parameters {
             operation = operation.parameter(parameter.describe());
         }

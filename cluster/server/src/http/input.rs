@@ -22,6 +22,7 @@ use stormglass_node::text;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
+use super::access::{Identity, Rule};
 use super::endpoint::Endpoint;
 use super::parameters::{Place, Shape};
 use super::problem::Problem;
@@ -37,6 +38,7 @@ const DEFAULT_PAGE_SIZE: usize = 100;
 /// The checked input of one request.
 #[derive(Debug)]
 pub(super) struct Input {
+    pub(super) identity: Identity,
     pub(super) uri: Uri,
     pub(super) headers: HeaderMap,
     pub(super) parameters: Parameters,
@@ -54,9 +56,16 @@ pub(super) struct Input {
 }
 
 impl Input {
-    pub(super) async fn read(endpoint: &Endpoint, request: Request, budget: &Arc<Semaphore>) -> Result<Self, Problem> {
+    pub(super) async fn read<W: Dial>(
+        endpoint: &Endpoint,
+        request: Request,
+        served: &Served<W>,
+    ) -> Result<Self, Problem> {
         let (head, body) = request.into_parts();
+        let identity = served.identify(endpoint, &head)?;
         let parameters = Parameters::of(endpoint, &head.uri)?;
+        let keyspace = parameters.text("keyspace")?.unwrap_or_default();
+        endpoint.need(&keyspace).map_or(Ok(()), |need| served.authorize(&identity, need, endpoint.name))?;
         headers::check(endpoint, &head.headers)?;
         let level = parameters.text("consistency")?.map(|level| level.parse::<Level>()).transpose();
         let level = level.map_err(|error| Problem::new(ErrorCode::InvalidConsistencyLevel, error.to_string()))?;
@@ -65,12 +74,17 @@ impl Input {
         let version = |text: &str| text.parse().map_err(|_| format!("expected a schema version, not `{text}`"));
         let schema_version = parameters.parsed("schema_version", version)?;
         let expiry = parameters.parsed("ttl", parse::ttl)?;
-        let (keyspace, wants_report) = (parameters.text("keyspace")?.unwrap_or_default(), parameters.switch("report")?);
-        let (body, _memory) = read_body(body, budget, timeout).await?;
+        let wants_report = parameters.switch("report")?;
+        // A public endpoint must not hold the memory budget.
+        let (body, _memory) = match endpoint.rule == Rule::Public && !body.is_end_stream() {
+            true => return Err(Problem::bad_request("this request takes no body; its parameters go in the URL")),
+            false => read_body(body, &served.bodies, timeout).await?,
+        };
         if endpoint.bodies.is_empty() && !body.is_empty() {
             return Err(Problem::bad_request("this request takes no body; its parameters go in the URL"));
         }
         Ok(Self {
+            identity,
             uri: head.uri,
             headers: head.headers,
             parameters,
@@ -87,14 +101,15 @@ impl Input {
 
     /// A client for the keyspace. It has no session: HTTP clients state what they have seen in their own headers.
     pub(super) fn client<W: Dial>(&self, served: &Served<W>) -> Client<W> {
-        let mut client = Client::within(&served.node).in_keyspace(&self.keyspace).without_session();
+        let mut client = Client::within_as(&served.node, self.identity.credential.clone());
+        client = client.in_keyspace(&self.keyspace).without_session();
         client.set_schema_version(self.schema_version);
         client.set_expiry(self.expiry);
         client
     }
 
     pub(super) fn admin<W: Dial>(&self, served: &Served<W>) -> Admin<W> {
-        Admin::new(Client::within(&served.node), self.timeout)
+        Admin::new(Client::within_as(&served.node, self.identity.credential.clone()), self.timeout)
     }
 
     /// The body as a JSON object. Serde would also take an array, as the fields in their order.

@@ -12,6 +12,7 @@ use stormglass_node::metadata::{Command, Conflict, Kind};
 use tokio::time::{Instant, sleep};
 use utoipa::ToSchema;
 
+use super::access::Rule;
 use super::endpoint::{Api, Endpoint, Media};
 use super::input::Input;
 use super::parameters::{IN_KEYSPACE, TIMEOUT};
@@ -113,7 +114,7 @@ pub(super) fn reading(path: &'static str, name: &'static str, summary: &'static 
 
 /// An endpoint that changes it.
 pub(super) fn changing(method: Method, path: &'static str, name: &'static str, summary: &'static str) -> Endpoint {
-    let endpoint = Endpoint::new(method, path, name, summary).takes(&[IN_KEYSPACE, TIMEOUT]);
+    let endpoint = Endpoint::new(method, path, name, summary).open_to(Rule::Admin).takes(&[IN_KEYSPACE, TIMEOUT]);
     endpoint.returns(200, "Committed.", [Media::json::<schemas::Committed>()])
 }
 

@@ -1,15 +1,17 @@
 //! The HTTP front end: keys, documents, cells and keyspaces for `curl` and any HTTP client, and the dashboard.
 //!
 //! ```text
-//!   GET /v1/keys/milk ─▶ origin.rs ─▶ endpoint.rs ─▶ input.rs: parameters, headers, body ─▶ keys.rs ─▶ Client::within(node)
+//!   GET /v1/keys/milk ─▶ origin.rs ─▶ access.rs ─▶ input.rs: parameters, headers, body ─▶ keys.rs ─▶ Client::within_as(node)
 //!                                                                         200, value, ETag ◀─┴─▶ problem.rs: 412, not applied, why
 //! ```
 //!
 //! This layer only translates requests. Connections may idle for 30 seconds. At most 1,024 are open at once; the rest wait.
 
+mod access;
 mod batch;
 mod cells;
 mod conditions;
+mod connection;
 mod counters;
 mod dashboard;
 mod definitions;
@@ -32,35 +34,35 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use axum::Router;
-use axum::http::{Request, StatusCode, Uri};
+use axum::http::{StatusCode, Uri};
 use axum::middleware::from_fn_with_state;
 use engine::world::{Clock, Rng};
-use hyper::server::conn::http1;
-use hyper::service::{Service, service_fn};
-use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
-use hyper_util::service::TowerToHyperService;
 use stormglass_node::node::Node;
 use stormglass_node::outcome::ErrorCode;
 use stormglass_node::world::NodeId;
+use stormglass_node::world::real::Unauthenticated;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
+use self::connection::{Connection, HEAD_BYTES_MAX};
 use self::dashboard::Console;
 use self::endpoint::Api;
 use self::input::Input;
 pub use self::origin::Origin;
-use self::origin::{LocalAddress, guard};
+use self::origin::{Site, guard};
 use self::problem::Problem;
 use crate::Error;
 use crate::admin::Description;
 use crate::members::Dial;
+use crate::security::NodeSecurity;
 
 /// Maximum open connections; further ones wait.
 const CONNECTIONS_MAX: usize = 1_024;
 
-/// Size limit of a request's path and headers. A path is limited to 64 KiB, so a fully percent-encoded key gets a third of that.
-const HEAD_BYTES_MAX: usize = 128 << 10;
+/// How long a connection to a secured node may stay without an authenticated request, and how much it may send until then.
+const UNAUTHENTICATED_LIFETIME: Duration = Duration::from_secs(10);
+const UNAUTHENTICATED_BYTES_MAX: usize = HEAD_BYTES_MAX + (32 << 10);
 
 /// Backoff after a failed accept, which usually means too many open files.
 const REST: Duration = Duration::from_millis(100);
@@ -71,6 +73,7 @@ const BODIES_BYTES_MAX: usize = 128 << 20;
 /// State shared by all handlers.
 struct Served<W: Dial> {
     node: Node<W>,
+    security: Option<Arc<NodeSecurity>>,
     /// The body memory budget, one permit per byte.
     bodies: Arc<Semaphore>,
     clock: W::Clock,
@@ -105,10 +108,9 @@ impl<W: Dial> Served<W> {
 }
 
 /// A bound address, and the origins whose pages may use it.
-#[derive(Debug)]
 pub struct Listener {
     socket: TcpListener,
-    origins: Vec<Origin>,
+    site: Site,
 }
 
 impl Listener {
@@ -119,34 +121,35 @@ impl Listener {
 }
 
 /// Binds the address early, so that the node fails to start if it is unavailable.
-pub async fn listen(address: &str, origins: &[Origin]) -> Result<Listener, Error> {
+pub async fn listen(address: &str, origins: &[Origin], security: Option<Arc<NodeSecurity>>) -> Result<Listener, Error> {
     let refused = |error| Error::Unavailable(format!("cannot listen on {address} for HTTP: {error}"));
     let (socket, mut origins) = (TcpListener::bind(address).await.map_err(refused)?, origins.to_vec());
     // An address that is given by name is the node's own under that name too.
     if address.parse::<SocketAddr>().is_err() {
         origins.extend(format!("http://{address}").parse());
     }
-    Ok(Listener { socket, origins })
+    Ok(Listener { socket, site: Site { origins, security } })
 }
 
 /// Serves until `stop` completes, then finishes in-flight requests. `fixed` lists the members of a cluster without metadata.
 pub async fn serve<W: Dial>(
-    Listener { socket: listener, origins }: Listener,
+    Listener { socket: listener, site }: Listener,
     (node, world): (&Node<W>, &W),
     fixed: BTreeMap<NodeId, String>,
     stop: impl Future<Output = ()>,
 ) {
     let served = Served {
         node: node.clone(),
+        security: site.security.clone(),
         bodies: Arc::new(Semaphore::new(BODIES_BYTES_MAX)),
         clock: world.clock().clone(),
         identities: Mutex::new(world.rng("documents")),
         console: Console::new(fixed),
         openapi: OnceLock::new(),
     };
-    let (service, open) = (TowerToHyperService::new(router(Arc::new(served), origins)), GracefulShutdown::new());
-    let mut connections = http1::Builder::new();
-    connections.timer(TokioTimer::new()).max_buf_size(HEAD_BYTES_MAX);
+    let security = site.security.clone();
+    let (router, open) = (router(Arc::new(served), site), GracefulShutdown::new());
+    let mut unauthenticated = Unauthenticated::new(UNAUTHENTICATED_LIFETIME, UNAUTHENTICATED_BYTES_MAX);
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     tokio::pin!(stop);
     loop {
@@ -160,19 +163,26 @@ pub async fn serve<W: Dial>(
             accepted = accepted => accepted,
         };
         match accepted {
-            Ok((stream, _)) => {
+            Ok((stream, from)) => {
                 // Responses are small and latency-sensitive.
                 let _ = stream.set_nodelay(true);
                 // Only a connection that is already closed has no address.
-                let (Ok(local), service) = (stream.local_addr(), service.clone()) else { continue };
-                let service = service_fn(move |mut request: Request<_>| {
-                    request.extensions_mut().insert(LocalAddress(local));
-                    service.call(request)
-                });
-                let served = open.watch(connections.serve_connection(TokioIo::new(stream), service));
+                let Ok(local) = stream.local_addr() else { continue };
+                let (mut connection, router, watcher) = (Connection::plain(local), router.clone(), open.watcher());
+                let Some(security) = security.clone() else {
+                    tokio::spawn(async move { (connection.serve(stream, router, watcher).await, drop(place)) });
+                    continue;
+                };
+                let (stream, slot) = unauthenticated.enter(stream).await;
+                connection.slot = Some(slot.clone());
                 tokio::spawn(async move {
-                    // A disconnect or protocol error affects only that client.
-                    let _ = served.await;
+                    tokio::select! {
+                        biased;
+                        served = connection.serve_secured(stream, &security, (router, watcher)) => {
+                            served.err().into_iter().for_each(|ending| security.audit_refusal(&from.to_string(), &ending));
+                        }
+                        () = slot.expired() => {}
+                    }
                     drop(place);
                 });
             }
@@ -186,7 +196,7 @@ pub async fn serve<W: Dial>(
     open.shutdown().await;
 }
 
-fn router<W: Dial>(served: Shared<W>, origins: Vec<Origin>) -> Router {
+fn router<W: Dial>(served: Shared<W>, site: Site) -> Router {
     let mut api = Api::new(served.clone());
     for routes in [
         keys::routes,
@@ -212,5 +222,5 @@ fn router<W: Dial>(served: Shared<W>, origins: Vec<Origin>) -> Router {
             Problem::new(ErrorCode::UnsupportedOperation, "method not allowed; see the Allow header")
                 .with_status(StatusCode::METHOD_NOT_ALLOWED)
         })
-        .layer(from_fn_with_state(Arc::from(origins), guard))
+        .layer(from_fn_with_state(Arc::new(site), guard))
 }

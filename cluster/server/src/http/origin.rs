@@ -1,9 +1,10 @@
-//! Keeps web pages away from the API. It has no authentication, and a browser sends requests for any page that it shows.
+//! Keeps web pages away from the API. A browser sends requests for any page that it shows, with its client certificate if it has one.
 //!
 //! A request's `Origin` must be the node's own address or a configured one. It is not compared with `Host`: under DNS rebinding the page
-//! chooses both. Configured origins also get the CORS headers that let them read responses.
+//! chooses both. Configured origins also get the CORS headers that let them read responses. A secured node also knows its own names, from
+//! its certificate, and refuses any other `Host`.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -11,14 +12,18 @@ use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::header::{
     ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
-    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, CONTENT_SECURITY_POLICY, ORIGIN, VARY,
+    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_REQUEST_METHOD, CONTENT_SECURITY_POLICY, HOST, ORIGIN, VARY,
     X_CONTENT_TYPE_OPTIONS,
 };
+use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
+use super::connection::Connection;
+use super::headers;
 use super::problem::Problem;
+use crate::security::NodeSecurity;
 
 /// The origin of a web page (RFC 6454), such as `https://db.example.com`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,38 +57,72 @@ impl FromStr for Origin {
 
 impl Origin {
     /// Whether this names the address at which a connection arrived.
-    fn is_at(&self, local: SocketAddr) -> bool {
+    fn is_at(&self, local: SocketAddr, is_tls: bool) -> bool {
         let address = local.ip().to_canonical();
         let is_host = self.host.trim_matches(['[', ']']).parse() == Ok(address)
             || (self.host == "localhost" && address.is_loopback());
-        is_host && !self.is_https && self.port == local.port()
+        is_host && self.is_https == is_tls && self.port == local.port()
     }
 }
 
-/// The address at which a request's connection arrived.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct LocalAddress(pub(super) SocketAddr);
+/// The names under which the node may be used.
+pub(super) struct Site {
+    pub(super) origins: Vec<Origin>,
+    pub(super) security: Option<Arc<NodeSecurity>>,
+}
+
+impl Site {
+    fn is_in_certificate(&self, host: &str) -> bool {
+        self.security.as_ref().is_some_and(|it| it.tls.trust().own.as_ref().is_some_and(|own| own.names_host(host)))
+    }
+
+    /// Checks a secured node's scheme and `Host`. An IP address cannot be rebound, so any is accepted.
+    fn check_host(&self, request: &Request, connection: &Connection) -> Result<(), Problem> {
+        let Some(security) = &self.security else { return Ok(()) };
+        if !connection.is_tls {
+            // Plaintext clients of a permissive node keep working under any name.
+            let refusal = || Problem::bad_request("this node requires TLS; use https://");
+            return if security.policy.is_permissive { Ok(()) } else { Err(refusal()) };
+        }
+        let given = headers::single(request.headers(), HOST)?.and_then(|host| host.parse::<Authority>().ok());
+        let host = given.ok_or_else(|| Problem::bad_request("the Host header is missing or invalid"))?;
+        let host = host.host().trim_end_matches('.').to_ascii_lowercase();
+        let is_known = host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
+            || self.is_in_certificate(&host)
+            || self.origins.iter().any(|origin| origin.host == host);
+        let reason = || format!("unknown host `{host}`: add it to the node's certificate or to `http_origins`");
+        if is_known { Ok(()) } else { Err(Problem::bad_request(reason()).with_status(StatusCode::MISDIRECTED_REQUEST)) }
+    }
+
+    fn is_own(&self, origin: &Origin, connection: &Connection) -> bool {
+        let is_by_name = origin.is_https && connection.is_tls && origin.port == connection.local.port();
+        origin.is_at(connection.local, connection.is_tls) || (is_by_name && self.is_in_certificate(&origin.host))
+    }
+}
 
 /// Refuses requests from foreign pages, and stops browsers from executing stored values.
 pub(super) async fn guard(
-    State(configured): State<Arc<[Origin]>>,
-    Extension(LocalAddress(local)): Extension<LocalAddress>,
+    State(site): State<Arc<Site>>,
+    Extension(connection): Extension<Connection>,
     request: Request,
     next: Next,
 ) -> Response {
-    let admitted = admit(&request, &configured, local);
+    let forbidden = |reason| Problem::bad_request(reason).with_status(StatusCode::FORBIDDEN);
+    let admitted =
+        site.check_host(&request, &connection).and_then(|()| admit(&request, &site, &connection).map_err(forbidden));
+    let shared = admitted.as_ref().ok().cloned().flatten();
     let is_preflight =
         request.method() == Method::OPTIONS && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);
-    let mut response = match &admitted {
-        Err(reason) => Problem::bad_request(reason).with_status(StatusCode::FORBIDDEN).into_response(),
+    let mut response = match admitted {
+        Err(problem) => problem.into_response(),
         Ok(Some(_)) if is_preflight => StatusCode::NO_CONTENT.into_response(),
         Ok(_) => next.run(request).await,
     };
     let headers = response.headers_mut();
-    if let Ok(Some(origin)) = admitted {
+    if let Some(origin) = shared {
         share_with(origin, headers);
     }
-    if !configured.is_empty() {
+    if !site.origins.is_empty() {
         headers.append(VARY, HeaderValue::from_static("Origin"));
     }
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
@@ -93,13 +132,13 @@ pub(super) async fn guard(
 }
 
 /// Decides whether to serve a request. Returns its `Origin` if that is a configured one.
-fn admit(request: &Request, configured: &[Origin], local: SocketAddr) -> Result<Option<HeaderValue>, String> {
+fn admit(request: &Request, site: &Site, connection: &Connection) -> Result<Option<HeaderValue>, String> {
     let mut shared = None;
     for value in request.headers().get_all(ORIGIN) {
         let text = String::from_utf8_lossy(value.as_bytes());
         match text.parse::<Origin>() {
-            Ok(origin) if configured.contains(&origin) => shared = Some(value.clone()),
-            Ok(origin) if origin.is_at(local) => {}
+            Ok(origin) if site.origins.contains(&origin) => shared = Some(value.clone()),
+            Ok(origin) if site.is_own(&origin, connection) => {}
             _ => return Err(format!("requests from the origin `{text}` are not allowed; see `serve --http-origin`")),
         }
     }
@@ -116,7 +155,8 @@ fn share_with(origin: HeaderValue, headers: &mut HeaderMap) {
     headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     for (name, value) in [
         (ACCESS_CONTROL_ALLOW_METHODS, "GET, PUT, POST, PATCH, DELETE"),
-        (ACCESS_CONTROL_ALLOW_HEADERS, "*"),
+        // The wildcard does not cover `Authorization`.
+        (ACCESS_CONTROL_ALLOW_HEADERS, "*, Authorization"),
         (ACCESS_CONTROL_EXPOSE_HEADERS, "*"),
     ] {
         headers.insert(name, HeaderValue::from_static(value));
@@ -149,7 +189,11 @@ mod tests {
             ("https://127.0.0.1:8101", "127.0.0.1:8101", false),
             ("http://other.example:8101", "127.0.0.1:8101", false),
         ] {
-            assert_eq!(origin.parse::<Origin>().unwrap().is_at(local.parse().unwrap()), is_own, "{origin} at {local}");
+            assert_eq!(
+                origin.parse::<Origin>().unwrap().is_at(local.parse().unwrap(), false),
+                is_own,
+                "{origin} at {local}"
+            );
         }
     }
 }

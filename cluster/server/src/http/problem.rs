@@ -10,7 +10,7 @@
 //! `cluster/docs/errors.md` lists the codes and their statuses.
 
 use axum::body::Body;
-use axum::http::header::{CONTENT_TYPE, RETRY_AFTER};
+use axum::http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde_json::{Map, Value};
@@ -25,6 +25,8 @@ fn status_of(code: ErrorCode) -> StatusCode {
     match code {
         ErrorCode::KeyspaceNotFound | ErrorCode::NotFound => StatusCode::NOT_FOUND,
         ErrorCode::AlreadyExists | ErrorCode::InvalidState => StatusCode::CONFLICT,
+        ErrorCode::Unauthenticated => StatusCode::UNAUTHORIZED,
+        ErrorCode::PermissionDenied => StatusCode::FORBIDDEN,
         ErrorCode::ConditionFailed => StatusCode::PRECONDITION_FAILED,
         ErrorCode::ValueTooLarge => StatusCode::PAYLOAD_TOO_LARGE,
         code if code.is_caller_error() => StatusCode::BAD_REQUEST,
@@ -143,6 +145,9 @@ impl IntoResponse for Problem {
         let headers = response.headers_mut();
         headers.extend(more_headers);
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
+        if status == StatusCode::UNAUTHORIZED {
+            headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
         if status == StatusCode::SERVICE_UNAVAILABLE {
             headers.insert(RETRY_AFTER, HeaderValue::from_static("1"));
         }

@@ -64,6 +64,10 @@ pub(super) async fn run<W: ClusterWorld>(
                 shared.keyspaces_bell.notify_waiters();
             }
         }
+        let principals = participant.metadata().principals();
+        if !Arc::ptr_eq(&shared.principals.load(), principals) {
+            shared.principals.store(principals.clone());
+        }
         let waits_for = participant.waits_for();
         if waits_for.as_ref() != shared.waits_for.load().as_deref() {
             shared.waits_for.store(waits_for.map(Arc::new));

@@ -31,6 +31,10 @@ pub enum ErrorCode {
     RowTooLarge,
     /// The keyspace's data model or conflict mode does not support the operation.
     UnsupportedOperation,
+    /// The credential is missing, unknown, expired or revoked.
+    Unauthenticated,
+    /// The principal lacks a grant that the request needs.
+    PermissionDenied,
     /// The keyspace does not exist or was dropped.
     KeyspaceNotFound,
     /// The keyspace has no such index.
@@ -75,6 +79,8 @@ impl ErrorCode {
         Self::ValueTooLarge,
         Self::RowTooLarge,
         Self::UnsupportedOperation,
+        Self::Unauthenticated,
+        Self::PermissionDenied,
         Self::KeyspaceNotFound,
         Self::IndexNotFound,
         Self::NotFound,
@@ -104,6 +110,8 @@ impl ErrorCode {
             Self::ValueTooLarge => "value_too_large",
             Self::RowTooLarge => "row_too_large",
             Self::UnsupportedOperation => "unsupported_operation",
+            Self::Unauthenticated => "unauthenticated",
+            Self::PermissionDenied => "permission_denied",
             Self::KeyspaceNotFound => "keyspace_not_found",
             Self::IndexNotFound => "index_not_found",
             Self::NotFound => "not_found",

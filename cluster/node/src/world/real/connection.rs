@@ -18,6 +18,7 @@ use tokio::net::TcpStream;
 
 use super::close_reason::Ending;
 use super::frame::{Decoder, HEADER_BYTES, header};
+use super::guard::{Channel, Stream};
 use super::inbox::InboxSender;
 use super::queue::Queue;
 use crate::world::Peer;
@@ -50,8 +51,23 @@ pub(super) fn prepare(stream: &TcpStream) {
 }
 
 /// Transfers frames in both directions until the connection ends, and returns the reason.
-pub(super) async fn run(mut stream: TcpStream, peer: Peer, outgoing: &Queue, inbox: &InboxSender) -> Ending {
-    let (reader, writer) = stream.split();
+pub(super) async fn run(Channel { peer, stream }: Channel, outgoing: &Queue, inbox: &InboxSender) -> Ending {
+    match stream {
+        Stream::Plain(mut stream) => transfer(stream.split(), peer, outgoing, inbox).await,
+        Stream::Guarded(stream, distrusted) => tokio::select! {
+            biased;
+            ending = transfer(tokio::io::split(stream), peer, outgoing, inbox) => ending,
+            ending = distrusted => ending,
+        },
+    }
+}
+
+async fn transfer(
+    (reader, writer): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin),
+    peer: Peer,
+    outgoing: &Queue,
+    inbox: &InboxSender,
+) -> Ending {
     tokio::select! {
         biased;
         ending = write_frames(writer, outgoing) => ending,
@@ -131,7 +147,8 @@ async fn write_batch(
             writer.write_all(frame).await?;
         }
     }
-    writer.write_all(batch).await
+    writer.write_all(batch).await?;
+    writer.flush().await
 }
 
 #[cfg(test)]

@@ -11,19 +11,22 @@
 //!
 //! The magic and version are checked before the rest is read, so that a stray HTTP client is rejected after four bytes and a later
 //! version can extend the remainder. Cluster 0 matches any cluster; a client that was given only an address sends it. The handshake
-//! catches mistakes (wrong port, cluster or build), not attacks: it does not authenticate.
+//! catches mistakes (wrong port, cluster or build), not attacks: a `Guard` authenticates.
 
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::close_reason::Ending;
+use super::guard::Duplex;
 use crate::world::{ClientId, NodeId, Peer};
 
 /// This build's version of the handshake and framing.
 pub const PROTOCOL_VERSION: u16 = 1;
+
+/// The version with which a node that requires TLS answers a plaintext handshake.
+const TLS_REQUIRED: u16 = u16::MAX;
 
 const MAGIC: [u8; 4] = *b"SGNT";
 const OPENING_BYTES: usize = 6;
@@ -63,6 +66,7 @@ impl Greeting {
         }
         match u16::from_le_bytes([bytes[4], bytes[5]]) {
             PROTOCOL_VERSION => Ok(()),
+            TLS_REQUIRED => Err(Ending::unauthenticated("the node requires TLS, and no certificates were given")),
             theirs => Err(Ending::OtherVersion { theirs }),
         }
     }
@@ -86,9 +90,10 @@ impl Greeting {
 
 /// Performs the handshake within the timeout and returns the peer's identity. Checks the version and cluster; the caller decides
 /// whether to accept the identity.
-pub(super) async fn greet(stream: &mut TcpStream, ours: Greeting, within: Duration) -> Result<Peer, Ending> {
+pub(super) async fn greet(stream: &mut impl Duplex, ours: Greeting, within: Duration) -> Result<Peer, Ending> {
     let exchange = async {
         stream.write_all(&ours.encode(PROTOCOL_VERSION)).await?;
+        stream.flush().await?;
         let mut bytes = [0; GREETING_BYTES];
         // Four bytes are enough to reject a foreign client, which may never send more.
         stream.read_exact(&mut bytes[..4]).await?;
@@ -105,6 +110,12 @@ pub(super) async fn greet(stream: &mut TcpStream, ours: Greeting, within: Durati
         Ok(theirs.identity)
     };
     timeout(within, exchange).await.unwrap_or(Err(Ending::HandshakeTimeout))
+}
+
+/// Answers a plaintext handshake with a refusal. It reads the peer's first, because closing with unread input resets the connection.
+pub(super) async fn demand_tls(stream: &mut impl Duplex, ours: Greeting) -> std::io::Result<()> {
+    stream.read_exact(&mut [0; GREETING_BYTES]).await?;
+    stream.write_all(&ours.encode(TLS_REQUIRED)).await
 }
 
 #[cfg(test)]

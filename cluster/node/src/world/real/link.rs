@@ -15,12 +15,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use engine::world::Rng;
-use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::close_reason::Ending;
 use super::connection;
-use super::handshake::greet;
+use super::guard::Channel;
 use super::network::Shared;
 use super::queue::{Queue, QueueStatistics, locked};
 use crate::world::{NodeId, Peer};
@@ -81,20 +80,20 @@ impl Link {
     }
 
     /// Maintains a connection until the node's address changes. `greeted` is an established connection to use first.
-    pub(super) async fn run(self: Arc<Self>, shared: Arc<Shared>, greeted: Option<TcpStream>) {
+    pub(super) async fn run(self: Arc<Self>, shared: Arc<Shared>, greeted: Option<Channel>) {
         let mut backoff = Backoff::new(&shared, self.node);
         let mut next = greeted;
         loop {
             let began = Instant::now();
             let ending = match next.take() {
-                Some(stream) => self.run_connection(stream, &shared).await,
+                Some(channel) => self.run_connection(channel, &shared).await,
                 None => {
                     self.queue.wait().await;
                     if self.queue.is_closed() {
                         return;
                     }
                     match dial(&self.address, Some(self.node), &shared).await {
-                        Ok((stream, _)) => self.run_connection(stream, &shared).await,
+                        Ok((channel, _)) => self.run_connection(channel, &shared).await,
                         Err(ending) => {
                             self.attempts_failed.fetch_add(1, Ordering::Relaxed);
                             ending
@@ -108,12 +107,12 @@ impl Link {
         }
     }
 
-    async fn run_connection(&self, stream: TcpStream, shared: &Shared) -> Ending {
+    async fn run_connection(&self, channel: Channel, shared: &Shared) -> Ending {
         self.queue.drop_stale();
         *locked(&self.last_ending) = None;
         self.connections.fetch_add(1, Ordering::Relaxed);
         self.connected.store(true, Ordering::Relaxed);
-        let ending = connection::run(stream, Peer::Node(self.node), &self.queue, &shared.inbox).await;
+        let ending = connection::run(channel, &self.queue, &shared.inbox).await;
         self.connected.store(false, Ordering::Relaxed);
         ending
     }
@@ -125,14 +124,18 @@ pub(super) async fn dial(
     address: &str,
     expected: Option<NodeId>,
     shared: &Shared,
-) -> Result<(TcpStream, NodeId), Ending> {
-    let within = shared.settings.handshake_timeout;
-    let mut stream = timeout(within, TcpStream::connect(address)).await.map_err(|_| Ending::HandshakeTimeout)??;
-    connection::prepare(&stream);
-    let found = greet(&mut stream, shared.greeting(), within).await?;
-    match (found, expected) {
-        (Peer::Node(node), None) => Ok((stream, node)),
-        (Peer::Node(node), Some(expected)) if node == expected => Ok((stream, node)),
+) -> Result<(Channel, NodeId), Ending> {
+    let handshake = shared.handshake();
+    let channel = match &shared.guard {
+        None => Channel::plain(handshake.open(address).await?, handshake).await?,
+        Some(guard) => {
+            let connecting = timeout(2 * handshake.timeout, guard.connect(address, handshake));
+            connecting.await.map_err(|_| Ending::HandshakeTimeout)??
+        }
+    };
+    match (channel.peer, expected) {
+        (Peer::Node(node), None) => Ok((channel, node)),
+        (Peer::Node(node), Some(expected)) if node == expected => Ok((channel, node)),
         (found, Some(expected)) => Err(Ending::UnexpectedIdentity { expected: Peer::Node(expected), found }),
         // Clients never accept connections.
         (Peer::Client(_), None) => Err(Ending::BadGreeting),

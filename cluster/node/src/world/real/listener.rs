@@ -14,20 +14,24 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::close_reason::Ending;
 use super::connection;
-use super::handshake::greet;
+use super::guard::{Channel, Pending};
 use super::network::Shared;
 use super::queue::{Queue, locked};
+use super::unauthenticated::Unauthenticated;
 use crate::world::{ClientId, NodeId, Peer};
 
 /// One in this many connection slots is reserved, so that clients cannot lock out other nodes.
 const RESERVED: usize = 8;
+
+/// How much a connection to a guarded node may send before it has authenticated. A long certificate chain fits.
+const HANDSHAKE_BYTES_MAX: usize = 32 << 10;
 
 /// Delay after a failed accept, such as when file descriptors run out.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -46,6 +50,7 @@ pub(super) async fn accept(listener: TcpListener, shared: Arc<Shared>) {
     // The remaining slots are for nodes and for handshakes in progress.
     let clients = Arc::new(Semaphore::new(most - most / RESERVED));
     let mut connections = JoinSet::new();
+    let mut unauthenticated = Unauthenticated::new(shared.settings.handshake_timeout, HANDSHAKE_BYTES_MAX);
     loop {
         let accepted = tokio::select! {
             biased;
@@ -65,51 +70,64 @@ pub(super) async fn accept(listener: TcpListener, shared: Arc<Shared>) {
             shared.tell(&address.to_string(), None, &Ending::TooManyConnections);
             continue;
         };
+        connection::prepare(&stream);
+        let handshake = shared.handshake();
+        let opening: Pending<'static, _> = match shared.guard.clone() {
+            None => Box::pin(Channel::plain(stream, handshake)),
+            Some(guard) => {
+                let (stream, slot) = unauthenticated.enter(stream).await;
+                Box::pin(async move {
+                    tokio::select! {
+                        biased;
+                        channel = guard.accept(stream, handshake) => channel.inspect(|_| slot.authenticate()),
+                        () = slot.expired() => Err(Ending::HandshakeTimeout),
+                    }
+                })
+            }
+        };
         let (shared, clients) = (Arc::clone(&shared), Arc::clone(&clients));
         connections.spawn(async move {
-            let (peer, ending) = serve(stream, &shared, &clients).await;
+            let (peer, ending) = match opening.await {
+                Ok(channel) => (Some(channel.peer), serve(channel, &shared, &clients).await),
+                Err(ending) => (None, ending),
+            };
             shared.tell(&address.to_string(), peer, &ending);
             drop(place);
         });
     }
 }
 
-/// Performs the handshake and runs one connection. Returns the peer and why the connection ended.
-async fn serve(mut stream: TcpStream, shared: &Shared, clients: &Semaphore) -> (Option<Peer>, Ending) {
-    connection::prepare(&stream);
-    let peer = match greet(&mut stream, shared.greeting(), shared.settings.handshake_timeout).await {
-        Ok(peer) => peer,
-        Err(ending) => return (None, ending),
-    };
+/// Runs one connection, and returns why it ended.
+async fn serve(channel: Channel, shared: &Shared, clients: &Semaphore) -> Ending {
     shared.inbound.fetch_add(1, Ordering::Relaxed);
-    let ending = match peer {
-        Peer::Node(node) => serve_node(stream, node, shared).await,
+    let ending = match channel.peer {
+        Peer::Node(node) => serve_node(channel, node, shared).await,
         Peer::Client(client) => match clients.try_acquire() {
-            Ok(_place) => serve_client(stream, client, shared).await,
+            Ok(_place) => serve_client(channel, client, shared).await,
             Err(_) => Ending::TooManyConnections,
         },
     };
     shared.inbound.fetch_sub(1, Ordering::Relaxed);
-    (Some(peer), ending)
+    ending
 }
 
-async fn serve_node(stream: TcpStream, node: NodeId, shared: &Shared) -> Ending {
+async fn serve_node(channel: Channel, node: NodeId, shared: &Shared) -> Ending {
     let peer = Peer::Node(node);
     if !shared.settings.hears_strangers && !locked(&shared.links).contains_key(&node) {
         return Ending::UnknownNode(peer);
     }
     let nothing = Queue::new(shared.settings.queue);
-    connection::run(stream, peer, &nothing, &shared.inbox).await
+    connection::run(channel, &nothing, &shared.inbox).await
 }
 
-async fn serve_client(stream: TcpStream, client: ClientId, shared: &Shared) -> Ending {
+async fn serve_client(channel: Channel, client: ClientId, shared: &Shared) -> Ending {
     let serial = shared.next_serial.fetch_add(1, Ordering::Relaxed);
     let queue = Arc::new(Queue::new(shared.settings.queue));
     let route = ClientRoute { serial, queue: Arc::clone(&queue) };
     if let Some(older) = locked(&shared.clients).insert(client, route) {
         older.queue.close();
     }
-    let ending = connection::run(stream, Peer::Client(client), &queue, &shared.inbox).await;
+    let ending = connection::run(channel, &queue, &shared.inbox).await;
     let mut clients = locked(&shared.clients);
     if clients.get(&client).is_some_and(|route| route.serial == serial) {
         clients.remove(&client);

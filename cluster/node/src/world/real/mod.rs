@@ -7,6 +7,7 @@
 //!   queue.rs       bounded send queue              handshake.rs, frame.rs   the wire format
 //!   proxy.rs       fault-injecting proxies for local clusters
 //!   close_reason.rs  why a connection closes
+//!   guard.rs       where TLS plugs in              unauthenticated.rs   bounds before authentication
 //! ```
 //!
 //! Only this module uses sockets and tokio's timers. Sends drop frames instead of blocking, which the protocols must tolerate
@@ -17,6 +18,7 @@
 mod close_reason;
 mod connection;
 mod frame;
+mod guard;
 mod handshake;
 mod inbox;
 mod link;
@@ -24,13 +26,16 @@ mod listener;
 mod network;
 mod proxy;
 mod queue;
+mod unauthenticated;
 
 pub use close_reason::{Ending, EventHook, NetworkEvent};
+pub use guard::{Channel, Duplex, Guard, Handshake, Pending};
 pub use handshake::PROTOCOL_VERSION;
 pub use link::LinkStatistics;
 pub use network::{NetworkStatistics, TcpNetwork, TcpSettings, cluster_hash};
 pub use proxy::{Link, Proxy};
 pub use queue::{QueueLimits, QueueStatistics};
+pub use unauthenticated::{AuthenticationSlot, MeteredStream, Unauthenticated};
 
 use engine::world::real::{RealClock, RealDisk, RealTasks, RealWorld};
 use engine::world::{Buggify, Rng, World};

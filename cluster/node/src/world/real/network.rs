@@ -11,7 +11,7 @@
 //! full queue, a missing route or a broken connection drops the frame, and a counter shows it. TCP preserves order within a
 //! connection, but callers must assume only datagram semantics.
 //!
-//! There is no encryption, authentication or compression.
+//! There is no compression. Without a [`Guard`], there is no encryption or authentication either.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,11 +22,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use engine::world::Rng;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
 use super::close_reason::{Ending, EventHook, NetworkEvent};
+use super::guard::{Channel, Guard, Handshake};
 use super::handshake::Greeting;
 use super::inbox::{Inbox, InboxSender, inbox};
 use super::link::{Link, LinkStatistics, dial};
@@ -106,6 +107,7 @@ pub struct NetworkStatistics {
 pub(super) struct Shared {
     pub(super) identity: Peer,
     pub(super) settings: TcpSettings,
+    pub(super) guard: Option<Arc<dyn Guard>>,
     pub(super) inbox: InboxSender,
     pub(super) links: Mutex<BTreeMap<NodeId, Arc<Link>>>,
     pub(super) clients: Mutex<BTreeMap<ClientId, ClientRoute>>,
@@ -116,8 +118,9 @@ pub(super) struct Shared {
 }
 
 impl Shared {
-    pub(super) fn greeting(&self) -> Greeting {
-        Greeting { identity: self.identity, cluster: self.settings.cluster }
+    pub(super) fn handshake(&self) -> Handshake {
+        let greeting = Greeting { identity: self.identity, cluster: self.settings.cluster };
+        Handshake { greeting, timeout: self.settings.handshake_timeout }
     }
 
     /// Counts an ended connection and calls the event hook.
@@ -159,33 +162,60 @@ impl TcpNetwork {
     pub async fn listen(
         identity: NodeId,
         listen: SocketAddr,
+        peers: BTreeMap<NodeId, String>,
+        settings: TcpSettings,
+    ) -> io::Result<Self> {
+        Self::listen_guarded(identity, listen, peers, settings, None).await
+    }
+
+    /// Like [`Self::listen`], with a guard for all connections if one is given.
+    ///
+    /// # Errors
+    ///
+    /// The address cannot be bound.
+    pub async fn listen_guarded(
+        identity: NodeId,
+        listen: SocketAddr,
         mut peers: BTreeMap<NodeId, String>,
         settings: TcpSettings,
+        guard: Option<Arc<dyn Guard>>,
     ) -> io::Result<Self> {
         // Loopback needs no connection, and a peer that claims our id is not us.
         peers.remove(&identity);
         let listener = TcpListener::bind(listen).await?;
         let address = listener.local_addr()?;
-        let network = Self::new(Peer::Node(identity), peers, settings, Some(address));
+        let network = Self::new(Peer::Node(identity), peers, settings, guard, Some(address));
         network.end.spawn(accept(listener, Arc::clone(&network.end.shared)));
         Ok(network)
     }
 
     /// Creates a client's endpoint, which connects on demand and does not listen. Must be called within a tokio runtime.
     pub fn client(identity: ClientId, targets: BTreeMap<NodeId, String>, settings: TcpSettings) -> Self {
-        Self::new(Peer::Client(identity), targets, settings, None)
+        Self::client_guarded(identity, targets, settings, None)
+    }
+
+    /// Like [`Self::client`], with a guard for all connections if one is given.
+    pub fn client_guarded(
+        identity: ClientId,
+        targets: BTreeMap<NodeId, String>,
+        settings: TcpSettings,
+        guard: Option<Arc<dyn Guard>>,
+    ) -> Self {
+        Self::new(Peer::Client(identity), targets, settings, guard, None)
     }
 
     fn new(
         identity: Peer,
         targets: BTreeMap<NodeId, String>,
         settings: TcpSettings,
+        guard: Option<Arc<dyn Guard>>,
         listening: Option<SocketAddr>,
     ) -> Self {
         let (inbox_sender, inbox) = inbox(settings.inbox_frames_max, settings.inbox_bytes_max);
         let shared = Shared {
             identity,
             settings,
+            guard,
             inbox: inbox_sender,
             links: Mutex::default(),
             clients: Mutex::default(),
@@ -216,13 +246,13 @@ impl TcpNetwork {
     /// The reason why the connection failed. No state is changed.
     pub async fn dial(&self, address: &str) -> Result<NodeId, Ending> {
         let shared = &self.end.shared;
-        let (stream, node) = dial(address, None, shared).await?;
+        let (channel, node) = dial(address, None, shared).await?;
         let link = {
             let mut links = locked(&shared.links);
             let known = links.entry(node);
             Arc::clone(known.or_insert_with(|| Arc::new(Link::new(node, address.to_string(), shared))))
         };
-        self.end.start(&link, Some(stream));
+        self.end.start(&link, Some(channel));
         Ok(node)
     }
 
@@ -258,7 +288,7 @@ impl End {
     }
 
     /// Spawns a link's task unless it is already running. `greeted` is an established connection to use first.
-    fn start(&self, link: &Arc<Link>, greeted: Option<TcpStream>) {
+    fn start(&self, link: &Arc<Link>, greeted: Option<Channel>) {
         if !link.started.swap(true, Ordering::Relaxed) {
             self.spawn(Arc::clone(link).run(Arc::clone(&self.shared), greeted));
         }

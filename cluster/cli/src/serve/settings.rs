@@ -1,0 +1,81 @@
+//! A node's settings, from its file, the environment and the options, in rising precedence.
+//! Everything that can be checked without binding a port or opening the data is checked here, which is what `--check` runs.
+
+use std::net::{IpAddr, ToSocketAddrs as _};
+use std::path::Path;
+use std::sync::Arc;
+
+use stormglass_node::config::ServeConfig;
+use stormglass_server::http::Origin;
+use stormglass_server::members::dial_securely;
+use stormglass_server::security::{AuditLog, NodeSecurity};
+use stormglass_server::tls::{Role, Tls};
+
+use super::arguments::Serve;
+use crate::arguments::{load_serve_config, parse_serve_config};
+use crate::error::Failed;
+
+/// The configuration without `--config`.
+const LOCAL_NODE: &str = "node: n1\ndata: stormglass-data\nnodes: { n1: '127.0.0.1:7101' }\nhttp: 127.0.0.1:8101\n";
+
+pub(super) struct Settings {
+    pub(super) config: ServeConfig,
+    pub(super) origins: Vec<Origin>,
+    tls: Option<Arc<Tls>>,
+}
+
+impl Settings {
+    pub(super) fn load(serve: &Serve) -> Result<Self, Failed> {
+        let mut config = match &serve.config {
+            Some(file) => load_serve_config(file)?,
+            None => parse_serve_config(Path::new("the default configuration"), LOCAL_NODE)?,
+        };
+        config.http = serve.http.clone().or(config.http);
+        config.backups = serve.backups.clone().or(config.backups);
+        config.hints = serve.hints.or(config.hints);
+        config.end_with_input |= serve.end_with_input;
+        let of_file: Result<Vec<Origin>, _> = config.http_origins.iter().map(|origin| origin.parse()).collect();
+        let of_file = of_file.map_err(|reason| Failed::usage(format!("http_origins: {reason}")))?;
+        let origins = if serve.http_origin.is_empty() { of_file } else { serve.http_origin.clone() };
+        if config.http.is_none() && !origins.is_empty() {
+            return Err(Failed::usage("HTTP origins need an HTTP address: pass --http, or set `http`"));
+        }
+        let tls = config.security.as_ref().map(|security| Tls::load(&security.files, Role::Node(config.node.node)));
+        Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins })
+    }
+
+    /// What an operator should know about who can use the node.
+    pub(super) fn warning(&self) -> Option<String> {
+        let is_remote = |address: &&String| {
+            let resolved = address.to_socket_addrs().into_iter().flatten();
+            resolved.map(|socket| socket.ip()).any(|ip: IpAddr| !ip.to_canonical().is_loopback())
+        };
+        let consequence = "can read and erase all data, or pose as a node";
+        match &self.config.security {
+            Some(security) if security.policy.is_permissive => {
+                Some(format!("security mode is permissive: a client without a credential {consequence}"))
+            }
+            Some(_) => None,
+            None => {
+                let address = [&self.config.listen].into_iter().chain(&self.config.http).find(is_remote)?;
+                Some(format!("there is no `security:` section: anyone who reaches {address} {consequence}"))
+            }
+        }
+    }
+
+    /// Opens the audit log and starts following the certificates. Call it once.
+    pub(super) fn start_security(&self) -> Result<Option<(Arc<NodeSecurity>, AuditLog)>, Failed> {
+        let Some((config, tls)) = self.config.security.clone().zip(self.tls.clone()) else { return Ok(None) };
+        let audit = AuditLog::start(config.audit_log.clone()).map_err(|error| {
+            Failed::environment(format!(
+                "cannot open the audit log {}: {error}",
+                config.audit_log.unwrap_or_default().display()
+            ))
+        })?;
+        let unwatched = |error| Failed::environment(format!("cannot watch the certificates: {error}"));
+        tls.follow(config.files, Role::Node(self.config.node.node)).map_err(unwatched)?;
+        let security = NodeSecurity::new(tls, config.policy, audit.clone());
+        dial_securely(security.as_client());
+        Ok(Some((security, audit)))
+    }
+}

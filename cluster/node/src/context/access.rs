@@ -1,0 +1,74 @@
+//! A node's access control state: its policy, and how recently the metadata leader confirmed its principals.
+//!
+//! Every front end authenticates and authorizes through these methods, so that each denial is counted and audited once.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use arc_swap::ArcSwapOption;
+use engine::world::{Clock, Instant};
+
+use super::NodeContext;
+use crate::access::{AuditEvent, Caller, Credential, Need, Principals, Security};
+use crate::outcome::Failure;
+use crate::world::{ClientId, ClusterWorld};
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Access {
+    /// Unset on a node that allows everything.
+    pub(crate) security: OnceLock<Security>,
+    /// A time, and an applied metadata index that includes every change committed before it.
+    confirmed: ArcSwapOption<(Instant, u64)>,
+    pub(crate) denials: AtomicU64,
+    /// Requests without a credential that a permissive node has served.
+    pub(crate) anonymous: AtomicU64,
+}
+
+impl Access {
+    pub(crate) fn confirm(&self, at: Instant, applied: u64) {
+        self.confirmed.store(Some(Arc::new((at, applied))));
+    }
+
+    pub(crate) fn credential(&self, client: ClientId) -> Credential {
+        self.security.get().map_or(Credential::None, |security| security.hooks.credential(client))
+    }
+
+    pub(crate) fn audit(&self, event: impl FnOnce() -> AuditEvent) {
+        if let Some(security) = self.security.get() {
+            security.hooks.audit(event());
+        }
+    }
+
+    fn deny(&self, principal: String, (action, target): (&str, &str), failure: &Failure) {
+        self.denials.fetch_add(1, Ordering::Relaxed);
+        let (action, target, outcome) = (action.to_string(), format!("{target:.255}"), failure.code().as_str());
+        self.audit(|| AuditEvent { principal, action, target, outcome, is_denied: true });
+    }
+
+    /// Checks a permission. `action` names the request in the audit log.
+    pub(crate) fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Failure> {
+        caller.require(need).inspect_err(|failure| self.deny(caller.name().into(), (action, need.keyspace()), failure))
+    }
+}
+
+impl<W: ClusterWorld> NodeContext<W> {
+    /// Identifies a caller. `action` names the request in the audit log.
+    pub(crate) fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Failure> {
+        let Some(security) = self.access.security.get() else { return Ok(Caller::NODE) };
+        let stored = || Some((self.confirmed_principals()?, self.coordinator.load().replica().guarded_time()));
+        let caller = security.policy.authenticate(credential, stored);
+        caller.inspect_err(|failure| self.access.deny(credential.to_string(), (action, ""), failure))
+    }
+
+    /// The stored principals; `None` if a revocation may have been missed for longer than the policy allows.
+    pub(crate) fn confirmed_principals(&self) -> Option<Arc<Principals>> {
+        let (Some(group), Some(security)) = (&self.group, self.access.security.get()) else {
+            return Some(Arc::default());
+        };
+        let (at, applied) = **self.access.confirmed.load().as_ref()?;
+        let is_recent = self.world.clock().now().saturating_since(at) < security.policy.revocation_timeout;
+        // The index goes back when a stale copy of a disk is discarded.
+        (is_recent && group.view().status.applied >= applied).then(|| group.principals())
+    }
+}

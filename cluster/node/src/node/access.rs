@@ -1,0 +1,36 @@
+//! Turns on access control, and lets front ends ask for its decisions.
+//!
+//! The service checks every request itself. A front end asks early to refuse a caller cheaply, or for what it serves without the service.
+
+use std::sync::Arc;
+
+use super::Node;
+use crate::access::{Caller, Credential, Need, Policy, Security, SecurityHooks};
+use crate::outcome::Failure;
+use crate::world::ClusterWorld;
+
+impl<W: ClusterWorld> Node<W> {
+    /// Denies every request that no grant allows. Call it once, before [`Node::serve`].
+    pub fn secure(&self, policy: Policy, hooks: Arc<dyn SecurityHooks>) {
+        let is_first = self.context().access.security.set(Security { policy, hooks }).is_ok();
+        assert!(is_first, "a node is secured once");
+    }
+
+    /// Identifies a caller. `action` names the request in the audit log.
+    ///
+    /// # Errors
+    ///
+    /// `unauthenticated`, or `unavailable` while the node may have missed a revocation.
+    pub fn authenticate(&self, credential: &Credential, action: &str) -> Result<Caller, Failure> {
+        self.context().authenticate(credential, action)
+    }
+
+    /// Checks a permission.
+    ///
+    /// # Errors
+    ///
+    /// `permission_denied`.
+    pub fn authorize(&self, caller: &Caller, need: Need<'_>, action: &str) -> Result<(), Failure> {
+        self.context().access.authorize(caller, need, action)
+    }
+}

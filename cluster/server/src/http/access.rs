@@ -1,0 +1,92 @@
+//! Finds a request's credential, and asks the node about it before the body is read.
+//!
+//! The node's service checks every operation again, with the precise permission. The rule here refuses strangers cheaply, and covers what a
+//! route serves without the service: metrics, and the answers of other nodes.
+
+use axum::http::HeaderMap;
+use axum::http::header::AUTHORIZATION;
+use axum::http::request::Parts;
+use stormglass_node::access::{AuditEvent, Caller, Credential, Need};
+use stormglass_node::outcome::ErrorCode;
+
+use super::connection::Connection;
+use super::endpoint::Endpoint;
+use super::problem::Problem;
+use super::{Served, headers};
+use crate::members::Dial;
+use crate::security::BearerToken;
+
+/// Who may call an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Rule {
+    /// Anyone. It reveals nothing about the data or the cluster.
+    Public,
+    /// A principal with the monitor grant.
+    Monitor,
+    /// A principal with some grant on the keyspace, if the endpoint takes one. The handler must do everything through its client.
+    Service,
+    /// The same with this grant, for a handler that would report the service's denial late or per item.
+    Read,
+    Write,
+    Admin,
+}
+
+/// A request's credential, and whose it is.
+#[derive(Debug)]
+pub(super) struct Identity {
+    pub(super) credential: Credential,
+    /// `None` for a public endpoint.
+    pub(super) caller: Option<Caller>,
+}
+
+impl<W: Dial> Served<W> {
+    pub(super) fn identify(&self, endpoint: &Endpoint, head: &Parts) -> Result<Identity, Problem> {
+        let connection: &Connection = head.extensions.get().expect("every request has its connection");
+        let credential = match &self.security {
+            // A proxy in front of the node may have an `Authorization` header of its own.
+            None => Credential::None,
+            Some(_) if endpoint.rule == Rule::Public => Credential::None,
+            Some(security) => bearer(&head.headers)
+                .map(|token| token.unwrap_or_else(|| connection.credential.clone()))
+                .map_err(|reason| {
+                    security.audit.record(&AuditEvent::refused_connection("anonymous".into(), reason.clone()));
+                    Problem::new(ErrorCode::Unauthenticated, reason)
+                })?,
+        };
+        if endpoint.rule == Rule::Public {
+            return Ok(Identity { credential, caller: None });
+        }
+        let caller =
+            self.node.authenticate(&credential, endpoint.name).map_err(|failure| Problem::of(failure, None))?;
+        connection.slot.iter().for_each(|slot| slot.authenticate());
+        Ok(Identity { credential, caller: Some(caller) })
+    }
+
+    pub(super) fn authorize(&self, identity: &Identity, need: Need<'_>, action: &str) -> Result<(), Problem> {
+        let caller = identity.caller.as_ref().expect("a public endpoint needs no permission");
+        self.node.authorize(caller, need, action).map_err(|failure| Problem::of(failure, None))
+    }
+}
+
+impl Endpoint {
+    /// What its rule needs, for a request in this keyspace.
+    pub(super) fn need<'k>(&self, keyspace: &'k str) -> Option<Need<'k>> {
+        let takes_keyspace = self.parameters.iter().any(|parameter| parameter.name == "keyspace");
+        match self.rule {
+            Rule::Public => None,
+            Rule::Monitor => Some(Need::Monitor),
+            Rule::Read => Some(Need::Read(keyspace)),
+            Rule::Write => Some(Need::Write(keyspace)),
+            Rule::Admin => Some(Need::Admin(keyspace)),
+            Rule::Service => takes_keyspace.then_some(Need::Describe(keyspace)),
+        }
+    }
+}
+
+fn bearer(headers: &HeaderMap) -> Result<Option<Credential>, String> {
+    let invalid = || "invalid Authorization header: expected `Bearer TOKEN`".to_string();
+    let Some(value) = headers::single(headers, AUTHORIZATION).map_err(|_| invalid())? else { return Ok(None) };
+    let (_, token) =
+        value.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).ok_or_else(invalid)?;
+    Ok(Some(Credential::Token(BearerToken::parse(token)?.digest().into())))
+}

@@ -1,0 +1,183 @@
+//! Accepts the connections of a secured node, and tells the node which credential each client has.
+//!
+//! ```text
+//!   first byte ─┬─ TLS ───────▶ handshake ─▶ a node: its certificate must name it │ a client: its token, or else its certificate
+//!               ╰─ plaintext ─▶ permissive: believed, as without security │ enforced: told that TLS is required
+//! ```
+//!
+//! A client chooses its own id, and replies go to that id. So the node sees an id derived from it and from the credential, and no client
+//! can take over the requests or replies of one with another credential.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use ring::hmac;
+use stormglass_node::access::{AuditEvent, Credential, Policy, SecurityHooks};
+use stormglass_node::node::Node;
+use stormglass_node::outcome::Failure;
+use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
+use stormglass_node::world::{ClientId, ClusterWorld, Peer};
+
+use super::{AuditLog, BearerToken, ClientSecurity, login};
+use crate::tls::{Chain, Tls, starts_tls};
+
+/// How often a client's login looks whether the node has opened its data.
+const STARTUP_POLL: Duration = Duration::from_millis(20);
+
+type Authenticate = Arc<dyn Fn(&Credential) -> Result<(), Failure> + Send + Sync>;
+
+/// The security of one node.
+pub struct NodeSecurity {
+    pub(crate) tls: Arc<Tls>,
+    pub(crate) policy: Policy,
+    pub(crate) audit: AuditLog,
+    outbound: ClientSecurity,
+    /// The node's check of a credential, while it is open.
+    authenticate: Mutex<Option<Authenticate>>,
+    /// Each connection holds its credential.
+    clients: Mutex<BTreeMap<ClientId, Weak<Credential>>>,
+    id_key: hmac::Key,
+}
+
+/// Keeps a node attached to its security; see [`NodeSecurity::attach`].
+pub struct Attached(Arc<NodeSecurity>);
+
+impl Drop for Attached {
+    fn drop(&mut self) {
+        // The node and its security refer to each other.
+        locked(&self.0.authenticate).take();
+    }
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl NodeSecurity {
+    /// `tls` must have been loaded for a node.
+    pub fn new(tls: Arc<Tls>, policy: Policy, audit: AuditLog) -> Arc<Self> {
+        let id_key = hmac::Key::new(hmac::HMAC_SHA256, BearerToken::generate().reveal().as_bytes());
+        let outbound = ClientSecurity::of_node(tls.clone(), policy.is_permissive);
+        Arc::new(Self {
+            tls,
+            policy,
+            audit,
+            outbound,
+            authenticate: Mutex::default(),
+            clients: Mutex::default(),
+            id_key,
+        })
+    }
+
+    /// How this node connects to others as a client, for diagnostics.
+    pub fn as_client(&self) -> ClientSecurity {
+        self.outbound.clone()
+    }
+
+    /// Turns on the node's access control. Clients can log in until the result is dropped.
+    pub fn attach<W: ClusterWorld>(self: &Arc<Self>, node: &Node<W>) -> Attached {
+        node.secure(self.policy.clone(), self.clone());
+        let node = node.clone();
+        *locked(&self.authenticate) =
+            Some(Arc::new(move |credential| node.authenticate(credential, "connect").map(drop)));
+        Attached(self.clone())
+    }
+
+    /// Records a connection that failed before the node saw a credential.
+    pub(crate) fn audit_refusal(&self, from: &str, ending: &Ending) {
+        if ending.is_unauthenticated() {
+            let failure = Failure { reason: ending.to_string(), ..Failure::bad_request("") };
+            self.audit.record(&AuditEvent::refused_connection(from.to_string(), failure.message().to_string()));
+        }
+    }
+
+    async fn open(&self, mut stream: MeteredStream, handshake: Handshake) -> Result<Channel, Ending> {
+        let from = stream.socket().peer_addr()?.to_string();
+        let audited = |ending: &Ending| self.audit_refusal(&from, ending);
+        if !starts_tls(stream.socket()).await? {
+            if !self.policy.is_permissive {
+                handshake.demand_tls(&mut stream).await;
+                return Err(Ending::unauthenticated("the peer does not use TLS")).inspect_err(audited);
+            }
+            let claimed = handshake.exchange(&mut stream).await?;
+            let peer = if let Peer::Client(id) = claimed {
+                Peer::Client(self.register(id, Credential::None).0)
+            } else {
+                claimed
+            };
+            return Ok(Channel::new(stream, peer, std::future::pending()));
+        }
+        let (mut stream, chain) = self.tls.accept(stream).await.inspect_err(audited)?;
+        let claimed = handshake.exchange(&mut stream).await?;
+        let token = login::receive(&mut stream).await?;
+        let identified = match self.identify(claimed, &chain, &token).inspect_err(audited) {
+            Ok(credential) => self.authenticate(&credential).await.map(|()| credential),
+            Err(ending) => Err(ending),
+        };
+        login::send(&mut stream, &identified.as_ref().err().map(Ending::to_string).unwrap_or_default()).await?;
+        let (tls, credential) = (self.tls.clone(), identified?);
+        Ok(match claimed {
+            Peer::Node(node) => Channel::new(stream, claimed, tls.distrusted(chain, Some(node))),
+            Peer::Client(id) => {
+                let (id, held) = self.register(id, credential);
+                Channel::new(stream, Peer::Client(id), async move { (tls.distrusted(chain, None).await, held).0 })
+            }
+        })
+    }
+
+    fn identify(&self, claimed: Peer, chain: &Chain, token: &str) -> Result<Credential, Ending> {
+        let credential = match claimed {
+            Peer::Node(node) => self.tls.trust().check_node(chain, node).map(|()| Credential::Node),
+            Peer::Client(_) if token.is_empty() => self.tls.trust().check_client(chain),
+            Peer::Client(_) => BearerToken::parse(token).map(|token| Credential::Token(token.digest().into())),
+        };
+        credential.map_err(Ending::unauthenticated)
+    }
+
+    /// The node checks each request too. This check keeps a connection without a valid credential from holding resources.
+    async fn authenticate(&self, credential: &Credential) -> Result<(), Ending> {
+        if *credential == Credential::Node {
+            return Ok(());
+        }
+        loop {
+            let check = locked(&self.authenticate).clone();
+            match check {
+                Some(check) => return check(credential).map_err(|failure| Ending::InputOutput(failure.reason)),
+                None => tokio::time::sleep(STARTUP_POLL).await,
+            }
+        }
+    }
+
+    /// Returns the client's id within this node. Its credential is known while the second value lives.
+    fn register(&self, claimed: ClientId, credential: Credential) -> (ClientId, Arc<Credential>) {
+        let tag = hmac::sign(&self.id_key, format!("{claimed} {credential:?}").as_bytes());
+        let id = ClientId(u64::from_le_bytes(*tag.as_ref().first_chunk().expect("32 bytes")));
+        let mut clients = locked(&self.clients);
+        clients.retain(|_, credential| credential.strong_count() > 0);
+        // An earlier connection of the same client may still be open.
+        let held = clients.get(&id).and_then(Weak::upgrade).unwrap_or_else(|| Arc::new(credential));
+        clients.insert(id, Arc::downgrade(&held));
+        (id, held)
+    }
+}
+
+impl Guard for NodeSecurity {
+    fn accept(&self, stream: MeteredStream, handshake: Handshake) -> Pending<'_, Result<Channel, Ending>> {
+        Box::pin(self.open(stream, handshake))
+    }
+
+    fn connect<'a>(&'a self, address: &'a str, handshake: Handshake) -> Pending<'a, Result<Channel, Ending>> {
+        self.outbound.connect(address, handshake)
+    }
+}
+
+impl SecurityHooks for NodeSecurity {
+    fn credential(&self, client: ClientId) -> Credential {
+        locked(&self.clients).get(&client).and_then(Weak::upgrade).map_or(Credential::None, Arc::unwrap_or_clone)
+    }
+
+    fn audit(&self, event: AuditEvent) {
+        self.audit.record(&event);
+    }
+}

@@ -1,0 +1,20 @@
+//! A secured node's side of the network, and a client's.
+//!
+//! ```text
+//!   inbound.rs    accepts connections, and remembers each client's credential for the node
+//!   outbound.rs   connects to nodes            login.rs   the exchange that follows the protocol handshake
+//!   token.rs      bearer tokens                audit.rs   the audit log
+//! ```
+//!
+//! What a credential may do is decided in `stormglass_node::access`.
+
+mod audit;
+mod inbound;
+mod login;
+mod outbound;
+mod token;
+
+pub use self::audit::AuditLog;
+pub use self::inbound::{Attached, NodeSecurity};
+pub use self::outbound::ClientSecurity;
+pub use self::token::BearerToken;

@@ -1,0 +1,73 @@
+//! Connects to a node over TLS, verifies that it is the node it claims to be, and logs in.
+//!
+//! Only a permissive node falls back to plaintext, and it has no token to leak.
+
+use std::io;
+use std::sync::Arc;
+
+use stormglass_node::world::Peer;
+use stormglass_node::world::real::{Channel, Ending, Guard, Handshake, MeteredStream, Pending};
+use tokio::io::AsyncBufReadExt as _;
+
+use super::{BearerToken, login};
+use crate::tls::Tls;
+
+/// How a process connects to nodes.
+#[derive(Clone)]
+pub struct ClientSecurity {
+    tls: Arc<Tls>,
+    token: Option<BearerToken>,
+    falls_back: bool,
+}
+
+impl ClientSecurity {
+    /// A token takes precedence over a client certificate.
+    pub fn new(tls: Arc<Tls>, token: Option<BearerToken>) -> Self {
+        Self { tls, token, falls_back: false }
+    }
+
+    pub(super) fn of_node(tls: Arc<Tls>, is_permissive: bool) -> Self {
+        Self { tls, token: None, falls_back: is_permissive }
+    }
+
+    async fn open(&self, address: &str, handshake: Handshake) -> Result<Channel, Ending> {
+        let (mut stream, chain) = match self.tls.connect(handshake.open(address).await?).await {
+            Ok(connected) => connected,
+            Err(error) if !may_be_plaintext(&error) => return Err(Tls::ending(error)),
+            Err(_) if self.falls_back => return Channel::plain(handshake.open(address).await?, handshake).await,
+            Err(error) => {
+                return Err(Ending::InputOutput(format!(
+                    "no answer in TLS; does the node have `security:`? ({error})"
+                )));
+            }
+        };
+        // In TLS 1.3, the refusal of a client certificate arrives with the first read.
+        stream.fill_buf().await.map_err(Tls::ending)?;
+        let peer @ Peer::Node(node) = handshake.exchange(&mut stream).await? else { return Err(Ending::BadGreeting) };
+        self.tls.trust().check_node(&chain, node).map_err(Ending::unauthenticated)?;
+        login::send(&mut stream, self.token.as_ref().map_or("", BearerToken::reveal)).await?;
+        match login::receive(&mut stream).await? {
+            reason if reason.is_empty() => {
+                Ok(Channel::new(stream, peer, self.tls.clone().distrusted(chain, Some(node))))
+            }
+            // It ends in its error code.
+            reason => Err(Ending::InputOutput(reason)),
+        }
+    }
+}
+
+/// A node without TLS sends its own handshake and closes the connection. The reset may overtake the bytes.
+fn may_be_plaintext(error: &io::Error) -> bool {
+    let of_tls = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
+    of_tls.is_none_or(|error| matches!(error, rustls::Error::InvalidMessage(_)))
+}
+
+impl Guard for ClientSecurity {
+    fn accept(&self, _: MeteredStream, _: Handshake) -> Pending<'_, Result<Channel, Ending>> {
+        Box::pin(async { Err(Ending::unauthenticated("a client accepts no connections")) })
+    }
+
+    fn connect<'a>(&'a self, address: &'a str, handshake: Handshake) -> Pending<'a, Result<Channel, Ending>> {
+        Box::pin(self.open(address, handshake))
+    }
+}
