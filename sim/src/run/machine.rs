@@ -14,7 +14,7 @@ use cluster::metadata::OpenError;
 use cluster::node::{Node, StartError};
 use cluster::world::NodeId;
 
-use super::reopening;
+use super::{credentials, reopening};
 use crate::scenario::Recoveries;
 use crate::world::{NodeWorld, SimulatedNode};
 
@@ -52,6 +52,8 @@ pub(super) struct Slot {
     pub(super) address: Option<String>,
     /// Whether it recovers from disk failures by itself (`reopening.rs`).
     pub(super) reopens: bool,
+    /// Whether it enforces access control (`access.rs`).
+    pub(super) is_secured: bool,
     /// Whether it has released its data for that.
     is_released: bool,
 }
@@ -116,6 +118,7 @@ impl Machine {
         let (mut config, beginning, slot) = (self.config.clone(), self.beginning.clone(), self.slot.clone());
         let mut own = self.lock();
         (own.failure, own.is_corrupt, own.is_released) = (None, false, false);
+        let is_secured = own.is_secured;
         own.address.iter().for_each(|address| self.machine.listen_at(address.clone()));
         drop(own);
         config.nodes.insert(config.node, self.address());
@@ -130,6 +133,9 @@ impl Machine {
             match started {
                 Ok(node) => {
                     node.keep_deletions_for(gc_grace);
+                    if is_secured {
+                        credentials::secure(&node);
+                    }
                     let node = Arc::new(node);
                     {
                         let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);

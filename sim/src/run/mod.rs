@@ -8,6 +8,7 @@
 //!
 //! The simulation is a pure function of plan and seed. The checks run afterwards, on plain values.
 
+mod access;
 mod activity;
 mod addresses;
 mod agreement;
@@ -17,6 +18,7 @@ mod budget;
 pub(crate) mod carts;
 pub(crate) mod cells;
 mod cold;
+mod credentials;
 mod defaults;
 mod detail;
 pub(crate) mod documents;
@@ -168,6 +170,8 @@ struct Observed {
     evidence: ledger::Evidence,
     /// Results of the monitoring queries, if any were made.
     answers: Answers,
+    /// Changes to a principal and the requests made with its tokens, if nodes enforce access control.
+    access: Option<access::Record>,
     /// The result of restoring a backup, if one was made.
     restored: Restored,
     /// When faults and features were active, and which nodes ran.
@@ -329,6 +333,7 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let drivers = models::begin(&laboratory, &cluster, &plan, zero);
     activity::begin(&laboratory, &cluster, &plan, zero);
     let probes = liveness::begin(&laboratory, &cluster, &plan, zero);
+    let administration = access::begin(&laboratory, &cluster, &plan, zero);
     let restarter = reopening::begin(&laboratory, &cluster, &plan);
     let mistakes = addresses::begin(&laboratory, &cluster, &plan, zero);
     let injections = inject::begin(&laboratory, &cluster, &plan, scheduled, zero);
@@ -352,7 +357,9 @@ async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports
     let is_whole = rests && is_undamaged;
     let models = drivers.finish(rests && !rest.keys.is_empty()).await;
     let answers = monitoring::finish(asking, is_whole).await;
+    let access = access::finish(administration, is_whole).await;
     let mut observed = Observed {
+        access,
         history,
         replica_states,
         refused_early,

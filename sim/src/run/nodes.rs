@@ -94,6 +94,7 @@ impl Cluster {
             let (member, operator) = (Machine::new(machine, config, beginning, gc_grace), plan.extras().operator);
             member.lock().address = operator.uses_addresses().then(|| address(node, 0));
             member.lock().reopens = operator.reopens;
+            member.lock().is_secured = operator.access;
             members.insert(node, member);
         }
         let placement = config(plan, NodeId(1)).placement();

@@ -74,6 +74,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Judged {
     expectations.push(rest(observed));
     expectations.extend(super::models::judge(plan, &observed.models));
     expectations.extend(monitoring::judge(&observed.answers));
+    expectations.extend(observed.access.as_ref().map(super::access::judge));
     expectations.extend(backups::judge(plan, observed));
     expectations.push(budget::keep(plan, observed, (&found.lost_writes, &found.stale, &found.replaced)));
     expectations.push(enough(plan, observed));

@@ -99,6 +99,9 @@ pub(crate) struct OperatorPlan {
     /// Whether two nodes are restarted at each other's addresses.
     #[serde(default)]
     pub(crate) swaps_addresses: bool,
+    /// Whether nodes enforce access control, while a principal's grants and tokens keep changing.
+    #[serde(default)]
+    pub(crate) access: bool,
 }
 
 impl OperatorPlan {

@@ -106,6 +106,7 @@ pub(super) struct Operator {
     pub(super) reopens: Option<Text>,
     pub(super) clone: Option<Text>,
     pub(super) swap_addresses: Option<Text>,
+    pub(super) access: Option<Text>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

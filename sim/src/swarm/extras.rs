@@ -13,11 +13,14 @@ pub(super) fn draw(plan: &mut Plan, rng: &Rng) {
     let keyspaces = cold_keyspaces(plan, &mut rng.fork("keyspaces"));
     let mut backups = rng.fork("backups");
     let has_group = plan.cluster.metadata;
+    // Time during which a machine is suspended does not count towards the revocation timeout.
+    let freezes = plan.faults.iter().any(|fault| matches!(fault.action, Action::Freeze { .. }));
     plan.change_extras(|extras| {
         extras.gc_grace_micros.get_or_insert(if purges { SHORT_GC_GRACE_MICROS } else { GC_GRACE_MICROS });
         extras.keyspaces.extend(keyspaces);
         extras.models.extend(DataModel::ALL.iter().filter(|(name, _)| rng.fork(name).chance(1, 2)).map(|(_, it)| it));
         extras.operator.reopens = true;
+        extras.operator.access = has_group && !freezes && rng.fork("access").chance(1, 6);
         let backs_up = *extras.operator.backups.get_or_insert(backups.chance(1, 3));
         extras.operator.foreign_node = has_group && backs_up && backups.chance(1, 8);
     });

@@ -216,6 +216,7 @@ fn extras(search: &mut Search<'_>) {
     without(search, &|extras| extras.operator.reopens = false);
     without(search, &|extras| extras.operator.clone = false);
     without(search, &|extras| extras.operator.swaps_addresses = false);
+    without(search, &|extras| extras.operator.access = false);
     without(search, &|extras| extras.recovers_within_micros = None);
     without(search, &|extras| extras.operator.backups = extras.operator.backups.map(|_| false));
     without(search, &|extras| extras.gc_grace_micros = extras.gc_grace_micros.map(|_| GC_GRACE_MICROS));

@@ -97,13 +97,16 @@ impl Checker {
             reopens: self.value(&raw.reopens, false, truth),
             clone: self.value(&raw.clone, false, truth),
             swaps_addresses: self.value(&raw.swap_addresses, false, truth),
+            access: self.value(&raw.access, false, truth),
         };
         let path = FieldPath::root().key("operator");
         if operator.uses_addresses() && cluster.node_count < 3 {
             let key = if operator.clone { "clone" } else { "swap_addresses" };
             self.refuse(path.key(key), Contradiction::MeansNothing { key, reason: "it needs at least three nodes" });
         }
-        if (operator.foreign_node || operator.accepts_loss || operator.uses_addresses()) && !cluster.metadata {
+        if (operator.foreign_node || operator.accepts_loss || operator.access || operator.uses_addresses())
+            && !cluster.metadata
+        {
             self.refuse(path.clone(), Contradiction::NoMetadataGroup);
         }
         if operator.foreign_node && operator.backups != Some(true) {
