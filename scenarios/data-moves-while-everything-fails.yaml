@@ -15,7 +15,9 @@ workload:
   mix: { read: 50, write: 45, delete: 5 }
 faults:
   - { every: 6s..8s, for: 4s..5s, metadata: rebalance }
-  - { every: 7s..11s, for: 500ms..2s, metadata: crash_leader }
+  # A node that is down cannot be wiped, so no leader crashes just before 32 s.
+  - { every: 7s..11s, until: 29s, for: 500ms..2s, metadata: crash_leader }
+  - { every: 7s..11s, from: 29s, for: 500ms..2s, metadata: crash_leader }
   - { every: 5s..9s, for: 1s..3s, isolate: { node: any } }
   - { at: 32s, wipe: { node: n2, down: 500ms } }
 expect: { lost_writes: 0, stale_reads: 0, resurrections: 0, linearizable: true, converged: true }
