@@ -86,7 +86,8 @@ impl Asking {
 
 impl Agreement {
     pub(crate) fn new(key: Bytes, wanted: Wanted, level: Level, (started, timeout): (Instant, Duration)) -> Self {
-        let (deadline, pending) = (started + timeout, Pending::new(Proposer::new(wanted)));
+        let deadline = started + timeout;
+        let pending = Pending::new(Proposer::new(wanted), deadline);
         Self { key, level, started, deadline, pending, ahead: None, beaten: 0, took: Duration::ZERO, silence: SILENCE }
     }
 
@@ -186,7 +187,7 @@ impl<W: ClusterWorld> Coordinator<W> {
         let turn = tokio::select! {
             biased;
             () = pending.answered() => None,
-            turn = place.turn() => Some(turn),
+            turn = place.turn(clock) => Some(turn),
             () = clock.sleep_until(agreement.deadline) => None,
         };
         if let Some((ended, shared)) = pending.take_answer() {

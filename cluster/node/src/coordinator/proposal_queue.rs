@@ -8,13 +8,16 @@
 //! ```
 //!
 //! No ballot is used twice: each turn consumes the cached promise.
+//!
+//! A ballot ends at the deadline of the request that runs it, so a request that is short of time passes the turn to a later one.
+//! Otherwise the oldest request of a backlog would always propose, no ballot would finish, and the backlog would never clear.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use engine::world::Instant;
+use engine::world::{Clock, Instant};
 use tokio::sync::{Notify, OwnedMutexGuard};
 
 use super::{ConsistencyReport, Level};
@@ -65,6 +68,7 @@ pub(super) type Terms = (u64, Level);
 pub(super) struct Pending {
     state: Mutex<PendingState>,
     answered: Notify,
+    deadline: Instant,
 }
 
 #[derive(Debug)]
@@ -129,8 +133,23 @@ impl Queue {
 }
 
 impl Place {
-    pub(super) async fn turn(&self) -> Turn {
-        self.queue.last.clone().lock_owned().await
+    pub(super) async fn turn(&self, clock: &impl Clock) -> Turn {
+        loop {
+            // The lock is fair: a request that passes the turn queues up again behind all others.
+            let turn = self.queue.last.clone().lock_owned().await;
+            if !self.should_pass(clock.now()) {
+                return turn;
+            }
+        }
+    }
+
+    /// Whether the latest request that can propose for this one has more than twice as much time left.
+    fn should_pass(&self, now: Instant) -> bool {
+        let Some(terms) = self.pending.state().terms else { return false };
+        let time_left = |pending: &Pending| pending.deadline.saturating_since(now);
+        let waiting = lock(&self.queue.waiting);
+        let latest = waiting.iter().rev().find(|other| other.state().terms == Some(terms));
+        latest.is_some_and(|latest| time_left(latest) / 2 > time_left(&self.pending))
     }
 
     /// This request, followed by those that may share its ballot. A read must not join a ballot that began before it arrived.
@@ -152,10 +171,11 @@ impl Drop for Place {
 }
 
 impl Pending {
-    pub(super) fn new(proposer: Proposer) -> Arc<Self> {
+    pub(super) fn new(proposer: Proposer, deadline: Instant) -> Arc<Self> {
         Arc::new(Self {
             state: Mutex::new(PendingState { proposer, terms: None, is_lent: false, answer: None }),
             answered: Notify::new(),
+            deadline,
         })
     }
 

@@ -18,7 +18,8 @@ use crate::outcome::{Completed, Failure, FailureKind};
 use crate::wire;
 use crate::world::{ClusterWorld, Network, NodeId, Peer};
 
-/// How long a read waits for the proposer before this node runs it.
+/// How long a read waits for the proposer before this node runs it, if as much time is then left. A ballot without the time to finish
+/// would only preempt the proposer.
 const READ_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The node to forward to, if any. Older builds do not take forwarded requests.
@@ -35,7 +36,7 @@ pub(super) async fn forward<W: ClusterWorld>(
     command: &RegisterCommand,
 ) -> Option<Completed<RegisterReply>> {
     let (clock, is_read) = (context.world.clock(), matches!(command.operation, RegisterOperation::Read));
-    let timeout = if is_read { READ_TIMEOUT.min(target.timeout / 2) } else { target.timeout };
+    let timeout = if is_read && target.timeout >= 2 * READ_TIMEOUT { READ_TIMEOUT } else { target.timeout };
     let request =
         RegisterRequest { keyspace: target.keyspace.clone(), level: target.level.to_wire(), command: command.clone() };
     let (mut exchange, (cluster, epoch), started) =
@@ -51,7 +52,10 @@ pub(super) async fn forward<W: ClusterWorld>(
         }
     };
     let failure = completed.result.as_ref().err().filter(|failure| !failure.code().is_caller_error());
-    target.coordinator.set_contended(&command.key, failure.is_none_or(|it| it.kind == FailureKind::Overloaded));
+    // A timeout neither prolongs the forwarding nor ends it: the proposer may only be slow, and competing with it would keep it slow.
+    if failure.is_none_or(|it| it.kind != FailureKind::Timeout) {
+        target.coordinator.set_contended(&command.key, failure.is_none_or(|it| it.kind == FailureKind::Overloaded));
+    }
     if failure.is_some_and(|it| is_read || (!it.unknown && it.kind != FailureKind::Timeout)) {
         return None;
     }
