@@ -13,7 +13,7 @@ workload:
   rate: 200/s
   keys: { count: 32, distribution: uniform }
   mix: { read: 35, write: 60, delete: 5 }
-  value_bytes: 16..1000
+  value_bytes: 16..4000
   consistency: { read: quorum, write: quorum }
 faults:
   - every: 2500ms..4s

@@ -33,11 +33,11 @@ pub struct KeyAtRest {
 }
 
 /// Compares the replicas and the final reads of every key, taken at `read_micros`. A key counts as examined if it has at least
-/// two replicas.
+/// two replicas or two reads to compare.
 pub fn check(keys: &BTreeMap<String, KeyAtRest>, read_micros: u64) -> Findings {
     let mut findings = Findings::default();
     for (key, at_rest) in keys {
-        findings.examined += u64::from(at_rest.rows.len() >= 2);
+        findings.examined += u64::from(at_rest.rows.len() >= 2 || at_rest.reads.len() >= 2);
         let anomaly = |kind, explanation| Anomaly {
             kind,
             key: key.clone(),

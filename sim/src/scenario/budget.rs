@@ -144,9 +144,11 @@ pub(crate) fn note(nodes: &mut BTreeMap<NodeId, Damage>, node: NodeId, damage: D
 
 /// The damage that an action does to its targets' acknowledged data, if any.
 pub(crate) fn damage(plan: &Plan, action: &Action) -> Option<Damage> {
+    let actions = || plan.faults.iter().map(|fault| &fault.action);
     action.damage(Circumstances {
         is_volatile: plan.cluster.durability != Durability::Always,
-        loses_power: plan.faults.iter().any(|fault| fault.action.takes_power()),
+        // A wipe cuts the power only to a disk that it empties anyway.
+        loses_power: actions().any(|action| action.takes_power() && !matches!(action, Action::Wipe { .. })),
         fills_disks: plan.cluster.metadata,
     })
 }

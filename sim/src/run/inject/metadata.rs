@@ -68,22 +68,32 @@ impl Injector {
                 self.wait_until(end).await;
                 u64::from(self.resume(node).await || left)
             }
-            MetadataFault::Rebalance => {
-                let (nodes, mut rng) = (self.cluster.nodes().collect::<Vec<_>>(), self.rng.fork("emptied"));
-                let Some(node) = rng.pick(&nodes).copied() else { return 0 };
-                let left = self.operate(Request::Change(Command::DrainNode { node }), end).await;
-                self.wait_until(self.now() + self.micros_until(end) / 2).await;
-                if rng.chance(1, 4) {
-                    // Sent whether or not a move is in progress.
-                    self.operate(Request::Change(Command::GiveUpMoving), end).await;
-                }
-                let met = self.resume(node).await || left;
-                let balance = Balance { evenly: true, is_paused: false };
-                let moves = self.operate(Request::Change(Command::Balance(balance)), self.now() + LATE_MICROS).await;
-                self.wait_until(end).await;
-                u64::from(met && moves)
-            }
+            MetadataFault::Rebalance => u64::from(self.rebalance(end).await),
         }
+    }
+
+    /// Moves data away from a node, and back after half the time. Returns whether the group accepted both.
+    async fn rebalance(&self, end: u64) -> bool {
+        let (nodes, mut rng) = (self.cluster.nodes().collect::<Vec<_>>(), self.rng.fork("emptied"));
+        let Some(node) = rng.pick(&nodes).copied() else { return false };
+        let evenly = || Request::Change(Command::Balance(Balance { evenly: true, is_paused: false }));
+        let weigh = |percent| Request::Change(Command::Weigh { node, percent });
+        let left = self.operate(Request::Change(Command::DrainNode { node }), end).await;
+        // One keyspace with a replica on every node forbids a drain, but the others can still move.
+        let is_weighed = !left && self.cluster.placement().replication() < nodes.len();
+        let shrinks = is_weighed && self.operate(weigh(10), end).await && self.operate(evenly(), end).await;
+        self.wait_until(self.now() + self.micros_until(end) / 2).await;
+        if rng.chance(1, 4) {
+            // Sent whether or not a move is in progress.
+            self.operate(Request::Change(Command::GiveUpMoving), end).await;
+        }
+        let met = self.resume(node).await || left || shrinks;
+        if is_weighed {
+            self.operate(weigh(100), self.now() + LATE_MICROS).await;
+        }
+        let moves = self.operate(evenly(), self.now() + LATE_MICROS).await;
+        self.wait_until(end).await;
+        met && moves
     }
 
     /// Cancels a drain, because the run must end with its initial members. A drain that appeared to fail may have been applied with its

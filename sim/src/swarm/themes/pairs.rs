@@ -20,6 +20,9 @@ use crate::world::FileKind;
 /// One seed in this many has a pair. It is prime, so that every shard of a campaign gets its share.
 const ONE_IN: u64 = 11;
 
+/// How often a fault that leaves its node running is repeated during GC.
+const STRIKES: u64 = 12;
+
 /// The features of a fault's successive turns. They are active only for moments, or in few runs; the rarest appear twice.
 const TURNS: [&[Feature]; 5] = [
     &[Feature::Rebuild],
@@ -72,6 +75,10 @@ pub(super) fn draw(plan: &mut Plan, rng: &mut Rng) {
         plan.faults.push(at(SECOND / 2, kill(nodes[0], SECOND / 10)));
     }
     let micros = provoke(plan, feature, (&nodes, micros));
+    if feature == Feature::TombstoneGc && matches!(action, Action::BitRot { .. } | Action::ClockStep { .. }) {
+        // A purge takes a moment too, so one strike would rarely meet it.
+        plan.faults.extend((1..STRIKES).map(|strike| at(micros - strike * SECOND / 5, action.clone())).rev());
+    }
     plan.faults.push(match action.declaration().lasts_as_said() {
         true => during(micros - rng.below(SECOND / 2), rng.within(SECOND..3 * SECOND), action),
         false => at(micros + rng.below(SECOND / 2), action),
