@@ -23,7 +23,8 @@ pub(super) enum Rule {
     Public,
     /// A principal with the monitor grant.
     Monitor,
-    /// A principal with some grant on the keyspace, if the endpoint takes one. The handler must do everything through its client.
+    /// A principal with some grant on the keyspace, if the endpoint takes one. The handler must do everything through its client,
+    /// and itself hide the keys in what it asks of other nodes.
     Service,
     /// The same with this grant, for a handler that would report the service's denial late or per item.
     Read,

@@ -6,6 +6,7 @@ use axum::http::{Method, StatusCode};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use stormglass_node::access::Need;
 use stormglass_node::documents::{IndexOn, Reshape};
 use stormglass_node::metadata::{Command, KeyspaceSchema, MigrationStep};
 use stormglass_node::outcome::ErrorCode;
@@ -175,7 +176,11 @@ async fn remove_schema<W: Dial>(served: Shared<W>, input: Input) -> Reply {
 
 async fn get_migration<W: Dial>(served: Shared<W>, input: Input) -> Reply {
     let none = || Problem::new(ErrorCode::NotFound, format!("keyspace `{}` has no open migration", input.keyspace));
-    let (state, report) = input.admin(&served).migration(&input.keyspace).await?.ok_or_else(none)?;
+    let (state, mut report) = input.admin(&served).migration(&input.keyspace).await?.ok_or_else(none)?;
+    // The other nodes answered this node, which may see every key.
+    if !input.identity.caller.as_ref().is_some_and(|caller| caller.may(Need::Read(&input.keyspace))) {
+        report.iter_mut().for_each(|report| report.examples.clear());
+    }
     Ok(json(migration_json(&state, report.as_ref())))
 }
 
