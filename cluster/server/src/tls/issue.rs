@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, PublicKeyData as _,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData as _,
 };
 use stormglass_node::access::check_principal_name;
 use stormglass_node::world::NodeId;
@@ -37,7 +37,7 @@ impl Authority {
     ///
     /// The validity is too long.
     pub fn create(valid_for: Duration) -> Result<Issued, String> {
-        let key = KeyPair::generate().map_err(text)?;
+        let key = new_key()?;
         // Old and new authorities are trusted side by side during a rotation, so their names must differ.
         let suffix: String = key.der_bytes().iter().rev().take(4).map(|byte| format!("{byte:02x}")).collect();
         let mut parameters = parameters(&format!("Stormglass CA {suffix}"), Vec::new(), valid_for)?;
@@ -100,9 +100,14 @@ impl Authority {
         parameters.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         parameters.extended_key_usages = usages.to_vec();
         parameters.use_authority_key_identifier_extension = true;
-        let key = KeyPair::generate().map_err(text)?;
+        let key = new_key()?;
         Ok(Issued { certificate: parameters.signed_by(&key, &self.0).map_err(text)?.pem(), key: key.serialize_pem() })
     }
+}
+
+/// The library's default is P-384, with which a handshake takes several times as long.
+fn new_key() -> Result<KeyPair, String> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(text)
 }
 
 fn parameters(name: &str, hosts: Vec<String>, valid_for: Duration) -> Result<CertificateParams, String> {
