@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use stormglass_node::client::Client;
-use stormglass_node::metadata::{Command, MigrationStep};
+use stormglass_node::metadata::{Command, MigrationStep, Request};
 use stormglass_node::outcome::Failure;
 use stormglass_node::world::NodeId;
 use stormglass_node::world::real::RealClusterWorld;
@@ -33,6 +33,27 @@ pub(crate) async fn connect(address: &str) -> Result<Client<RealClusterWorld>, F
 /// A client for the target's node and keyspace.
 pub(crate) async fn connect_to(target: &Target) -> Result<Client<RealClusterWorld>, Failed> {
     Ok(connect(&target.node).await?.in_keyspace(&target.keyspace))
+}
+
+/// The grants of the commands that ask all nodes.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Grant {
+    Monitor,
+    ClusterAdmin,
+}
+
+/// Like [`connect`], but fails if the caller lacks a grant. A command that asks all nodes would take their denials for an outage.
+pub(crate) async fn connect_with(grant: Grant, asked: &Asked) -> Result<NodeClient, Failed> {
+    let (mut client, timeout) = (connect(&asked.address).await?, asked.timeout.min(Duration::from_secs(1)));
+    let no_principal = Request::Read { prefix: "principal//".to_string(), after: String::new(), stale: true };
+    let failure = match grant {
+        Grant::Monitor => client.status(timeout).await.err(),
+        Grant::ClusterAdmin => client.metadata(&no_principal, timeout).await.err(),
+    };
+    match failure.filter(|failure| failure.code().is_denial()) {
+        Some(denial) => Err(Failed::new(denial.code(), denial.message())),
+        None => Ok(client),
+    }
 }
 
 /// Polling interval.

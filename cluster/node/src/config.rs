@@ -433,6 +433,8 @@ mod tests {
     #[test]
     fn an_empty_or_misspelt_security_section_does_not_leave_the_node_open() {
         assert!(refused(&format!("{GOOD}security:\n")).contains(":6: security: set `certs`"));
+        assert!(refused(&format!("{GOOD}security:\ncerts: a\n")).contains("indent it under `security:`"));
+        assert!(!refused("-----BEGIN PRIVATE KEY-----\nsecret\n-----END PRIVATE KEY-----\n").contains("secret"));
         assert!(refused(&format!("{GOOD}security:\n  cert: a\n")).contains("did you mean `certs`?"));
     }
 

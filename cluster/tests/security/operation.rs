@@ -9,6 +9,31 @@ use crate::secured::{Secured, run_in};
 use crate::support::{ClusterFiles, wait_until};
 
 #[test]
+fn only_a_reader_sees_the_keys_that_a_migration_left_unconverted() {
+    let secured = Secured::new();
+    let (monitor, reader) = (secured.principal("m", "--monitor"), secured.principal("r", "--read *"));
+    secured.must("keyspace create d --kind document --replication 1");
+    secured.must(r#"document put secret-key {"a":1,"b":2} --keyspace d"#);
+    secured.must(r#"keyspace migration begin d [{"move":{"from":"a","to":"b"}}]"#);
+    let path = "/v1/keyspaces/d/migration";
+    wait_until("the backfill has reported", || secured.curl_with(&reader, path).1.contains("secret-key"));
+    let (status, body) = secured.curl_with(&monitor, path);
+    assert!(status == 200 && !body.contains("secret"), "{status} {body}");
+}
+
+#[test]
+fn a_missing_grant_is_not_reported_as_an_outage_or_an_old_version() {
+    let secured = Secured::new();
+    secured.principal("a", "--read other");
+    for command in ["top --once", "hot", "repair status", "cluster ok-to-stop n1", "scrub", "cluster backup"] {
+        let ran = secured.run(&format!("{command} --certs certs --token-file a.token"));
+        assert!(ran.code == 2 && ran.err.contains("permission denied"), "{command}: {ran:?}");
+    }
+    let bench = secured.run("bench --operations 1 --certs certs --token-file a.token");
+    assert!(bench.code == 1 && bench.out.contains("permission denied"), "{bench:?}");
+}
+
+#[test]
 fn monitoring_shows_no_key_or_value_and_no_log_or_file_has_a_token() {
     let secured = Secured::new();
     let (monitor, reader) = (secured.principal("m", "--monitor"), secured.principal("r", "--monitor --read *"));

@@ -70,6 +70,8 @@ struct Tally {
     ok: u64,
     not_applied: u64,
     unknown: u64,
+    /// Why one of the operations failed.
+    failure: Option<String>,
 }
 
 pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed> {
@@ -183,6 +185,9 @@ async fn run_client(
             let value = if read { seen.as_deref() } else { value.as_deref() };
             recorder.completed(&event, value, &result, ended.saturating_since(started));
         }
+        if let Err(failure) = &result {
+            tally.failure.get_or_insert_with(|| failure.message().to_string());
+        }
         match &result {
             Ok(()) => {
                 tally.ok += 1;
@@ -224,7 +229,7 @@ impl Tally {
     fn new() -> Self {
         let latency_micros =
             Histogram::new_with_max(HOUR_MICROS, 3).expect("three significant digits is a valid precision");
-        Self { latency_micros, ok: 0, not_applied: 0, unknown: 0 }
+        Self { latency_micros, ok: 0, not_applied: 0, unknown: 0, failure: None }
     }
 
     fn add(&mut self, other: &Self) {
@@ -232,6 +237,7 @@ impl Tally {
         self.ok += other.ok;
         self.not_applied += other.not_applied;
         self.unknown += other.unknown;
+        self.failure = self.failure.take().or_else(|| other.failure.clone());
     }
 
     fn show(&self, seconds: f64, json: bool) {
@@ -241,7 +247,7 @@ impl Tally {
         if json {
             let facts = json!({
                 "operations": operations, "ok": self.ok, "not_applied": self.not_applied, "unknown": self.unknown,
-                "seconds": seconds, "operations_per_second": rate,
+                "seconds": seconds, "operations_per_second": rate, "failure": self.failure,
                 "latency_micros": { "p50": at(0.5), "p90": at(0.9), "p99": at(0.99), "p999": at(0.999), "max": self.latency_micros.max() },
             });
             return print(&facts.to_string());
@@ -249,6 +255,9 @@ impl Tally {
         let ms = |micros: u64| format!("{:.2} ms", micros as f64 / 1_000.0);
         print(&format!("{operations} operations in {seconds:.2} s: {rate:.0} per second"));
         print(&format!("ok {}, not applied {}, unknown {}", self.ok, self.not_applied, self.unknown));
+        let failure =
+            self.failure.iter().flat_map(|failure| crate::output::wrapped(&format!("one failure: {failure}")));
+        failure.for_each(|line| print(&line));
         print(&format!(
             "latency p50 {}  p90 {}  p99 {}  p99.9 {}  max {}",
             ms(at(0.5)),

@@ -25,14 +25,14 @@ use stormglass_node::world::NodeId;
 
 use super::arguments::{BackupCluster, RestoreCluster};
 use crate::arguments::load_config;
-use crate::connection::connect;
+use crate::connection::{Grant, connect, connect_with};
 use crate::error::{Failed, checked};
 use crate::output::{print, say};
 use crate::storage::backup::{defect_of, restore_directory};
 
 pub(crate) async fn backup(backup: &BackupCluster, json: bool) -> Result<ExitCode, Failed> {
     let BackupCluster { without, asked } = backup;
-    let mut client = connect(&asked.address).await?;
+    let mut client = connect_with(Grant::ClusterAdmin, asked).await?;
     let metadata = client.topology(asked.timeout, true).await?;
     if let Ok(Some(copy)) = stormglass_server::members::describe_copy(&mut client, asked.timeout).await {
         return Err(Failed::new(ErrorCode::NoCluster, format!("backup not started: {copy}")));

@@ -101,7 +101,11 @@ pub(crate) async fn cluster(command: &Cluster, json: bool) -> Result<ExitCode, F
             change(Command::Weigh { node: *member, percent: *percent }, asked, json).await
         }
         Cluster::Remove(OfNode { member, asked }) => {
-            Ok(print_entry(&format!("removed {member}"), durability::remove(*member, asked).await?, json))
+            let done = print_entry(&format!("removed {member}"), durability::remove(*member, asked).await?, json);
+            if !json {
+                print(&format!("stop {member} now: it no longer learns of changes, such as revoked tokens"));
+            }
+            Ok(done)
         }
         Cluster::TransferLeader(OfNode { member, asked }) => transfer(*member, asked, json).await,
         Cluster::Backup(backup) => backup::backup(backup, json).await,
@@ -212,6 +216,11 @@ pub(crate) async fn check_newcomer(
     }
     let own_cluster = status_of(client, *timeout).await?.cluster;
     let (world, found) = dial(address).await.map_err(|failed| {
+        if failed.message().contains("cannot check credentials") {
+            return Failed::usage(format!(
+                "{node} knows no principals until it is a member: use an administrator certificate, or --unchecked"
+            ));
+        }
         Failed::new(failed.code(), format!(
             "{}; nothing was changed. Start {node} there first, or use --unchecked if the cluster can reach it but this machine cannot",
             failed.message()

@@ -9,7 +9,7 @@ use stormglass_node::world::NodeId;
 use stormglass_server::diagnostics::{self, Connections};
 
 use crate::arguments::Asked;
-use crate::connection::connect;
+use crate::connection::{Grant, connect_with};
 use crate::error::{Failed, query_failed};
 use crate::output::{print, wrapped_at};
 
@@ -34,7 +34,7 @@ pub(crate) struct OkToStop {
 
 pub(crate) async fn ok_to_stop(wanted: &OkToStop, json: bool) -> Result<ExitCode, Failed> {
     let OkToStop { member, ignore_keyspace, asked } = wanted;
-    let (mut client, connections) = (connect(&asked.address).await?, Connections::default());
+    let (mut client, connections) = (connect_with(Grant::Monitor, asked).await?, Connections::default());
     let verdict = diagnostics::ok_to_stop(&mut client, &connections, (*member, ignore_keyspace), asked.timeout).await;
     let verdict = verdict.map_err(query_failed)?;
     if json {

@@ -18,7 +18,7 @@ use stormglass_node::wire::RepairPass;
 use stormglass_node::world::NodeId;
 
 use crate::arguments::Asked;
-use crate::connection::{Clients, connect, nodes};
+use crate::connection::{Clients, Grant, connect, connect_with, nodes};
 use crate::error::Failed;
 use crate::output::{print, say};
 
@@ -72,6 +72,7 @@ struct Seen {
 
 pub(crate) async fn repair(repair: &Repair, json: bool) -> Result<ExitCode, Failed> {
     if let Some(RepairCommand::Status(status)) = &repair.command {
+        connect_with(Grant::Monitor, &status.asked).await?;
         let (mut nodes, away) = nodes(&status.asked).await?;
         return Ok(show(&look(&mut nodes, away, &status.asked).await?, status.partitions, json));
     }

@@ -136,7 +136,8 @@ pub(crate) async fn restore(arguments: &RestoreCluster, json: bool) -> Result<Ex
 }
 
 fn stopped(code: ErrorCode, reason: &str) -> Failed {
-    Failed::new(code, format!("the restore did not finish ({reason}); repeat the command to resume"))
+    let when = if code.is_denial() { " with a credential that allows it" } else { "" };
+    Failed::new(code, format!("the restore did not finish ({reason}); repeat the command{when} to resume"))
 }
 
 fn failed(error: RestoreError) -> Failed {

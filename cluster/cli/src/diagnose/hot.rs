@@ -20,7 +20,7 @@ use stormglass_server::members::members;
 use stormglass_server::render::{object_of_key, readable};
 
 use crate::arguments::Asked;
-use crate::connection::connect;
+use crate::connection::{Grant, connect, connect_with};
 use crate::error::Failed;
 use crate::output::{print, wrapped};
 
@@ -110,7 +110,7 @@ fn highest<K: Clone + Ord>(rates: &BTreeMap<K, Rate>) -> Vec<(K, Rate)> {
 
 pub(crate) async fn hot(hot: &Hot, json: bool) -> Result<ExitCode, Failed> {
     let asked = &hot.asked;
-    let mut client = connect(&asked.address).await?;
+    let mut client = connect_with(Grant::Monitor, asked).await?;
     let (mut seen, mut away) = (Seen::default(), Vec::new());
     for (node, member) in members(&mut client, asked.timeout).await? {
         let state = match connect(&member.address).await {

@@ -17,7 +17,7 @@ use stormglass_node::config::parse_duration;
 use stormglass_server::diagnostics::{Connections, look};
 
 use crate::arguments::Asked;
-use crate::connection::connect;
+use crate::connection::{Grant, connect_with};
 use crate::error::Failed;
 use crate::output::{is_unread, print, wrapped};
 
@@ -41,7 +41,7 @@ pub(crate) struct Top {
 }
 
 pub(crate) async fn top(wanted: &Top, json: bool) -> Result<ExitCode, Failed> {
-    let mut client = connect(&wanted.asked.address).await?;
+    let mut client = connect_with(Grant::Monitor, &wanted.asked).await?;
     let (connections, once) = (Connections::default(), wanted.once || json || !std::io::stdout().is_terminal());
     loop {
         let seen = look(&mut client, &Default::default(), &connections).await;

@@ -2,12 +2,13 @@
 //!
 //! A new token is the only thing on standard output, so that it can be redirected to a file.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use stormglass_node::access::{Grants, Principal, Token};
+use stormglass_node::access::{Grants, Policy, Principal, Token};
 use stormglass_node::outcome::ErrorCode;
 use stormglass_server::Error;
 use stormglass_server::security::BearerToken;
@@ -182,7 +183,8 @@ pub(crate) async fn access(command: &Access, json: bool) -> Result<ExitCode, Fai
     let record = Token::new(micros(now), new_token.flatten().map(|ttl| micros(now + ttl)));
     let digest = secret.as_ref().map(BearerToken::digest);
     let change = |before| command.apply(name, before, digest.clone().map(|digest| (digest, record)));
-    let (entry, lagging) = admin(asked).await?.change_principal(name, change).await?;
+    let mut admin = admin(asked).await?;
+    let (entry, lagging) = admin.change_principal(name, change).await?;
     let (id, lagging) = (digest.as_deref().map(Token::id), Vec::from_iter(lagging.iter().map(ToString::to_string)));
     if json {
         let token = secret.as_ref().map(BearerToken::reveal);
@@ -198,12 +200,27 @@ pub(crate) async fn access(command: &Access, json: bool) -> Result<ExitCode, Fai
     }
     if !lagging.is_empty() {
         let nodes = lagging.join(", ");
-        let warning = format!(
-            "warning: not confirmed by {nodes}. A node that is cut off may use the old grants until its revocation_timeout."
-        );
-        wrapped(&warning).iter().for_each(|line| say(line));
+        warn(&format!(
+            "not confirmed by {nodes}. A node that is cut off may use the old grants until its revocation_timeout."
+        ));
+    }
+    if Policy::default().admin_certificates.contains(name) {
+        warn(&format!("the certificate of `{name}` may do everything while `admin_certificates` lists it."));
+    }
+    if let Access::Create { grants, .. } | Access::Grant { grants, .. } = command {
+        let named: BTreeSet<_> = grants.read.iter().chain(&grants.write).collect();
+        for keyspace in named.into_iter().filter(|keyspace| *keyspace != "*") {
+            let found = admin.checked_keyspace(keyspace, |_| Ok(())).await;
+            if found.is_err_and(|error| error.code() == ErrorCode::KeyspaceNotFound) {
+                warn(&format!("there is no keyspace `{keyspace}` yet. A grant names one keyspace, or all as '*'."));
+            }
+        }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn warn(warning: &str) {
+    wrapped(&format!("warning: {warning}")).iter().for_each(|line| say(line));
 }
 
 async fn list(asked: &Asked, json: bool) -> Result<ExitCode, Failed> {

@@ -157,9 +157,11 @@ fn show(file: &Path, json: bool) -> Result<ExitCode, Failed> {
             print(&json!({ "kind": kind, "name": info.name, "hosts": info.hosts, "expires": expires }).to_string());
             continue;
         }
+        // A node acts under its alternative names, whatever its common name.
+        let nodes: Vec<String> = info.nodes().map(|node| node.to_string()).collect();
         print(&format!(
             "{kind} {}: {} {expires}",
-            info.name,
+            if kind == "node" { nodes.join(", ") } else { info.name.clone() },
             if has_expired(info) { "expired" } else { "valid until" }
         ));
         if !info.hosts.is_empty() {

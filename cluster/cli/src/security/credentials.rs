@@ -28,8 +28,12 @@ pub(crate) struct Credentials {
 impl Credentials {
     /// Makes all connections of this process use them, or those in the environment.
     pub(crate) fn apply(&self) -> Result<(), Failed> {
-        let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
-        let token = match (&self.token_file, variable(TOKEN_VARIABLE)) {
+        let certs = std::env::var_os(CERTS_VARIABLE).filter(|value| !value.is_empty()).map(PathBuf::from);
+        // An empty token is an error: falling back to the certificate could act as an administrator.
+        let token = match (&self.token_file, std::env::var_os(TOKEN_VARIABLE)) {
+            (Some(file), _) if BearerToken::parse(&file.to_string_lossy()).is_ok() => {
+                return Err(Failed::usage("--token-file takes the name of a file, not the token itself"));
+            }
             (Some(file), _) => {
                 Some(read_token(file).map_err(|why| Failed::usage(format!("{}: {why}", file.display())))?)
             }
@@ -39,7 +43,7 @@ impl Credentials {
             ),
             (None, None) => None,
         };
-        match (self.certs.clone().or_else(|| variable(CERTS_VARIABLE).map(PathBuf::from)), token) {
+        match (self.certs.clone().or(certs), token) {
             (None, None) => {}
             (None, Some(_)) => {
                 return Err(Failed::usage(format!(

@@ -61,7 +61,8 @@ pub(crate) async fn serve(serve: &Serve, json: bool) -> Result<ExitCode, Failed>
 }
 
 fn check(settings: &Settings, json: bool) -> Result<ExitCode, Failed> {
-    let (node, warning) = (settings.config.node.node.to_string(), settings.warning());
+    let warnings: Vec<String> = [settings.warning(), settings.missing_directory()].into_iter().flatten().collect();
+    let (node, warning) = (settings.config.node.node.to_string(), (!warnings.is_empty()).then(|| warnings.join("; ")));
     if json {
         print(&serde_json::json!({ "valid": true, "node": node, "warning": warning }).to_string());
     } else {

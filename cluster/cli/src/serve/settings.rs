@@ -44,6 +44,14 @@ impl Settings {
         Ok(Self { tls: tls.transpose().map_err(Failed::usage)?, config, origins })
     }
 
+    /// Why the node would not start on this machine, although its settings are valid.
+    pub(super) fn missing_directory(&self) -> Option<String> {
+        let audit_log = self.config.security.as_ref().and_then(|security| security.audit_log.as_deref());
+        let mut parents = [self.config.node.data.as_path()].into_iter().chain(audit_log).filter_map(Path::parent);
+        let missing = parents.find(|parent| !parent.as_os_str().is_empty() && !parent.is_dir())?;
+        Some(format!("the node will not start until the directory {} exists", missing.display()))
+    }
+
     /// What an operator should know about who can use the node.
     pub(super) fn warning(&self) -> Option<String> {
         let is_remote = |address: &&String| {

@@ -93,7 +93,8 @@ impl Policy {
 }
 
 fn unconfirmed() -> Failure {
-    let reason = "this node cannot check credentials until it reaches the metadata leader; use another node";
+    let reason = "this node cannot check credentials until it reaches the metadata leader; use another node, \
+                  or an administrator certificate";
     Failure::not_applied(FailureKind::Refused, reason)
 }
 

@@ -224,7 +224,9 @@ impl<'a, W: ClusterWorld> Part<'a, W> {
 
     async fn ask(&mut self, request: &BackupRequest) -> Result<BackupReply, Failure> {
         match (self.client.call(request.clone(), self.timeout).await.result, request) {
-            (Err(failure), BackupRequest::Checkpoint { .. }) if failure.kind == FailureKind::BadRequest => {
+            (Err(failure), BackupRequest::Checkpoint { .. })
+                if failure.kind == FailureKind::BadRequest && !failure.code().is_denial() =>
+            {
                 self.legacy = Some(Legacy::Idle);
                 Ok(BackupReply::Done)
             }

@@ -27,7 +27,7 @@ impl<W: ClusterWorld> Client<W> {
                 Ok(MaintenanceReply::Working) => self.world.clock().sleep_until(self.world.clock().now() + POLL).await,
                 Ok(MaintenanceReply::Done(report)) => return Ok(report),
                 Ok(MaintenanceReply::Failed(reason)) => return Err(Failure::not_applied(FailureKind::Refused, reason)),
-                Err(failure) if failure.kind == FailureKind::BadRequest => {
+                Err(failure) if failure.kind == FailureKind::BadRequest && !failure.code().is_denial() => {
                     let reason = "the node does not support online maintenance; upgrade it";
                     return Err(Failure::bad_request(reason).with_code(ErrorCode::UpgradeRequired));
                 }

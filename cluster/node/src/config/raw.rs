@@ -84,6 +84,9 @@ impl RawConfig {
         let name = variable.to_ascii_lowercase();
         let nested = name.strip_prefix("security_");
         let (name, keys) = nested.map_or((&*name, &KEYS[..KEYS.len() - 1]), |name| (name, &security::KEYS[..]));
+        if name == "security" {
+            return Err("set each key by itself, as in STORMGLASS_SERVE_SECURITY_CERTS".to_string());
+        }
         let Some(key) = keys.iter().copied().find(|key| *key == name) else {
             return Err(format!("no configuration key has this name; did you mean `{}`?", nearest(name, keys)));
         };
@@ -157,10 +160,17 @@ fn nearest(unknown: &str, keys: &[&'static str]) -> &'static str {
 
 /// Adds the nearest valid key to serde's message about an unknown one.
 pub(super) fn with_nearest_key(message: &str) -> String {
+    // The whole file is one string. It may be a key or a token, so it is not quoted.
+    if message.starts_with("invalid type: string") {
+        return "this is not a node's configuration: expected keys such as `node: n1`".to_string();
+    }
     let nested = message.strip_prefix("security: ");
     let (rest, keys) = nested.map_or((message, &KEYS[..]), |rest| (rest, &security::KEYS[..]));
     let Some(unknown) = rest.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next()) else {
         return message.to_string();
     };
+    if nested.is_none() && security::KEYS.contains(&unknown) {
+        return format!("unknown key `{unknown}`; indent it under `security:`");
+    }
     format!("unknown key `{unknown}`; did you mean `{}`? Valid keys: {}", nearest(unknown, keys), keys.join(", "))
 }

@@ -55,7 +55,7 @@ pub struct SecurityConfig {
 }
 
 #[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "keys such as `certs: DIR`")]
 pub(super) struct RawSecurity {
     pub(super) certs: Option<PathBuf>,
     pub(super) ca: Option<PathBuf>,

@@ -156,10 +156,18 @@ pub(super) fn explain(error: rustls::Error) -> String {
         rustls::Error::InvalidCertificate(Of::InvalidPurpose | Of::InvalidPurposeContext { .. }) => {
             "the certificate's extended key usage lacks clientAuth or, for a node, serverAuth"
         }
-        rustls::Error::InconsistentKeys(_) => "the key does not belong to the certificate",
+        rustls::Error::InconsistentKeys(_) => {
+            "the key does not belong to the first certificate in the certificate file"
+        }
         rustls::Error::AlertReceived(alert) => return format!("the peer refused this side's certificate ({alert:?})"),
         other if format!("{other:?}").contains("UnsupportedCertVersion") => {
             "the certificate is X.509 version 1; issue it with an extension, such as extendedKeyUsage"
+        }
+        other if format!("{other:?}").contains("CaUsedAsEndEntity") => {
+            "the certificate is that of a CA; issue it with basicConstraints=CA:FALSE"
+        }
+        rustls::Error::General(reason) if reason.contains("private key") => {
+            "unsupported key: use RSA with 2048 to 4096 bits, ECDSA with P-256 or P-384, or Ed25519"
         }
         other => return other.to_string(),
     }

@@ -133,7 +133,10 @@ impl<W: ClusterWorld> Participant<W> {
             )),
             () if self.machine.is_leader() || has_quorum => Some((
                 ErrorCode::InvalidState,
-                format!("the metadata group does not need recovery: {alive} of {voters} voters are up"),
+                format!(
+                    "the metadata group does not need recovery: {alive} of {voters} voters are up; \
+                 if some have just failed, retry in a few seconds"
+                ),
             )),
             () if successor.is_some() => successor.map(|reason| (ErrorCode::InvalidState, reason)),
             () if now.saturating_since(led) < ELECTION => Some((

@@ -130,6 +130,11 @@ impl ErrorCode {
         }
     }
 
+    /// Whether the caller lacks a valid credential or a grant.
+    pub fn is_denial(self) -> bool {
+        matches!(self, Self::Unauthenticated | Self::PermissionDenied)
+    }
+
     /// Whether the request itself is at fault, so that repeating it unchanged will fail again.
     pub fn is_caller_error(self) -> bool {
         !matches!(

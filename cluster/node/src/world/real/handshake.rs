@@ -66,7 +66,9 @@ impl Greeting {
         }
         match u16::from_le_bytes([bytes[4], bytes[5]]) {
             PROTOCOL_VERSION => Ok(()),
-            TLS_REQUIRED => Err(Ending::unauthenticated("the node requires TLS, and no certificates were given")),
+            TLS_REQUIRED => {
+                Err(Ending::unauthenticated("the node requires TLS, and no certificates were given (--certs)"))
+            }
             theirs => Err(Ending::OtherVersion { theirs }),
         }
     }
