@@ -53,13 +53,10 @@ impl Machine {
         &self.snapshot
     }
 
-    /// Whether a follower that responds is receiving the snapshot. Compacting now would make it start again.
-    pub(crate) fn is_sending_snapshot(&self) -> bool {
+    /// Whether a follower that responds still needs the snapshot, or entries up to `index`. Compacting now would make it start again.
+    pub(crate) fn is_needed_by_a_follower(&self, index: u64) -> bool {
         let Role::Leader(leadership) = &self.role else { return false };
-        leadership
-            .progress
-            .values()
-            .any(|progress| progress.is_active && matches!(progress.mode, Mode::Snapshot { offset: 1.., .. }))
+        leadership.progress.values().any(|progress| progress.is_active && progress.next <= index)
     }
 
     /// Sends the next piece of the snapshot.

@@ -111,8 +111,8 @@ impl<W: ClusterWorld> Participant<W> {
         if self.applied <= log.start_index() + entries_max {
             return;
         }
-        // Under steady changes, a slow follower would otherwise never receive a whole snapshot.
-        if !is_heavy && self.machine.is_sending_snapshot() {
+        // Under steady changes, a slow follower would otherwise need the next snapshot as soon as it has one.
+        if !is_heavy && self.machine.is_needed_by_a_follower(self.applied) {
             return;
         }
         // After a restart, the commit index is unknown until the leader sends it.
