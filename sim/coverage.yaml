@@ -11,13 +11,11 @@
   code:
     - engine/src/world/real/*
     - cluster/node/src/world/real/*
-    - engine/src/world/disk.rs DiskError::from_io
 
 - reason: "production only: parses node.yaml and human-readable sizes before a node starts"
   code:
     - cluster/node/src/config.rs
     - cluster/node/src/text.rs yaml_fault
-    - engine/src/quantity.rs
 
 - reason: "production only: `stormglass inspect` prints the contents of files"
   code:
@@ -64,7 +62,6 @@
 
 - reason: "tests only: contract tests for the real and the simulated world"
   code:
-    - engine/src/world/contract/*
     - cluster/node/src/world/contract.rs
 
 - reason: "tests only: hand-built tables, sorted runs and placements"

@@ -58,7 +58,7 @@ pub mod limits;
 mod memtable;
 mod merge;
 mod open;
-pub mod quantity;
+pub use stormglass_world::quantity;
 mod shape;
 mod table;
 pub mod verify;

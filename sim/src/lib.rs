@@ -54,10 +54,6 @@ pub mod check;
 pub mod consensus;
 #[cfg(feature = "tools")]
 pub mod crash;
-mod events;
-pub mod fault;
-pub mod history;
-pub mod journal;
 pub mod quantity;
 #[cfg(feature = "tools")]
 pub mod real;
@@ -74,4 +70,7 @@ pub mod threads;
 pub mod transactions;
 pub mod workload;
 pub mod world;
-mod yaml;
+
+pub use stormglass_check::{history, journal};
+pub use stormglass_harness::fault;
+use stormglass_harness::yaml;

@@ -11,7 +11,20 @@ use std::path::{Path, PathBuf};
 use tidy_rules::source::Source;
 use tidy_rules::{Violation, files, layers, words};
 
-const CRATES: [&str; 7] = ["engine", "cluster", "cluster/node", "cluster/server", "cluster/cli", "sim", "reports"];
+const CRATES: [&str; 12] = [
+    "engine",
+    "engine/world",
+    "cluster",
+    "cluster/node",
+    "cluster/server",
+    "cluster/cli",
+    "cluster/text",
+    "sim",
+    "sim/runtime",
+    "sim/check",
+    "sim/harness",
+    "reports",
+];
 
 #[test]
 fn crates_depend_only_on_lower_layers() {

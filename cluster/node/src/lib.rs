@@ -53,7 +53,7 @@ mod service;
 mod startup;
 mod swim;
 mod telemetry;
-pub mod text;
+pub use stormglass_text as text;
 pub mod transfer;
 mod workers;
 pub mod world;

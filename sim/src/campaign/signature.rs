@@ -19,7 +19,7 @@ use reports::facts::{ExpectationFact, Held, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::check::AnomalyKind;
-use crate::run::panics::PANICKED_AT;
+use stormglass_harness::panics::PANICKED_AT;
 
 /// Maximum number of reasons listed for a cluster that did not converge.
 const REASONS_MAX: usize = 3;

@@ -28,7 +28,6 @@ mod facts;
 mod handover;
 mod inject;
 mod ledger;
-mod links;
 mod lists;
 mod liveness;
 mod machine;
@@ -38,7 +37,6 @@ mod models;
 mod monitoring;
 mod nodes;
 mod operators;
-pub(crate) mod panics;
 mod patches;
 mod phases;
 mod registers;
@@ -71,7 +69,6 @@ pub use self::detail::{Choice, MESSAGES_DRAWN_MAX};
 use self::memory::Memory;
 use self::monitoring::Answers;
 use self::nodes::EngineWrites;
-use self::panics::PanicSlot;
 #[cfg(feature = "tools")]
 pub(crate) use self::setup::{create_keyspace, keyspace_of};
 use crate::check::Phase;
@@ -86,6 +83,7 @@ use crate::world::{
     Counters, Laboratory, MessageLog, Recording, Sealed, TraceHash, laboratory_rng, run_sealed_recording,
     thread_cpu_micros,
 };
+use stormglass_harness::panics::PanicSlot;
 
 /// A run's virtual time so far, for progress displays.
 pub type Progress = Arc<AtomicU64>;

@@ -11,26 +11,12 @@ use cluster::metadata;
 use cluster::world::{NodeId, Peer};
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 
+use stormglass_harness::inject::{latency, peer};
+
 use super::machine::address;
 use super::{cells, defaults, documents};
-use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Member, Plan, SHORT_GC_GRACE_MICROS, Target};
+use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Plan, SHORT_GC_GRACE_MICROS, Target};
 use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings};
-
-/// The network identity of a plan's node or client.
-pub(super) fn peer(member: &Member) -> Peer {
-    match member {
-        Member::Node(node) => Peer::Node(*node),
-        Member::Client(number) => Peer::Client(super::sessions::client_id(*number)),
-    }
-}
-
-pub(super) fn latency(latency: scenario::Latency) -> Latency {
-    if latency.median_micros == latency.p99_micros {
-        Latency::fixed(latency.median_micros)
-    } else {
-        Latency::quantiles(latency.median_micros, latency.p99_micros)
-    }
-}
 
 pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
     let network = laboratory.network();

@@ -17,7 +17,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::errors::ScenarioError;
+use super::ScenarioError;
 use super::plan::Plan;
 use crate::yaml::nearest;
 

@@ -15,13 +15,11 @@
 //! This module runs nothing; the test harness executes the plan and its schedule.
 
 mod budget;
-mod errors;
 mod expectation;
 mod extras;
 mod library;
 mod plan;
 mod raw;
-mod schedule;
 mod validate;
 mod workload;
 mod write;
@@ -29,12 +27,13 @@ mod write;
 #[cfg(test)]
 mod tests;
 
-use std::fs;
 use std::path::Path;
+
+use engine::world::Rng;
+use stormglass_harness::file;
 
 pub use budget::Budget;
 pub(crate) use budget::{damage, note};
-pub use errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
 pub use expectation::{Comparison, Expectation, Operator, Selection, Unit};
 pub(crate) use extras::{ColdKeyspace, DataModel, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS};
 #[cfg(feature = "tools")]
@@ -43,7 +42,8 @@ pub use library::{LibraryEntry, find, library, library_at_hand};
 pub use plan::{
     ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Plan, Recoveries, Survival,
 };
-pub use schedule::{ScheduledFault, schedule};
+pub use stormglass_harness::errors::{PROBLEMS_SHOWN_MAX, Problem, Problems, ScenarioError};
+pub use stormglass_harness::schedule::ScheduledFault;
 pub use validate::with_operations;
 pub use workload::{
     Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, Target, Window, WorkloadPlan, near_node,
@@ -58,31 +58,22 @@ pub use crate::yaml::{
     Contradiction, FieldPath, Flaw, Latency, Member, TIME_MICROS_MAX, TimeRange, WHOLE_PPM, share_text,
     time_signed_text, time_text,
 };
-use crate::yaml::{Node, Note, PlacedFlaw, load, read};
-
-/// The maximum size of a scenario file, about thirty times a typical one. YAML parsing is quadratic in nesting depth, and this
-/// limit keeps the worst case to a second or two.
-const FILE_BYTES_MAX: usize = 64 * 1024;
+use crate::yaml::{Node, Note, load};
 
 /// Reads and validates a scenario file.
 pub fn load(path: &Path) -> Result<Plan, ScenarioError> {
-    let file = path.display().to_string();
-    match fs::read(path) {
-        Err(source) => Err(ScenarioError::Unreadable { file, source }),
-        Ok(bytes) => match cluster::text::decode(bytes) {
-            Ok(text) => parse(&file, &text),
-            Err(message) => Err(refused(&file, vec![(None, FieldPath::root(), Flaw::Syntax { message })], 0)),
-        },
-    }
+    parse(&path.display().to_string(), &file::read(path)?)
 }
 
 /// Parses and validates a scenario's text. `file` is the name shown in errors and reports.
 pub fn parse(file: &str, text: &str) -> Result<Plan, ScenarioError> {
-    if text.len() > FILE_BYTES_MAX {
-        let flaw = Flaw::TooBig { bytes: text.len(), bytes_max: FILE_BYTES_MAX };
-        return Err(refused(file, vec![(None, FieldPath::root(), flaw)], 0));
-    }
-    parse_of_any_length(file, text)
+    file::parse(file, text, |tree| plan_of(file, tree))
+}
+
+/// All fault occurrences in time order. The same plan and seed give the same schedule; `rng` is not advanced.
+pub fn schedule(plan: &Plan, rng: &Rng) -> Vec<ScheduledFault> {
+    let nodes: Vec<_> = plan.cluster.nodes().collect();
+    stormglass_harness::schedule::schedule(&plan.faults, &nodes, plan.workload.duration_micros, rng)
 }
 
 /// Whether a plan built in code is valid: it round-trips through YAML and validation unchanged.
@@ -113,35 +104,6 @@ pub fn possible_faults(plan: &Plan) -> Vec<FaultPlan> {
     possible.faults
 }
 
-fn parse_of_any_length(file: &str, text: &str) -> Result<Plan, ScenarioError> {
-    let tree = load::tree(text).map_err(|placed| refused(file, vec![*placed], 0))?;
-    plan_of(file, &tree).map_err(|notes| refused_notes(file, text, notes))
-}
-
 fn plan_of(file: &str, tree: &Node) -> Result<Plan, Vec<Note>> {
-    let (raw, mut notes) = read(tree);
-    let plan = raw.map_or_else(|| Err(Vec::new()), |raw| validate::plan(file, &raw));
-    if let Err(more) = &plan {
-        notes.extend(more.iter().cloned());
-    }
-    // A value of the wrong shape was read as empty, so the other errors may be consequences of it.
-    if notes.iter().any(|(_, flaw)| flaw.is_of_shape()) {
-        notes.retain(|(_, flaw)| flaw.is_of_shape());
-    }
-    if notes.is_empty() { plan } else { Err(notes) }
-}
-
-/// Finds line numbers for the errors shown. Each lookup rescans the text, so their number is limited.
-fn refused_notes(file: &str, text: &str, mut notes: Vec<Note>) -> ScenarioError {
-    let hidden_count = notes.len().saturating_sub(PROBLEMS_SHOWN_MAX);
-    notes.truncate(PROBLEMS_SHOWN_MAX);
-    let placed = notes.into_iter().map(|(path, flaw)| (load::line_of(text, &path), path, flaw)).collect();
-    refused(file, placed, hidden_count)
-}
-
-fn refused(file: &str, placed: Vec<PlacedFlaw>, hidden_count: usize) -> ScenarioError {
-    let mut problems: Vec<Problem> =
-        placed.into_iter().map(|(line, path, flaw)| Problem { line, path, flaw }).collect();
-    problems.sort_by_key(|problem| problem.line);
-    ScenarioError::Refused(Problems { file: file.to_string(), problems, hidden_count })
+    file::validate(tree, |raw| validate::plan(file, raw))
 }

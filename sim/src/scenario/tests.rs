@@ -3,7 +3,9 @@
 //!
 //! Random edits use a fixed seed, so a failure is reproducible.
 
+mod declarations;
 mod faults;
+mod schedule;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -88,7 +88,7 @@ fn fault(kind: Drawn, plan: &Plan, longest_micros: u64, rng: &mut Rng) -> FaultP
     let nodes: Vec<NodeId> = plan.cluster.nodes().collect();
     let mut dice = Dice { nodes: &nodes, client_count: plan.workload.client_count, rng };
     let action = kind(&mut dice);
-    let times = dice.times();
+    let times = times(&mut dice);
     let longest = match times {
         Times::Every { every, .. } => every.least_micros.min(longest_micros),
         Times::At { .. } | Times::When(_) => longest_micros,
@@ -97,38 +97,35 @@ fn fault(kind: Drawn, plan: &Plan, longest_micros: u64, rng: &mut Rng) -> FaultP
     FaultPlan { times, lasts, action }
 }
 
-impl Dice<'_> {
-    fn times(&mut self) -> Times {
-        match self.rng.below(8) {
-            0..=4 => Times::At { micros: self.rng.within(1..LAST_BEGIN_MICROS) },
-            5 => {
-                let every = self.range(300_000, LAST_BEGIN_MICROS / 2);
-                Times::Every { every, from_micros: 0, until_micros: LAST_BEGIN_MICROS }
-            }
-            _ => Times::When(self.trigger()),
+fn times(dice: &mut Dice<'_>) -> Times {
+    match dice.rng.below(8) {
+        0..=4 => Times::At { micros: dice.rng.within(1..LAST_BEGIN_MICROS) },
+        5 => {
+            let every = dice.range(300_000, LAST_BEGIN_MICROS / 2);
+            Times::Every { every, from_micros: 0, until_micros: LAST_BEGIN_MICROS }
         }
+        _ => Times::When(trigger(dice)),
     }
+}
 
-    fn trigger(&mut self) -> Trigger {
-        let what = if self.rng.chance(1, 2) {
-            let node = self.rng.chance(1, 2).then(|| self.named_node());
-            let (append, sync) = (FileOperation::Append, FileOperation::Sync);
-            let operation =
-                one_of(self.rng, &[append, append, sync, sync, FileOperation::Create, FileOperation::Rename]);
-            let file = if matches!(operation, FileOperation::Rename) {
-                None
-            } else {
-                one_of(self.rng, &[None, Some(FileKind::Wal)])
-            };
-            Happening::Operation { node, operation, file }
+fn trigger(dice: &mut Dice<'_>) -> Trigger {
+    let what = if dice.rng.chance(1, 2) {
+        let node = dice.rng.chance(1, 2).then(|| dice.named_node());
+        let (append, sync) = (FileOperation::Append, FileOperation::Sync);
+        let operation = one_of(dice.rng, &[append, append, sync, sync, FileOperation::Create, FileOperation::Rename]);
+        let file = if matches!(operation, FileOperation::Rename) {
+            None
         } else {
-            let message = Some(self.message());
-            let from = self.rng.chance(1, 4).then(|| Member::Node(self.named_node()));
-            Happening::Message { message, from, to: None }
+            one_of(dice.rng, &[None, Some(FileKind::Wal)])
         };
-        let restart = Some(Event::Restart { node: None });
-        let after = one_of(self.rng, &[None, None, None, None, Some(Event::Heal), restart]);
-        let from_micros = if self.rng.chance(1, 2) { 0 } else { self.rng.within(1..LAST_BEGIN_MICROS) };
-        Trigger { what, count: one_of(self.rng, &[1, 1, 2, 5, 20]), after, from_micros }
-    }
+        Happening::Operation { node, operation, file }
+    } else {
+        let message = Some(dice.message());
+        let from = dice.rng.chance(1, 4).then(|| Member::Node(dice.named_node()));
+        Happening::Message { message, from, to: None }
+    };
+    let restart = Some(Event::Restart { node: None });
+    let after = one_of(dice.rng, &[None, None, None, None, Some(Event::Heal), restart]);
+    let from_micros = if dice.rng.chance(1, 2) { 0 } else { dice.rng.within(1..LAST_BEGIN_MICROS) };
+    Trigger { what, count: one_of(dice.rng, &[1, 1, 2, 5, 20]), after, from_micros }
 }

@@ -3,6 +3,7 @@
 //! ```text
 //!   engine    uses no cluster, sim, reports, madsim       cluster   uses no sim, reports, madsim
 //!   reports   uses no other workspace crate, no madsim    sim       may use them all
+//!   world, text, runtime, check, harness                  use neither the database nor sim
 //!   world::real   is used only in tests and where a program chooses its world; see `real_world`
 //!   crate::a -> crate::b -> ... -> crate::a               an import cycle: every location is reported
 //! ```
@@ -22,6 +23,9 @@ fn forbidden(package: &str) -> &'static [&'static str] {
         "cluster/server" => &["stormglass_cli", "clap", "sim", "reports", "madsim"],
         "cluster" | "cluster/cli" => &["sim", "reports", "madsim"],
         "reports" => &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "madsim"],
+        "engine/world" | "cluster/text" | "sim/runtime" | "sim/check" | "sim/harness" => {
+            &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim"]
+        }
         _ => &[],
     }
 }

@@ -47,7 +47,16 @@ impl Source {
 
 /// The folder of the package that contains a path, such as `engine` or `cluster/node`.
 pub(crate) fn package_of(path: &str) -> &str {
-    let nested = ["cluster/node", "cluster/server", "cluster/cli"];
+    let nested = [
+        "engine/world",
+        "cluster/node",
+        "cluster/server",
+        "cluster/cli",
+        "cluster/text",
+        "sim/runtime",
+        "sim/check",
+        "sim/harness",
+    ];
     let contains = |folder: &&str| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
     nested.into_iter().find(contains).unwrap_or_else(|| path.split('/').next().unwrap_or_default())
 }

@@ -2,16 +2,6 @@
 //! all four.
 
 pub mod contract;
-pub mod network;
 pub mod real;
 
-pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
-
-/// A world with a network: what a cluster node, or a client of one, runs in.
-pub trait ClusterWorld: engine::world::World {
-    /// Frames to and from other processes.
-    type Network: Network;
-
-    /// This process's end of the network.
-    fn network(&self) -> &Self::Network;
-}
+pub use stormglass_world::{ClientId, ClusterWorld, MAX_FRAME_BYTES, Network, NodeId, Peer, network};

@@ -9,8 +9,9 @@ use std::ops::RangeInclusive;
 use super::super::plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Survival};
 use super::super::raw;
 use super::super::workload::WorkloadPlan;
+use super::Validator;
 use super::truth;
-use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Latency, Member, node_name, units, word};
+use crate::yaml::{Contradiction, FieldPath, Flaw, Latency, Member, node_name, units, word};
 use ::cluster::config::{MEMTABLE_BYTES_MIN, WAL_SEGMENT_BYTES_MIN};
 use ::cluster::ring::is_zone_name;
 use ::cluster::world::NodeId;
@@ -39,7 +40,7 @@ const COMPACTIONS: [(&str, Compaction); 4] = [
 const NETWORK_LATENCY_DEFAULT: Latency = Latency { median_micros: 1_000, p99_micros: 5_000 };
 const DISK_LATENCY_DEFAULT: Latency = Latency { median_micros: 80, p99_micros: 2_000 };
 
-impl Checker {
+impl Validator {
     pub(super) fn cluster(&mut self, raw: &raw::Cluster) -> ClusterPlan {
         let path = FieldPath::root().key("cluster");
         let (nodes_max, flaws_before) = (u64::from(NODES_MAX), self.notes.len());

@@ -6,13 +6,14 @@
 use super::super::expectation::{Comparison, Expectation, Selection, Unit};
 use super::super::raw;
 use super::super::workload::WorkloadPlan;
+use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
-use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, MapOrList, Text, TextMapOrList, units};
+use crate::yaml::{Contradiction, FieldPath, Flaw, MapOrList, Text, TextMapOrList, units};
 
 const IS_PURPOSE: &str = "the required bound, e.g. \">= 60%\" or \"<= 30ms\" (in quotes)";
 
-impl Checker {
+impl Validator {
     pub(super) fn expect(&mut self, raw: &raw::Expect, workload: &WorkloadPlan) -> Vec<Expectation> {
         let notes_before = self.notes.len();
         let mut expect = Vec::new();

@@ -7,14 +7,15 @@ use std::collections::BTreeSet;
 use super::super::extras::{ColdKeyspace, DataModel, Extras, KeyspaceKind, OperatorPlan, SEPARATOR};
 use super::super::plan::ClusterPlan;
 use super::super::raw;
+use super::Validator;
 use super::truth;
 use crate::world::BUGGIFY_SITES;
-use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Text, units, word};
+use crate::yaml::{Contradiction, FieldPath, Flaw, Text, units, word};
 
 /// Each keyspace adds a client, and rows to every disk image of the ledger.
 const KEYSPACES_MAX: usize = 16;
 
-impl Checker {
+impl Validator {
     pub(super) fn extras(&mut self, raw: &raw::Scenario, cluster: &ClusterPlan) -> Extras {
         if let Some(about) = raw.about.as_ref().filter(|about| about.text.contains(SEPARATOR)) {
             let expected = "text without control characters";

@@ -12,6 +12,8 @@ mod workload;
 
 pub use operations::with_operations;
 
+use std::ops::{Deref, DerefMut};
+
 use super::plan::Plan;
 use super::raw;
 use super::workload::Window;
@@ -27,7 +29,7 @@ const EXPECT_PURPOSE: &str = "the conditions for passing, e.g. `expect: { linear
 
 /// Builds the plan, or returns all validation errors.
 pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
-    let mut checker = Checker::default();
+    let mut checker = Validator::default();
     let root = FieldPath::root();
     let name = checker.required(&raw.name, &root, "name", NAME_PURPOSE);
     let about = checker.required(&raw.about, &root, "about", ABOUT_PURPOSE);
@@ -65,7 +67,7 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
     };
 
     if !checker.notes.is_empty() {
-        return Err(checker.notes);
+        return Err(checker.0.notes);
     }
     let file = file.to_string();
     let mut plan = Plan {
@@ -87,7 +89,25 @@ pub(super) fn plan(file: &str, raw: &raw::Scenario) -> Result<Plan, Vec<Note>> {
     Ok(plan)
 }
 
-impl Checker {
+/// A [`Checker`] that also reads the sections of this database's scenarios.
+#[derive(Default)]
+struct Validator(Checker);
+
+impl Deref for Validator {
+    type Target = Checker;
+
+    fn deref(&self) -> &Checker {
+        &self.0
+    }
+}
+
+impl DerefMut for Validator {
+    fn deref_mut(&mut self) -> &mut Checker {
+        &mut self.0
+    }
+}
+
+impl Validator {
     /// A window of the workload's time.
     fn window(&mut self, text: &Option<Text>) -> Option<Window> {
         let range = self.optional(text, units::time_range)?;

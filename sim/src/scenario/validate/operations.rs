@@ -6,13 +6,14 @@
 use super::super::plan::Plan;
 use super::super::raw;
 use super::super::workload::{ListedOperation, PerKind, WorkloadPlan};
+use super::Validator;
 use super::workload::{VALUE_BYTES_LEAST, VALUE_BYTES_MOST};
 use crate::history::OperationKind;
-use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Member, Text, member_name, node_name, units};
+use crate::yaml::{Contradiction, FieldPath, Flaw, Member, Text, member_name, node_name, units};
 
 /// A copy of the plan that sends exactly `operations`, which must be non-empty and in time order.
 pub fn with_operations(plan: &Plan, operations: Vec<ListedOperation>) -> Plan {
-    let drawn = Checker::default().workload(&raw::Workload::default(), 1, 1);
+    let drawn = Validator::default().workload(&raw::Workload::default(), 1, 1);
     let clients = operations.iter().map(|operation| operation.client + 1).max().unwrap_or(1);
     let workload = WorkloadPlan {
         client_count: plan.workload.client_count.max(clients),
@@ -37,7 +38,7 @@ fn mix(operations: &[ListedOperation]) -> PerKind<u32> {
     }
 }
 
-impl Checker {
+impl Validator {
     /// Reads the operation list, if present, into the workload.
     pub(super) fn list_operations(&mut self, raw: &raw::Workload, workload: &mut WorkloadPlan) {
         let Some(listed) = &raw.operations else { return };

@@ -8,9 +8,10 @@ use std::collections::BTreeMap;
 use super::super::plan::Recoveries;
 use super::super::raw;
 use super::super::workload::{Coordinators, KeyDistribution, PerKind, ReadBy, Target, WorkloadPlan};
+use super::Validator;
 use super::truth;
 use crate::history::OperationKind;
-use crate::yaml::{Checker, Contradiction, FieldPath, Flaw, Text, TextOrMap, positive_time, units, word};
+use crate::yaml::{Contradiction, FieldPath, Flaw, Text, TextOrMap, positive_time, units, word};
 use cluster::coordinator::Level;
 
 const CLIENTS_DEFAULT: u64 = 4;
@@ -29,7 +30,7 @@ const VALUE_BYTES_DEFAULT: (u64, u64) = (16, 100);
 /// The default minimum of successful operations for each kind in the mix.
 const AT_LEAST_DEFAULT: u64 = 100;
 
-impl Checker {
+impl Validator {
     pub(super) fn workload(&mut self, raw: &raw::Workload, replication: u16, node_count: u16) -> WorkloadPlan {
         let path = FieldPath::root().key("workload");
         let (value_bytes_least, value_bytes_most) = self.value(&raw.value_bytes, VALUE_BYTES_DEFAULT, |text| {

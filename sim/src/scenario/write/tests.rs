@@ -361,7 +361,8 @@ fn plan() -> impl Strategy<Value = Plan> {
 #[track_caller]
 fn loads_equal(plan: &Plan, comments: &[String]) {
     let text = write(plan, comments);
-    let loaded = parse_of_any_length(&plan.file, &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let tree = crate::yaml::load::tree(&text).unwrap_or_else(|flaw| panic!("{flaw:?}\n{text}"));
+    let loaded = super::super::plan_of(&plan.file, &tree).unwrap_or_else(|notes| panic!("{notes:?}\n{text}"));
     assert_eq!(loaded, *plan, "{text}");
     assert!(is_valid(plan));
 }

@@ -1,0 +1,60 @@
+//! The I/O traits through which code reaches its environment, so that it runs both in production and in the simulator.
+//!
+//! The modules:
+//!
+//! ```text
+//!   clock, disk, tasks, rng   the parts of a `World`            network    frames, which a `ClusterWorld` adds
+//!   buggify                   rare but legal behaviour          contract   checks that an implementation keeps the guarantees
+//!   quantity                  sizes and counts with units
+//! ```
+//!
+//! Each trait documents what it does and does not guarantee. Methods other than `Disk::open_files_most` have no default body, so an
+//! incomplete implementation does not compile. Dispatch is static. Functions take the narrowest trait they need: one that only reads
+//! files is generic over `Disk`, not `World`.
+
+pub mod buggify;
+pub mod clock;
+pub mod contract;
+pub mod disk;
+pub mod network;
+pub mod quantity;
+pub mod rng;
+pub mod tasks;
+
+pub use buggify::{Buggify, linger};
+pub use clock::{Clock, Instant, WallTime};
+pub use disk::{Access, Directory, DirectoryEntry, Disk, DiskError, DiskErrorKind, EntryKind, File, Space};
+pub use network::{ClientId, MAX_FRAME_BYTES, Network, NodeId, Peer};
+pub use rng::Rng;
+pub use tasks::{TaskEnd, TaskHandle, Tasks};
+
+/// The environment of one process. Cheap to clone; clones share state.
+pub trait World: Clone + Send + Sync + 'static {
+    /// Time.
+    type Clock: Clock;
+    /// Durable storage.
+    type Disk: Disk;
+    /// Concurrency.
+    type Tasks: Tasks;
+
+    /// The process's clocks.
+    fn clock(&self) -> &Self::Clock;
+    /// The process's disk.
+    fn disk(&self) -> &Self::Disk;
+    /// The process's tasks.
+    fn tasks(&self) -> &Self::Tasks;
+    /// A random stream for `label`. Within one run of a process, equal labels give equal streams and different labels give
+    /// independent ones.
+    fn rng(&self, label: &str) -> Rng;
+    /// Decides whether to trigger rare but legal behaviour.
+    fn buggify(&self) -> &Buggify;
+}
+
+/// A world with a network: what a cluster node, or a client of one, runs in.
+pub trait ClusterWorld: World {
+    /// Frames to and from other processes.
+    type Network: Network;
+
+    /// This process's end of the network.
+    fn network(&self) -> &Self::Network;
+}

@@ -1,0 +1,244 @@
+//! Parses and serializes one entry under `faults`: a start condition, a duration and exactly one declared fault.
+//!
+//! ```text
+//!   { at: 5s, for: 1s, disk_error: { node: n2, operation: sync, file: wal, nth: 3 } } ◀──▶ FaultPlan
+//!     ╰─ timing keys   ╰─ a fault key; its declaration parses the value
+//! ```
+//!
+//! A fault that might never fire is rejected, because a run without it would be `vacuous`. A fault that overlaps itself is also
+//! rejected, because ending the first occurrence would end the second.
+
+use super::action::Action;
+use super::declaration::{Declaration, Lasts};
+use super::given::Given;
+use super::trigger::{Trigger, WhenText};
+use super::{all, trigger};
+use crate::yaml::{self, Checker, Contradiction, FieldPath, Node, Text, TimeRange, field, map, time_text, units};
+
+const OCCURRENCES_MAX: u64 = 100_000;
+const EVERY_MICROS_LEAST: u64 = 1_000;
+
+/// The timing keys that an entry accepts besides the fault key.
+const OWN_KEYS: [&str; 6] = ["at", "every", "from", "until", "when", "for"];
+
+/// One entry under `faults`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FaultPlan {
+    /// When it begins.
+    pub times: Times,
+    /// Duration. With `None`, the fault lasts until the workload ends, unless the action sets its own duration.
+    pub lasts: Option<TimeRange>,
+    /// What it does.
+    pub action: Action,
+}
+
+/// When a fault begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Times {
+    /// Once.
+    At {
+        /// Start time, before the workload ends.
+        micros: u64,
+    },
+    /// Repeatedly: first at `from` + `every`, then at intervals of `every`.
+    Every {
+        /// The interval, sampled each time; at least 1 ms.
+        every: TimeRange,
+        /// Start of the window.
+        from_micros: u64,
+        /// Latest start time; no later than the end of the workload.
+        until_micros: u64,
+    },
+    /// Once, at the moment a trigger fires.
+    When(Trigger),
+}
+
+impl Times {
+    /// A lower bound on the start time.
+    pub fn from_micros(&self) -> u64 {
+        match self {
+            Self::At { micros } => *micros,
+            Self::Every { from_micros, .. } => *from_micros,
+            Self::When(trigger) => trigger.from_micros,
+        }
+    }
+}
+
+/// The unparsed timing fields of an entry.
+#[derive(Default)]
+struct Timing {
+    at: Option<Text>,
+    every: Option<Text>,
+    from: Option<Text>,
+    until: Option<Text>,
+    when: Option<WhenText>,
+    lasts: Option<Text>,
+}
+
+impl Checker {
+    /// Parses and validates a scenario's faults.
+    #[doc(hidden)]
+    pub fn faults(&mut self, entries: &[Node]) -> Vec<FaultPlan> {
+        let path = FieldPath::root().key("faults");
+        let read: Vec<(usize, FaultPlan)> = entries
+            .iter()
+            .enumerate()
+            .filter_map(|(position, entry)| Some((position, self.fault(entry, &path.index(position))?)))
+            .collect();
+        self.one_owner_a_setting(&read);
+        self.somebody_to_crash(&read);
+        self.events_happen(&read, entries.len());
+        read.into_iter().map(|(_, fault)| fault).collect()
+    }
+
+    fn fault(&mut self, entry: &Node, path: &FieldPath) -> Option<FaultPlan> {
+        let keys: Vec<&'static str> = OWN_KEYS.into_iter().chain(all().map(|declared| declared.key)).collect();
+        let mut entries = yaml::entries(entry, path, &keys, &mut self.notes);
+        entries.retain(|(_, value)| *value != Node::Null);
+        let timing = self.timing(&entries, path);
+        let times = self.times(&timing, path);
+        let action = self.action(&entries, times, path);
+        let lasts = self.optional(&timing.lasts, units::time_range);
+        if let (Some(text), Some(TimeRange { least_micros: 0, .. })) = (&timing.lasts, lasts) {
+            self.refuse(text.path.clone(), Contradiction::ChangesNothing);
+        }
+        let (times, action) = (times?, action?);
+        match (&action.declaration().effects.lasts, times, lasts) {
+            (Lasts::OfItself(reason) | Lasts::AtOnce(reason), _, Some(_)) => {
+                self.refuse(path.key("for"), Contradiction::ForMeansNothing { reason });
+            }
+            (Lasts::AsSaid, Times::Every { .. }, None) if timing.lasts.is_none() => {
+                self.refuse(path.clone(), Contradiction::EveryNeedsFor);
+            }
+            (Lasts::AsSaid, Times::Every { every, .. }, Some(lasts)) if lasts.most_micros > every.least_micros => {
+                let (longest, shortest) = (time_text(lasts.most_micros), time_text(every.least_micros));
+                self.refuse(path.key("for"), Contradiction::OverlapsItself { longest, shortest });
+            }
+            _ => {}
+        }
+        Some(FaultPlan { times, lasts, action })
+    }
+
+    fn timing(&mut self, entries: &[&(String, Node)], path: &FieldPath) -> Timing {
+        let mut timing = Timing::default();
+        for (key, value) in entries {
+            let text = match key.as_str() {
+                "at" => &mut timing.at,
+                "every" => &mut timing.every,
+                "from" => &mut timing.from,
+                "until" => &mut timing.until,
+                "for" => &mut timing.lasts,
+                "when" => {
+                    timing.when = yaml::value(value, &path.key(key), &mut self.notes);
+                    continue;
+                }
+                _ => continue,
+            };
+            *text = yaml::value(value, &path.key(key), &mut self.notes);
+        }
+        timing
+    }
+
+    /// Parses the entry's single fault key.
+    fn action(&mut self, entries: &[&(String, Node)], times: Option<Times>, path: &FieldPath) -> Option<Action> {
+        let found: Vec<(&'static Declaration, &Node)> = all()
+            .filter_map(|declared| {
+                let (_, value) = entries.iter().find(|(key, _)| key == declared.key)?;
+                Some((declared, value))
+            })
+            .collect();
+        let [(declared, value)] = found[..] else {
+            let valid = all().map(|declared| declared.key).collect::<Vec<_>>().join(", ");
+            let found: Vec<&str> = found.iter().map(|(declared, _)| declared.key).collect();
+            let found = if found.is_empty() { "none".to_string() } else { found.join(" and ") };
+            self.refuse(path.clone(), Contradiction::OneAction { valid, found });
+            return None;
+        };
+        let first_micros = times.map(|times| match times {
+            Times::Every { every, from_micros, .. } => from_micros + every.least_micros,
+            times => times.from_micros(),
+        });
+        (declared.read)(&mut Given::new(self, declared, value, path.key(declared.key), first_micros))
+    }
+
+    fn times(&mut self, raw: &Timing, path: &FieldPath) -> Option<Times> {
+        match (&raw.at, &raw.every, &raw.when) {
+            (None, None, Some(when)) => {
+                if let Some(text) = &raw.until {
+                    self.refuse(text.path.clone(), Contradiction::OnlyWithEvery { key: "until" });
+                }
+                let from_micros = self.value(&raw.from, 0, units::time);
+                if let Some(text) = &raw.from {
+                    self.before_the_end(from_micros, text);
+                }
+                self.trigger(when, from_micros, &path.key("when")).map(Times::When)
+            }
+            (Some(at), None, None) => {
+                for (field, key) in [(&raw.from, "from"), (&raw.until, "until")] {
+                    if let Some(text) = field {
+                        self.refuse(text.path.clone(), Contradiction::OnlyWithEvery { key });
+                    }
+                }
+                let micros = self.optional(&raw.at, units::time)?;
+                self.before_the_end(micros, at);
+                Some(Times::At { micros })
+            }
+            (None, Some(every), None) => self.times_every(raw, every),
+            _ => {
+                self.refuse(path.clone(), Contradiction::OneOfAtAndEvery);
+                None
+            }
+        }
+    }
+
+    fn times_every(&mut self, raw: &Timing, every_text: &Text) -> Option<Times> {
+        let end_micros = self.duration_micros;
+        let every = self.optional(&raw.every, |text| {
+            let every = units::time_range(text)?;
+            let most = units::TIME_MICROS_MAX;
+            units::within_bounds(text, every.least_micros, EVERY_MICROS_LEAST, most, time_text)?;
+            Ok(every)
+        })?;
+        let from_micros = self.value(&raw.from, 0, units::time);
+        let until_micros = self.value(&raw.until, end_micros, units::time);
+        if let Some(until) = raw.until.as_ref().filter(|_| until_micros > end_micros) {
+            self.refuse(until.path.clone(), Contradiction::AfterTheEnd { end: time_text(end_micros) });
+        }
+        let first_micros_most = from_micros + every.most_micros;
+        if first_micros_most > until_micros || first_micros_most >= end_micros {
+            let (first, until) = (time_text(first_micros_most), time_text(until_micros.min(end_micros)));
+            self.refuse(every_text.path.clone(), Contradiction::MayNeverFire { first, until });
+        }
+        let times = until_micros.saturating_sub(from_micros) / every.least_micros;
+        if times > OCCURRENCES_MAX {
+            self.refuse(every_text.path.clone(), Contradiction::TooOften { times, times_max: OCCURRENCES_MAX });
+        }
+        Some(Times::Every { every, from_micros, until_micros })
+    }
+
+    #[doc(hidden)]
+    pub fn before_the_end(&mut self, micros: u64, text: &Text) {
+        if micros >= self.duration_micros {
+            let end = time_text(self.duration_micros);
+            self.refuse(text.path.clone(), Contradiction::AfterTheEnd { end });
+        }
+    }
+}
+
+/// Serializes an entry under `faults` as one line of YAML.
+pub fn fault_text(fault: &FaultPlan) -> String {
+    let FaultPlan { times, lasts, action } = fault;
+    let mut fields = match times {
+        Times::At { micros } => vec![field("at", time_text(*micros))],
+        Times::Every { every, from_micros, until_micros } => vec![
+            field("every", every),
+            field("from", time_text(*from_micros)),
+            field("until", time_text(*until_micros)),
+        ],
+        Times::When(waits) => vec![field("when", trigger::write(waits)), field("from", time_text(waits.from_micros))],
+    };
+    fields.extend(lasts.map(|lasts| field("for", lasts)));
+    let declared = action.declaration();
+    fields.push(field(declared.key, (declared.write)(action)));
+    map(fields)
+}

@@ -1,0 +1,286 @@
+//! Triggers: faults that start on an event (`when`) instead of at a time (`at`).
+//!
+//! ```text
+//!   when: { node: n2, operation: sync, file: wal, count: 3 }             n2's third sync of a log
+//!   when: { message: write_back, from: n1, to: any, after: heal }        the first write-back of n1 after a heal
+//!   when: { event: restart, node: n2 }                                   n2 is started again
+//! ```
+//!
+//! A trigger fires when a disk operation takes effect, before its completion is reported, or when a message is handed to the
+//! network. It fires once. A trigger that never fires makes the run `vacuous`.
+
+use std::fmt;
+
+use serde::Deserialize;
+use stormglass_world::NodeId;
+
+use super::action::Action;
+use super::declaration::Ends;
+use super::entry::{FaultPlan, Times};
+use super::given::{file_kind, message_kind};
+use crate::yaml::{Checker, Contradiction, FieldPath, Member, Text, field, map, time_text, units, word};
+use stormglass_runtime::{FileKind, FileOperation, MessageKind};
+
+const COUNT_MAX: u64 = 1_000_000_000;
+
+const OF_OPERATIONS: &str = "this trigger waits for an `operation`";
+const OF_MESSAGES: &str = "this trigger waits for a `message`";
+const OF_NODES: &str = "use `from` and `to` to select a message's sender and receiver";
+const HEAL_OF_NOBODY: &str = "a heal is not specific to a node";
+
+/// A condition that starts a fault on the nth occurrence of an event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Trigger {
+    /// What is counted.
+    pub what: Happening,
+    /// The occurrence that fires the trigger, from 1.
+    pub count: u64,
+    /// Counting starts after this event.
+    pub after: Option<Event>,
+    /// Nothing is counted before this time.
+    pub from_micros: u64,
+}
+
+/// What a trigger counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Happening {
+    /// A disk operation.
+    Operation {
+        /// The node; `None` matches any.
+        node: Option<NodeId>,
+        /// The operation type.
+        operation: FileOperation,
+        /// The file type; `None` matches every file and directory.
+        file: Option<FileKind>,
+    },
+    /// A message.
+    Message {
+        /// Which kind; `None` for any.
+        message: Option<MessageKind>,
+        /// The sender; `None` matches any.
+        from: Option<Member>,
+        /// The receiver; `None` matches any.
+        to: Option<Member>,
+    },
+    /// An event caused by another fault.
+    Event(Event),
+}
+
+/// An event caused by a fault.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Event {
+    /// A network fault ends.
+    Heal,
+    /// A crashed node restarts.
+    Restart {
+        /// Which; `None` for any.
+        node: Option<NodeId>,
+    },
+}
+
+impl Trigger {
+    /// Renames the members that the trigger refers to. Returns false if one of them was removed.
+    pub fn rename(&mut self, renamed: &dyn Fn(Member) -> Option<Member>) -> bool {
+        let node = |node: &mut Option<NodeId>| match *node {
+            None => true,
+            Some(known) => match renamed(Member::Node(known)) {
+                Some(Member::Node(new)) => node.replace(new).is_some(),
+                _ => false,
+            },
+        };
+        let member = |member: &mut Option<Member>| match *member {
+            None => true,
+            Some(known) => renamed(known).is_some_and(|new| member.replace(new).is_some()),
+        };
+        match &mut self.what {
+            Happening::Operation { node: whose, .. } | Happening::Event(Event::Restart { node: whose }) => node(whose),
+            Happening::Message { from, to, .. } => member(from) && member(to),
+            Happening::Event(Event::Heal) => true,
+        }
+    }
+}
+
+impl fmt::Display for Trigger {
+    /// Formats as `number 3 of sync of a wal on n2 after heal`.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "number {} of ", self.count)?;
+        match self.what {
+            Happening::Operation { node, operation, file } => {
+                write!(formatter, "{operation}")?;
+                if let Some(file) = file {
+                    write!(formatter, " of a {file}")?;
+                }
+                if let Some(node) = node {
+                    write!(formatter, " on {node}")?;
+                }
+            }
+            Happening::Message { message, from, to } => {
+                formatter.write_str(message.map_or("message", MessageKind::name))?;
+                if let Some(from) = from {
+                    write!(formatter, " from {from}")?;
+                }
+                if let Some(to) = to {
+                    write!(formatter, " to {to}")?;
+                }
+            }
+            Happening::Event(event) => write!(formatter, "{event}")?,
+        }
+        if let Some(after) = self.after {
+            write!(formatter, " after {after}")?;
+        }
+        if self.from_micros > 0 {
+            write!(formatter, " from {} on", time_text(self.from_micros))?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Event {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Heal => formatter.write_str("heal"),
+            Self::Restart { node: None } => formatter.write_str("restart"),
+            Self::Restart { node: Some(node) } => write!(formatter, "restart of {node}"),
+        }
+    }
+}
+
+/// An unparsed trigger.
+#[derive(Debug, Clone, Default, Deserialize)]
+pub(super) struct WhenText {
+    node: Option<Text>,
+    operation: Option<Text>,
+    file: Option<Text>,
+    message: Option<Text>,
+    from: Option<Text>,
+    to: Option<Text>,
+    event: Option<Text>,
+    count: Option<Text>,
+    after: Option<Text>,
+}
+
+impl Checker {
+    pub(super) fn trigger(&mut self, raw: &WhenText, from_micros: u64, path: &FieldPath) -> Option<Trigger> {
+        let what = match (&raw.operation, &raw.message, &raw.event) {
+            (Some(_), None, None) => self.operation_of(raw)?,
+            (None, Some(_), None) => self.message_of(raw),
+            (None, None, Some(_)) => Happening::Event(self.event_of(raw)?),
+            _ => {
+                self.refuse(path.clone(), Contradiction::OneHappening);
+                return None;
+            }
+        };
+        let count = self.value(&raw.count, 1, |text| units::whole_number(text, 1, COUNT_MAX));
+        let events = [("heal", Event::Heal), ("restart", Event::Restart { node: None })];
+        let after = self.optional(&raw.after, |text| word(text, &events));
+        Some(Trigger { what, count, after, from_micros })
+    }
+
+    fn operation_of(&mut self, raw: &WhenText) -> Option<Happening> {
+        self.not_here(&[(&raw.from, "from", OF_MESSAGES), (&raw.to, "to", OF_MESSAGES)]);
+        let operation = self.optional(&raw.operation, |text| {
+            word(text, &FileOperation::ALL.map(|operation| (operation.name(), operation)))
+        })?;
+        Some(Happening::Operation {
+            node: self.node_or_any(&raw.node),
+            operation,
+            file: self.optional(&raw.file, file_kind),
+        })
+    }
+
+    fn message_of(&mut self, raw: &WhenText) -> Happening {
+        self.not_here(&[(&raw.node, "node", OF_NODES), (&raw.file, "file", OF_OPERATIONS)]);
+        Happening::Message {
+            message: self.value(&raw.message, None, message_kind),
+            from: self.member_or_any(&raw.from),
+            to: self.member_or_any(&raw.to),
+        }
+    }
+
+    fn event_of(&mut self, raw: &WhenText) -> Option<Event> {
+        let others =
+            [(&raw.from, "from", OF_MESSAGES), (&raw.to, "to", OF_MESSAGES), (&raw.file, "file", OF_OPERATIONS)];
+        self.not_here(&others);
+        let is_restart = self.optional(&raw.event, |text| word(text, &[("heal", false), ("restart", true)]))?;
+        if !is_restart {
+            self.not_here(&[(&raw.node, "node", HEAL_OF_NOBODY)]);
+            return Some(Event::Heal);
+        }
+        Some(Event::Restart { node: self.node_or_any(&raw.node) })
+    }
+
+    fn not_here(&mut self, fields: &[(&Option<Text>, &'static str, &'static str)]) {
+        for (text, key, reason) in fields {
+            if let Some(text) = text {
+                self.refuse(text.path.clone(), Contradiction::MeansNothing { key, reason });
+            }
+        }
+    }
+
+    fn node_or_any(&mut self, raw: &Option<Text>) -> Option<NodeId> {
+        raw.as_ref().filter(|text| text.text != "any").and_then(|text| self.node(text))
+    }
+
+    fn member_or_any(&mut self, raw: &Option<Text>) -> Option<Member> {
+        raw.as_ref().filter(|text| text.text != "any").and_then(|text| self.member(text))
+    }
+
+    /// Rejects triggers that wait for an event that no other fault causes. Skipped unless every fault parsed.
+    pub(super) fn events_happen(&mut self, read: &[(usize, FaultPlan)], count: usize) {
+        if read.len() < count {
+            return;
+        }
+        for (position, fault) in read {
+            let Times::When(trigger) = fault.times else { continue };
+            let waited = match trigger.what {
+                Happening::Event(event) => Some(event),
+                _ => None,
+            };
+            for event in waited.into_iter().chain(trigger.after) {
+                let happens = read.iter().any(|(other, fault)| other != position && causes(&fault.action, event));
+                if !happens {
+                    let path = FieldPath::root().key("faults").index(*position).key("when");
+                    self.refuse(path, Contradiction::EventNeverHappens { event: event.to_string() });
+                }
+            }
+        }
+    }
+}
+
+/// Whether the end of a fault causes `event`.
+fn causes(action: &Action, event: Event) -> bool {
+    let ends = match event {
+        Event::Heal => Ends::Healed,
+        Event::Restart { .. } => Ends::Restarted,
+    };
+    action.declaration().effects.ends == ends
+}
+
+/// Serializes a trigger, except for `from_micros`.
+pub(super) fn write(trigger: &Trigger) -> String {
+    let Trigger { what, count, after, from_micros: _ } = trigger;
+    let any = "any".to_string();
+    let mut fields = match what {
+        Happening::Operation { node, operation, file } => {
+            let node = node.map_or(any, |node| node.to_string());
+            let mut fields = vec![field("node", node), field("operation", operation)];
+            fields.extend(file.map(|file| field("file", file)));
+            fields
+        }
+        Happening::Message { message, from, to } => {
+            let member = |member: &Option<Member>| member.map_or("any".to_string(), |member| member.to_string());
+            let message = message.map_or(any, |message| message.to_string());
+            vec![field("message", message), field("from", member(from)), field("to", member(to))]
+        }
+        Happening::Event(Event::Heal) => vec![field("event", "heal")],
+        Happening::Event(Event::Restart { node }) => {
+            vec![field("event", "restart"), field("node", node.map_or(any, |node| node.to_string()))]
+        }
+    };
+    fields.push(field("count", count));
+    fields.extend(after.map(|after| match after {
+        Event::Heal => field("after", "heal"),
+        Event::Restart { .. } => field("after", "restart"),
+    }));
+    map(fields)
+}

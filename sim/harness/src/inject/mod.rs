@@ -1,0 +1,173 @@
+//! Fault injection. Each fault is a task that waits for its time or trigger, injects the fault and heals it.
+//!
+//! ```text
+//!   at: 5s               wait ─────────────▶ inject ── until its end ──▶ heal ─▶ hit count
+//!   when: a sync ...     watch ─▶ fired ───▶ inject at the same instant
+//!                              ╰▶ never fires before the workload ends: the run is vacuous
+//! ```
+//!
+//! A fault still active when the workload ends is healed then. Each reports how many messages or operations it affected, because a fault
+//! with no hits proves nothing. Each fault has its own random stream.
+
+mod disks;
+mod links;
+mod machines;
+mod network;
+
+use stormglass_runtime::{DiskCopy, Laboratory, Latency, Mark, SimulatedNode, Watch, Watched};
+use stormglass_world::{ClientId, NodeId, Peer, Rng};
+
+pub use self::links::LinkChanges;
+use crate::fault::{Event, Happening, Injection, Power, Trigger};
+use crate::schedule::ScheduledFault;
+use crate::yaml::{self, Member};
+
+/// The machines of a run, and how the system under test is started and stopped on them.
+pub trait Machines: Send + Sync {
+    /// The nodes that faults may hit.
+    fn nodes(&self) -> Vec<NodeId>;
+    /// A node's machine.
+    fn machine(&self, node: NodeId) -> &SimulatedNode;
+    /// Claims a node for a fault, which must restart and release it. False if it is already claimed.
+    fn claim(&self, node: NodeId) -> bool;
+    /// Ends a claim.
+    fn release(&self, node: NodeId);
+    /// Starts a node's process.
+    fn start(&self, node: NodeId);
+    /// Crashes a node, and returns how much that hit.
+    fn strike(&self, power: Power, node: NodeId) -> u64;
+    /// Whether a rolling restart may shut nodes down instead of killing them.
+    fn may_shut_down(&self) -> bool;
+    /// Shuts a node down gracefully, and returns how much that hit.
+    fn shut_down(&self, node: NodeId) -> impl Future<Output = u64> + Send;
+    /// Cuts a node's power and replaces its disk. Returns the old disk and the number of files removed or changed.
+    fn swap_disk(&self, node: NodeId, new: Option<&DiskCopy>, loss: Loss) -> (DiskCopy, u64);
+}
+
+/// Whether a system can notice that a disk was replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Loss {
+    /// It is empty, or from an earlier start of the node.
+    Detectable,
+    /// It is a snapshot of the process that was running.
+    Silent,
+}
+
+/// Injects one fault.
+pub struct Injector<M> {
+    /// The run.
+    pub laboratory: Laboratory,
+    /// Its machines.
+    pub machines: M,
+    /// The fault's random stream.
+    pub rng: Rng,
+    links: LinkChanges,
+    zero: u64,
+    /// The disk snapshot that this fault restores, and the node's incarnation when it was taken.
+    copy: Option<(DiskCopy, u64)>,
+}
+
+impl<M: Machines> Injector<M> {
+    /// An injector for the fault at this place in a schedule. The workload began at `zero_micros`.
+    pub fn new(laboratory: &Laboratory, machines: M, links: &LinkChanges, place: usize, zero_micros: u64) -> Self {
+        let (rng, links) = (laboratory.rng(&format!("injection {place}")), links.clone());
+        Self { laboratory: laboratory.clone(), machines, links, zero: zero_micros, rng, copy: None }
+    }
+
+    /// Waits for a fault's start. Returns that time and the time to heal it; `None` if its trigger never fires.
+    pub async fn wait_for(&mut self, fault: &ScheduledFault, duration: u64) -> Option<(u64, u64)> {
+        self.take_copy(&fault.injection).await;
+        let at_micros = self.begins(fault, duration).await?;
+        let end = match fault.when {
+            None => fault.until_micros.unwrap_or(duration),
+            Some(_) => fault.lasts_micros.map_or(duration, |lasts| duration.min(at_micros + lasts)),
+        };
+        Some((at_micros, end))
+    }
+
+    /// Waits until `micros` of the workload have passed.
+    pub async fn wait_until(&self, micros: u64) {
+        self.laboratory.sleep_until_micros(self.zero + micros).await;
+    }
+
+    /// Microseconds since the workload started.
+    pub fn now(&self) -> u64 {
+        self.laboratory.now_micros() - self.zero
+    }
+
+    /// Microseconds until this time of the workload.
+    pub fn micros_until(&self, micros: u64) -> u64 {
+        micros.saturating_sub(self.now())
+    }
+
+    /// If the fault restores a snapshot, waits for the snapshot time and takes it.
+    async fn take_copy(&mut self, injection: &Injection) {
+        if let Injection::ReplaceDisk { node, taken_micros: Some(taken), .. } = injection {
+            self.wait_until(*taken).await;
+            let machine = self.machines.machine(*node);
+            self.copy = Some((machine.disk().copy(), machine.starts()));
+        }
+    }
+
+    /// Waits for a fault's start and returns the time; `None` if its trigger never fires.
+    async fn begins(&self, fault: &ScheduledFault, duration: u64) -> Option<u64> {
+        let Some(trigger) = fault.when else {
+            self.wait_until(fault.at_micros).await;
+            return Some(fault.at_micros);
+        };
+        if fault.at_micros > self.now() {
+            self.wait_until(fault.at_micros).await;
+        }
+        let watch = self.laboratory.watch(watch(&trigger));
+        tokio::select! {
+            biased;
+            micros = watch.fired() => Some(micros - self.zero),
+            () = self.wait_until(duration) => None,
+        }
+    }
+
+    /// Injects a fault, heals it at `end`, and returns its hit count; `None` for a fault that only the system itself can inject.
+    pub async fn inject(&self, injection: &Injection, end: u64) -> Option<u64> {
+        if let Some(met) = self.inject_network(injection, end).await {
+            return Some(met);
+        }
+        if let Some(met) = self.inject_disk(injection, end).await {
+            return Some(met);
+        }
+        self.inject_machine(injection, end).await
+    }
+}
+
+/// Converts a scenario trigger to a simulator watch.
+fn watch(trigger: &Trigger) -> Watch {
+    let mark = |event| match event {
+        Event::Heal => Mark::Heal,
+        Event::Restart { node } => Mark::Restart(node),
+    };
+    let what = match trigger.what {
+        Happening::Operation { node, operation, file } => Watched::Operation { node, operation, file },
+        Happening::Message { message, from, to } => {
+            Watched::Message { message, from: from.as_ref().map(peer), to: to.as_ref().map(peer) }
+        }
+        Happening::Event(event) => Watched::Mark(mark(event)),
+    };
+    Watch { what, count: trigger.count, after: trigger.after.map(mark) }
+}
+
+/// The network identity of a plan's node or client.
+pub fn peer(member: &Member) -> Peer {
+    match member {
+        Member::Node(node) => Peer::Node(*node),
+        Member::Client(number) => Peer::Client(ClientId(u64::from(*number))),
+    }
+}
+
+/// The distribution that a scenario describes.
+pub fn latency(latency: yaml::Latency) -> Latency {
+    if latency.median_micros == latency.p99_micros {
+        Latency::fixed(latency.median_micros)
+    } else {
+        Latency::quantiles(latency.median_micros, latency.p99_micros)
+    }
+}

@@ -1,0 +1,83 @@
+//! Captures panics in the code under test, so that they are reported as failures with a source location instead of printed.
+//!
+//! ```text
+//!   thread of a run ── watch(slot) ──▶ a panic anywhere in it ── hook ──▶ slot: "wal/mod.rs:120: message"
+//!   any other thread ────────────────▶ a panic ── hook ──▶ the previous hook
+//! ```
+//!
+//! A caught panic's payload has no location. Only the process-wide panic hook has it, so the hook checks whether its thread belongs to
+//! a run. With RUST_BACKTRACE set, the usual report is printed as well.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::panic::{self, PanicHookInfo};
+use std::sync::{Arc, Mutex, Once, PoisonError};
+
+/// Starts the description of a panic; its location follows.
+pub const PANICKED_AT: &str = "the code under test panicked at ";
+
+/// Holds the description of a run's first panic.
+#[derive(Debug, Clone, Default)]
+pub struct PanicSlot(Arc<Mutex<Option<String>>>);
+
+thread_local! {
+    static WATCHED: RefCell<Option<PanicSlot>> = const { RefCell::new(None) };
+}
+
+impl PanicSlot {
+    /// Records this thread's panics in the slot from now on.
+    pub fn watch(self) {
+        static INSTALLED: Once = Once::new();
+        INSTALLED.call_once(install);
+        WATCHED.set(Some(self));
+    }
+
+    /// The recorded description, or else the message of the caught panic.
+    pub fn told(&self, caught: &(dyn Any + Send)) -> String {
+        let told = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
+        format!("{PANICKED_AT}{}", told.unwrap_or_else(|| format!("an unknown location: {}", message(caught))))
+    }
+}
+
+fn install() {
+    let before = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        let watched = WATCHED.with_borrow(Clone::clone);
+        if let Some(slot) = &watched {
+            slot.0.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| described(panic));
+        }
+        if watched.is_none() || std::env::var_os("RUST_BACKTRACE").is_some() {
+            before(panic);
+        }
+    }));
+}
+
+fn described(panic: &PanicHookInfo<'_>) -> String {
+    let place = panic.location().map_or("an unknown location".to_string(), |at| format!("{}:{}", at.file(), at.line()));
+    format!("{place}: {}", message(panic.payload()))
+}
+
+fn message(payload: &(dyn Any + Send)) -> &str {
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("without a message")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_panic_of_a_run_is_reported_with_its_location() {
+        let slot = PanicSlot::default();
+        let watched = slot.clone();
+        let caught = std::thread::spawn(move || {
+            watched.watch();
+            drop(panic::catch_unwind(|| panic!("the log of {} is torn", "n3")));
+            panic!("and then some");
+        });
+        let caught = caught.join().expect_err("it panics");
+        let told = slot.told(&*caught);
+        assert!(told.starts_with("the code under test panicked at ") && told.contains("src/panics.rs:"), "{told}");
+        assert!(told.ends_with(": the log of n3 is torn"), "{told}");
+    }
+}

@@ -1,0 +1,301 @@
+//! The single-threaded executor. It polls tasks in a seeded random order and advances time only when all are blocked.
+//!
+//! ```text
+//!   ready   [n2's task, main, n1's task] ── pick at random ──▶ if its process is  running: poll
+//!     ▲                                                                           paused:  hold until resumed
+//!     │ wake                                                                      ended:   drop
+//!   empty?  advance to the next event (`events`) and wake its tasks; no next event is a deadlock, and the run panics
+//! ```
+//!
+//! A task that keeps yielding without blocking slows the run but does not stop time, which advances anyway after ten million polls.
+//!
+//! madsim's executor is not used because its tasks and timers cost three times as much.
+
+use std::cell::RefMut;
+use std::future::Future;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, Wake, Waker};
+
+use stormglass_world::Rng;
+
+use super::confined::Confined;
+use super::state::{ProcessIndex, Shared};
+
+/// Polls after which time advances even if tasks are ready.
+const POLLS_OF_A_MOMENT_MOST: u64 = 10_000_000;
+
+/// A task's owner: a process or the test harness.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Owner(usize);
+
+impl Owner {
+    pub(super) const LABORATORY: Self = Self(0);
+}
+
+impl From<ProcessIndex> for Owner {
+    fn from(process: ProcessIndex) -> Self {
+        Self(process.0 as usize + 1)
+    }
+}
+
+/// Task metadata.
+#[derive(Debug)]
+pub(super) struct Label {
+    owner: Owner,
+    /// Index into `existing`.
+    number: usize,
+    cancelled: AtomicBool,
+}
+
+type Runnable = async_task::Runnable<Label>;
+
+/// A task's future. Boxed because database futures are kilobytes in size and are moved several times; type-erased so that the
+/// executor is not monomorphized for each.
+pub(super) type Work<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+
+/// A handle to a spawned task.
+pub(super) type Task<T> = async_task::Task<T, Label>;
+
+/// Whether an owner's tasks may run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+enum Fate {
+    #[default]
+    Running,
+    Paused,
+    Ended,
+}
+
+/// Per-owner state.
+#[derive(Debug, Default)]
+struct Owned {
+    fate: Fate,
+    /// The number of live tasks.
+    tasks: usize,
+}
+
+/// A slot of the task table; `None` if free.
+type Existing = Option<(Owner, Waker)>;
+
+#[derive(Default)]
+struct Inner {
+    /// Runnable tasks; `None` is the main future.
+    ready: Vec<Option<Runnable>>,
+    /// Runnable tasks of paused processes.
+    held: Vec<Runnable>,
+    owners: Vec<Owned>,
+    existing: Vec<Existing>,
+    free: Vec<usize>,
+    /// Woken when any owner's last task is dropped.
+    gone_waiters: Vec<Waker>,
+}
+
+impl Inner {
+    fn owned(&mut self, owner: Owner) -> &mut Owned {
+        if self.owners.len() <= owner.0 {
+            self.owners.resize_with(owner.0 + 1, Owned::default);
+        }
+        &mut self.owners[owner.0]
+    }
+}
+
+/// Every task of a run.
+#[derive(Debug, Default)]
+pub(super) struct TaskTable {
+    inner: Confined<Inner>,
+}
+
+impl TaskTable {
+    /// Never held while a waker is woken, nor while anything that a task owns is dropped.
+    #[inline]
+    fn lock(&self) -> RefMut<'_, Inner> {
+        self.inner.lock()
+    }
+
+    /// The number of an owner's tasks that have not been dropped yet.
+    pub(super) fn count(&self, owner: impl Into<Owner>) -> usize {
+        self.lock().owned(owner.into()).tasks
+    }
+
+    /// Cancels all of an owner's tasks. Each is dropped when the executor next picks it.
+    pub(super) fn end(&self, owner: impl Into<Owner>) {
+        let owner = owner.into();
+        let (wakers, held) = {
+            let mut inner = self.lock();
+            inner.owned(owner).fate = Fate::Ended;
+            let of_owner = inner.existing.iter().flatten().filter(|(of, _)| *of == owner);
+            let wakers: Vec<Waker> = of_owner.map(|(_, waker)| waker.clone()).collect();
+            (wakers, inner.release(owner))
+        };
+        held.into_iter().for_each(Runnable::schedule);
+        wakers.iter().for_each(Waker::wake_by_ref);
+    }
+
+    /// Pauses or resumes all tasks of a process.
+    pub(super) fn pause(&self, process: ProcessIndex, is_paused: bool) {
+        let held = {
+            let mut inner = self.lock();
+            let owned = inner.owned(process.into());
+            if owned.fate == Fate::Ended {
+                return;
+            }
+            owned.fate = if is_paused { Fate::Paused } else { Fate::Running };
+            if is_paused { Vec::new() } else { inner.release(process.into()) }
+        };
+        held.into_iter().for_each(Runnable::schedule);
+    }
+
+    /// Wakes `waker` when any owner's last task is dropped.
+    pub(super) fn wake_when_gone(&self, waker: Waker) {
+        self.lock().gone_waiters.push(waker);
+    }
+
+    /// Picks a ready task at random; `None` if there is none.
+    fn next(&self, order: &mut Rng) -> Option<Next> {
+        let mut inner = self.lock();
+        loop {
+            let drawn = match inner.ready.len() {
+                0 => return None,
+                1 => 0,
+                ready => order.below(ready as u64) as usize,
+            };
+            let Some(task) = inner.ready.swap_remove(drawn) else { return Some(Next::Main) };
+            let label = task.metadata();
+            let is_cancelled = label.cancelled.load(Ordering::Relaxed);
+            match inner.owners[label.owner.0].fate {
+                Fate::Ended => return Some(Next::Drop(task)),
+                _ if is_cancelled => return Some(Next::Drop(task)),
+                Fate::Running => return Some(Next::Poll(task)),
+                Fate::Paused => inner.held.push(task),
+            }
+        }
+    }
+}
+
+impl Inner {
+    /// Removes and returns the tasks held while the owner was paused.
+    fn release(&mut self, owner: Owner) -> Vec<Runnable> {
+        self.held.extract_if(.., |task| task.metadata().owner == owner).collect()
+    }
+}
+
+enum Next {
+    Main,
+    Poll(Runnable),
+    Drop(Runnable),
+}
+
+/// Counts one task for as long as its future exists.
+struct Place {
+    shared: Arc<Shared>,
+    owner: Owner,
+    number: usize,
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        let (_waker, waiters) = {
+            let mut inner = self.shared.tasks.lock();
+            let waker = inner.existing[self.number].take();
+            inner.free.push(self.number);
+            let owned = inner.owned(self.owner);
+            owned.tasks -= 1;
+            let is_last = owned.tasks == 0;
+            (waker, if is_last { std::mem::take(&mut inner.gone_waiters) } else { Vec::new() })
+        };
+        waiters.into_iter().for_each(Waker::wake);
+    }
+}
+
+/// Adds a task, which is ready at once.
+pub(super) fn spawn<T: Send + 'static>(shared: &Arc<Shared>, owner: Owner, future: Work<T>) -> Task<T> {
+    let number = {
+        let mut inner = shared.tasks.lock();
+        inner.owned(owner).tasks += 1;
+        inner.free.pop().unwrap_or_else(|| {
+            inner.existing.push(None);
+            inner.existing.len() - 1
+        })
+    };
+    let place = Place { shared: Arc::clone(shared), owner, number };
+    let label = Label { owner, number, cancelled: AtomicBool::new(false) };
+    let table = Arc::clone(shared);
+    let (task, handle) = async_task::Builder::new().metadata(label).spawn(
+        move |_label| async move {
+            let _place = place;
+            future.await
+        },
+        move |task| table.tasks.lock().ready.push(Some(task)),
+    );
+    shared.tasks.lock().existing[number] = Some((owner, task.waker()));
+    task.schedule();
+    handle
+}
+
+/// Asks a task to end at its next await.
+pub(super) fn cancel<T>(shared: &Shared, task: &Task<T>) {
+    if task.is_finished() {
+        return;
+    }
+    task.metadata().cancelled.store(true, Ordering::Relaxed);
+    let waker = {
+        let inner = shared.tasks.lock();
+        inner.existing[task.metadata().number].as_ref().map(|(_, waker)| waker.clone())
+    };
+    waker.into_iter().for_each(Waker::wake);
+}
+
+/// The waker of the main future.
+struct MainWake {
+    shared: Arc<Shared>,
+    is_ready: AtomicBool,
+}
+
+impl Wake for MainWake {
+    fn wake(self: Arc<Self>) {
+        if !self.is_ready.swap(true, Ordering::Relaxed) {
+            self.shared.tasks.lock().ready.push(None);
+        }
+    }
+}
+
+/// Runs until `main` completes, scheduling tasks with `order`. Panics on deadlock.
+pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Output = T>) -> T {
+    let mut main = pin!(main);
+    let main_wake = Arc::new(MainWake { shared: Arc::clone(shared), is_ready: AtomicBool::new(false) });
+    let main_waker = Waker::from(Arc::clone(&main_wake));
+    main_waker.wake_by_ref();
+    let mut wakers = Vec::new();
+    loop {
+        for _ in 0..POLLS_OF_A_MOMENT_MOST {
+            match shared.tasks.next(&mut order) {
+                None => break,
+                Some(Next::Drop(task)) => drop(task),
+                Some(Next::Poll(task)) => _ = task.run(),
+                Some(Next::Main) => {
+                    main_wake.is_ready.store(false, Ordering::Relaxed);
+                    if let Poll::Ready(value) = main.as_mut().poll(&mut Context::from_waker(&main_waker)) {
+                        return value;
+                    }
+                }
+            }
+        }
+        while wakers.is_empty() {
+            let went_on = shared.lock().fire_next_moment(&mut wakers);
+            assert!(went_on, "deadlock: every task is blocked and no event is pending");
+        }
+        wakers.drain(..).for_each(Waker::wake);
+    }
+}
+
+/// Drops all ready tasks, and those that the drops wake. Called at the end of a run, after every owner has ended.
+pub(super) fn bury(shared: &Shared) {
+    loop {
+        let ready = std::mem::take(&mut shared.tasks.lock().ready);
+        if ready.is_empty() {
+            return;
+        }
+        drop(ready);
+    }
+}

@@ -1,0 +1,226 @@
+//! The test harness's handle to a run: it creates machines and clients, reads true time and injects faults.
+//!
+//! ```text
+//!   Laboratory ──▶ node(n1) ──▶ start, kill, power_loss, pause, clock, disk
+//!              ├─▶ client(c1, near n1)
+//!              ├─▶ network() ──▶ links, blocks
+//!              └─▶ now_micros, sleep_until_micros, rng, trace, counters
+//! ```
+//!
+//! The harness's own tasks run on no machine, so machine faults do not affect them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::future::Future;
+use std::sync::Arc;
+
+use stormglass_world::{Buggify, Rng};
+use stormglass_world::{ClientId, NodeId, Peer};
+
+use super::clock::ClockState;
+use super::counters::Counters;
+use super::disk::DiskSettings;
+use super::disk::file_system::FileSystem;
+use super::events::Wait;
+use super::executor::{self, Owner};
+use super::messages::MessageLog;
+use super::network::NetworkControl;
+use super::node::{ClientWorld, NodeSettings, NodeWorld, SimulatedNode};
+use super::protocol::Protocol;
+use super::state::{BUGGIFY, SeatIndex, Shared};
+use super::tasks::SimulatedTask;
+use super::trace::TraceHash;
+use super::watch::{Mark, Watch, WatchHandle};
+
+/// The upper bound of a machine's random uptime, which is the initial value of its `now`.
+const UPTIME_NANOS: u64 = 3_600_000_000_000;
+
+/// The parent of all the harness's random streams for `seed`. Lets a caller predict a run's random choices without running it.
+pub fn laboratory_rng(seed: u64) -> Rng {
+    of_laboratory(&Rng::from_seed(seed))
+}
+
+fn of_laboratory(run: &Rng) -> Rng {
+    run.fork("laboratory")
+}
+
+/// The test harness's handle to the simulation. Cheap to clone.
+#[derive(Clone)]
+pub struct Laboratory {
+    shared: Arc<Shared>,
+}
+
+impl fmt::Debug for Laboratory {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Laboratory")
+    }
+}
+
+impl Laboratory {
+    pub(super) fn new(shared: Arc<Shared>) -> Self {
+        Self { shared }
+    }
+
+    /// Ends every process and every task, and drops them.
+    pub(super) fn close(&self) {
+        let ended: Vec<_> = {
+            let mut state = self.shared.lock();
+            let seats = u32::try_from(state.seats.len()).expect("task slot indexes fit in 32 bits");
+            (0..seats).filter_map(|seat| state.end_process(SeatIndex(seat), &self.shared.tasks)).collect()
+        };
+        for process in ended {
+            process.bury(&self.shared.tasks);
+        }
+        self.shared.tasks.end(Owner::LABORATORY);
+        executor::bury(&self.shared);
+    }
+
+    /// True virtual time since the run began, in microseconds.
+    pub fn now_micros(&self) -> u64 {
+        self.shared.lock().now_micros()
+    }
+
+    /// Waits until true virtual time has reached `micros`.
+    pub fn sleep_until_micros(&self, micros: u64) -> impl Future<Output = ()> + Send + use<> {
+        Wait::until(&self.shared, None, micros)
+    }
+
+    /// Waits for `micros` of true virtual time.
+    pub fn sleep_micros(&self, micros: u64) -> impl Future<Output = ()> + Send + use<> {
+        Wait::until(&self.shared, None, self.now_micros().saturating_add(micros))
+    }
+
+    /// The run's random stream for the purpose that `label` names.
+    pub fn rng(&self, label: &str) -> Rng {
+        of_laboratory(&self.shared.lock().rng).fork(label)
+    }
+
+    /// Adds a harness event, such as a client operation or a fault, to the trace.
+    pub fn trace(&self, kind: &'static str, words: &[u64]) {
+        self.shared.lock().record_laboratory(kind, words);
+    }
+
+    /// Says how frames are interpreted. Call it before any process starts.
+    pub fn set_protocol(&self, protocol: Protocol) {
+        self.shared.lock().protocol = protocol;
+    }
+
+    /// Starts logging up to `most` messages between nodes. Does not affect the run.
+    pub fn keep_messages(&self, most: usize) {
+        self.shared.lock().messages.keep(most);
+    }
+
+    /// Takes the message log.
+    pub fn take_messages(&self) -> MessageLog {
+        std::mem::take(&mut self.shared.lock().messages)
+    }
+
+    /// The hash of everything that has happened so far.
+    pub fn trace_hash(&self) -> TraceHash {
+        self.shared.lock().trace.hash()
+    }
+
+    /// The last events as text, oldest first; empty unless the run was asked to keep them.
+    pub fn trace_tail(&self) -> Vec<String> {
+        self.shared.lock().trace.tail()
+    }
+
+    /// Runs a future concurrently, on no machine.
+    pub fn spawn<F>(&self, future: F) -> SimulatedTask<F::Output>
+    where
+        F: Future + Send + 'static,
+        F::Output: Send + 'static,
+    {
+        SimulatedTask::spawn(&self.shared, Owner::LABORATORY, future)
+    }
+
+    /// Creates a machine with no process running. Panics if `id` already exists.
+    pub fn node(&self, id: NodeId, settings: NodeSettings) -> SimulatedNode {
+        let mut state = self.shared.lock();
+        let zero_nanos = state.rng.fork("uptime").fork(&id.to_string()).below(UPTIME_NANOS);
+        let clock = ClockState::new(zero_nanos, settings.skew_micros, settings.drift_ppm);
+        let files = FileSystem::new(settings.disk, state.rng.fork("disk").fork(&id.to_string()));
+        let seat = state.add_seat(Peer::Node(id), None, clock, files);
+        state.seat_mut(seat).buggify = settings.buggify;
+        drop(state);
+        SimulatedNode::new(Arc::clone(&self.shared), seat)
+    }
+
+    /// Creates a second machine with the identity of node `id`. Only frames for its address reach it.
+    #[doc(hidden)]
+    pub fn twin(&self, id: NodeId, settings: NodeSettings) -> SimulatedNode {
+        let original = self.shared.lock().peers.remove(&Peer::Node(id)).expect("the original exists");
+        let twin = self.node(id, settings);
+        let mut state = self.shared.lock();
+        let seat = state.peers.insert(Peer::Node(id), original).expect("the twin was just added");
+        // The number of a process selects its random streams, which must differ from the original's.
+        state.seat_mut(seat).starts = 1 << 32;
+        drop(state);
+        twin
+    }
+
+    /// Starts a client. Traffic between it and the `near` node uses the near link. Panics if `id` was used before: a restarted
+    /// client needs a new id.
+    pub fn client(&self, id: ClientId, near: Option<NodeId>) -> ClientWorld {
+        let mut state = self.shared.lock();
+        let clock = ClockState::new(0, 0, 0);
+        let files = FileSystem::new(DiskSettings::default(), state.rng.fork("disk").fork(&id.to_string()));
+        let seat = state.add_seat(Peer::Client(id), near, clock, files);
+        drop(state);
+        NodeWorld::start(&self.shared, seat)
+    }
+
+    /// Stops a client's tasks and drops its in-flight frames. Does nothing if the client does not exist.
+    pub fn end_client(&self, id: ClientId) {
+        let ended = {
+            let mut state = self.shared.lock();
+            let seat = state.peers.get(&Peer::Client(id)).copied();
+            seat.and_then(|seat| state.end_process(seat, &self.shared.tasks))
+        };
+        if let Some(ended) = ended {
+            ended.bury(&self.shared.tasks);
+        }
+    }
+
+    /// The network.
+    pub fn network(&self) -> NetworkControl {
+        NetworkControl::new(Arc::clone(&self.shared))
+    }
+
+    /// Sets a trigger, which counts from now on.
+    pub fn watch(&self, watch: Watch) -> WatchHandle {
+        WatchHandle::set(&self.shared, watch)
+    }
+
+    /// Reports a harness action that triggers may be waiting for.
+    pub fn mark(&self, mark: Mark) {
+        self.shared.lock().mark(mark);
+    }
+
+    /// Makes exactly these buggify sites active in processes that start from now on.
+    #[doc(hidden)]
+    pub fn list_buggify_sites(&self, sites: BTreeSet<String>) {
+        self.shared.lock().buggify_sites = Some(sites);
+    }
+
+    /// Whether the seed picks `name` as it picks buggify sites: in one run of four.
+    #[doc(hidden)]
+    pub fn draws_as_site(&self, name: &'static str) -> bool {
+        let run = self.shared.lock().rng.fork(BUGGIFY);
+        Buggify::drawn(run.clone(), run).fires_one_in(1, name)
+    }
+
+    /// The sites of `engine::world::buggify` that were active and visited, and how often each fired, over all processes.
+    pub fn buggified(&self) -> BTreeMap<&'static str, u64> {
+        let mut sums = BTreeMap::new();
+        for (site, fired) in self.shared.lock().buggified.iter().flat_map(Buggify::fired) {
+            *sums.entry(site).or_default() += fired;
+        }
+        sums
+    }
+
+    /// The run's counters so far.
+    pub fn counters(&self) -> Counters {
+        self.shared.lock().counters
+    }
+}

@@ -1,0 +1,95 @@
+//! Decodes the database's frames for the simulator: their kinds for faults and triggers, and their names for diagrams.
+//!
+//! A put of a repair or of a read is a `write_back`.
+
+use bytes::Bytes;
+use cluster::wire::{self, Body, Said};
+use stormglass_runtime::{MessageKind, Protocol};
+
+/// The `origin` of a repair write (see `cluster::wire::ReplicaPut`).
+const ORIGIN_REPAIR: u32 = 2;
+
+/// What a newer build appends to every envelope: a higher version (the last occurrence wins) and an unknown field.
+const NEWER: [u8; 6] = [1 << 3, 2, 0xc2, 0x3e, 1, b'?'];
+
+pub(super) fn protocol() -> Protocol {
+    let mut protocol = Protocol::default();
+    (protocol.kind, protocol.newer_suffix) = (kind_of, &NEWER);
+    protocol.name = |frame| wire::decode(frame.clone()).map_or("not a message", |message| name(&message.body));
+    protocol
+}
+
+/// The kind of the message in a frame; `None` if it does not decode.
+fn kind_of(frame: &Bytes) -> Option<MessageKind> {
+    let message = wire::decode(frame.clone()).ok()?;
+    Some(match message.body {
+        Body::ClientGet(_) => MessageKind::ClientGet,
+        Body::ClientPut(_) | Body::ClientChange(_) => MessageKind::ClientPut,
+        Body::ClientDelete(_) => MessageKind::ClientDelete,
+        Body::ClientScan(_) | Body::ClientCells(_) => MessageKind::ClientScan,
+        Body::ClientStatus(_) | Body::ClientBackup(_) | Body::ClientRepair(_) | Body::ClientHot(_) => {
+            MessageKind::ClientStatus
+        }
+        Body::ClientReply(_) => MessageKind::ClientReply,
+        Body::ReplicaGet(_) => MessageKind::ReplicaGet,
+        Body::ReplicaPut(put) if put.origin == ORIGIN_REPAIR => MessageKind::WriteBack,
+        Body::ReplicaVote(vote) if vote.ballot.is_none() && vote.row.is_none() => MessageKind::ReplicaGet,
+        Body::ReplicaPut(_) | Body::ReplicaUpdate(_) | Body::ReplicaVote(_) => MessageKind::ReplicaPut,
+        Body::ReplicaScan(_) | Body::ReplicaCells(_) => MessageKind::ReplicaScan,
+        Body::ReplicaFill(_) => MessageKind::ReplicaFill,
+        Body::ReplicaCompare(_) | Body::ReplicaMissing(_) | Body::ReplicaHeal(_) | Body::ReplicaSettle(_) => {
+            MessageKind::ReplicaRepair
+        }
+        Body::ReplicaHints(_) => MessageKind::ReplicaHints,
+        Body::Presence(_) => MessageKind::Presence,
+        Body::ReplicaReply(_) => MessageKind::ReplicaReply,
+        Body::ClientMetadata(_) => MessageKind::ClientMetadata,
+        Body::MetadataAsk(_) => MessageKind::MetadataAsk,
+        Body::MetadataReply(_) => MessageKind::MetadataReply,
+        Body::Stranger(_) => MessageKind::GroupOther,
+        Body::Group(message) => match message.said {
+            Some(Said::PreVote(_) | Said::PreVoted(_) | Said::Vote(_) | Said::Voted(_)) => MessageKind::GroupVote,
+            Some(Said::Append(_)) => MessageKind::GroupAppend,
+            Some(Said::Appended(_)) => MessageKind::GroupAppended,
+            Some(Said::Piece(_)) => MessageKind::GroupPiece,
+            _ => MessageKind::GroupOther,
+        },
+    })
+}
+
+fn name(body: &Body) -> &'static str {
+    match body {
+        Body::ReplicaGet(_) => "replica get",
+        Body::ReplicaPut(_) => "replica put",
+        Body::ReplicaUpdate(_) => "replica update",
+        Body::ReplicaVote(vote) if vote.row.is_some() => "accept",
+        Body::ReplicaVote(vote) if vote.ballot.is_some() => "prepare",
+        Body::ReplicaVote(_) => "replica get",
+        Body::ReplicaScan(_) => "replica scan",
+        Body::ReplicaFill(_) => "replica rebuild",
+        Body::Presence(_) => "failure detector",
+        Body::ReplicaHints(_) => "replica hints",
+        Body::ReplicaCompare(_) | Body::ReplicaMissing(_) | Body::ReplicaHeal(_) | Body::ReplicaSettle(_) => {
+            "replica repair"
+        }
+        Body::ReplicaReply(_) => "replica reply",
+        Body::Group(_) => "metadata group",
+        Body::MetadataAsk(_) | Body::MetadataReply(_) => "metadata request",
+        _ => "other message",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_put_that_repairs_is_a_write_back_and_garbage_is_no_message() {
+        let put = |origin| {
+            let put = wire::ReplicaPut { key: Bytes::new(), row: Bytes::new(), origin };
+            kind_of(&wire::encode(1, 1, Body::ReplicaPut(put)))
+        };
+        assert_eq!((put(1), put(2)), (Some(MessageKind::ReplicaPut), Some(MessageKind::WriteBack)));
+        assert_eq!(kind_of(&Bytes::from_static(b"\xff\x01")), None);
+    }
+}
