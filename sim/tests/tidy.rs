@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use tidy_rules::source::Source;
 use tidy_rules::{Violation, files, layers, words};
 
-const CRATES: [&str; 12] = [
+const CRATES: [&str; 13] = [
     "engine",
     "engine/world",
     "cluster",
@@ -23,6 +23,7 @@ const CRATES: [&str; 12] = [
     "sim/runtime",
     "sim/check",
     "sim/harness",
+    "sim/syscalls",
     "reports",
 ];
 

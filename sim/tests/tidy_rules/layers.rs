@@ -23,7 +23,7 @@ fn forbidden(package: &str) -> &'static [&'static str] {
         "cluster/server" => &["stormglass_cli", "clap", "sim", "reports", "madsim"],
         "cluster" | "cluster/cli" => &["sim", "reports", "madsim"],
         "reports" => &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim", "madsim"],
-        "engine/world" | "cluster/text" | "sim/runtime" | "sim/check" | "sim/harness" => {
+        "engine/world" | "cluster/text" | "sim/runtime" | "sim/check" | "sim/harness" | "sim/syscalls" => {
             &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim"]
         }
         _ => &[],

@@ -56,6 +56,7 @@ pub(crate) fn package_of(path: &str) -> &str {
         "sim/runtime",
         "sim/check",
         "sim/harness",
+        "sim/syscalls",
     ];
     let contains = |folder: &&str| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/'));
     nested.into_iter().find(contains).unwrap_or_else(|| path.split('/').next().unwrap_or_default())

@@ -1,0 +1,131 @@
+//! Runs a user's command under a time and an output limit, and leaves none of its processes behind.
+//!
+//! Each command gets its own process group, which is killed when the command ends. A terminal's Ctrl-C does not reach that group,
+//! so the caller passes a cancellation flag.
+
+use std::fmt;
+use std::fs::{self, File};
+use std::io::{Read, Seek, SeekFrom};
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::Path;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, kill_process_group, waitid};
+
+use crate::error::Error;
+
+/// How much of the end of a command's output is shown.
+const TAIL_BYTES: u64 = 2_000;
+const TAIL_LINES: usize = 8;
+
+/// How a command ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    /// With this status; 128 plus the number of a signal, as in a shell.
+    Exited(i32),
+    TimedOut,
+    /// A file that it writes grew beyond its limit.
+    Overflowed,
+}
+
+impl Outcome {
+    pub(crate) const PASSED: Self = Self::Exited(0);
+}
+
+impl fmt::Display for Outcome {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Exited(127) => formatter.write_str(
+                "exited with status 127 (command not found; it runs in a copy of --dir, so give scripts by absolute path)",
+            ),
+            Self::Exited(status) => write!(formatter, "exited with status {status}"),
+            Self::TimedOut => formatter.write_str("did not finish in time"),
+            Self::Overflowed => formatter.write_str("printed too much"),
+        }
+    }
+}
+
+/// When to stop a command.
+pub(crate) struct Bounds<'a> {
+    pub(crate) time: Duration,
+    /// Files, with their largest sizes in bytes.
+    pub(crate) files: &'a [(&'a Path, usize)],
+    pub(crate) cancel: &'a AtomicBool,
+}
+
+/// Makes `command` run `script` with `sh` in `directory`. `command` is `sh` itself, or a wrapper whose last argument is `sh`.
+pub(crate) fn in_shell(command: &mut Command, script: &str, directory: &Path) {
+    command.args(["-c", "--", script]).current_dir(directory).env("PWD", directory).env("STORM_DIR", directory);
+    // Shells inspect $OLDPWD, which may be the user's directory.
+    command.env_remove("OLDPWD");
+}
+
+pub(crate) fn run(command: &mut Command, bounds: &Bounds<'_>) -> Result<Outcome, Error> {
+    let program = Path::new(command.get_program()).to_path_buf();
+    let is_strace = program == Path::new("strace");
+    let mut child = command.process_group(0).spawn().map_err(|error| match is_strace {
+        true => Error::Strace { reason: error.to_string() },
+        false => Error::io(&program)(error),
+    })?;
+    let (id, started) = (Pid::from_child(&child), Instant::now());
+    let is_over = |(path, limit): &(&Path, usize)| path.metadata().is_ok_and(|file| file.len() > *limit as u64);
+    let stopped = loop {
+        // NOWAIT leaves a zombie, so that the id still names this group when it is killed.
+        let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        let has_exited = !matches!(waitid(WaitId::Pid(id), options), Ok(None));
+        if bounds.files.iter().any(is_over) {
+            break Some(Outcome::Overflowed);
+        } else if has_exited {
+            break None;
+        } else if started.elapsed() > bounds.time || bounds.cancel.load(Ordering::Relaxed) {
+            break Some(Outcome::TimedOut);
+        }
+        std::thread::sleep((started.elapsed() / 16).clamp(Duration::from_micros(200), Duration::from_millis(20)));
+    };
+    if stopped.is_some() && is_strace {
+        kill_tracees(id);
+    }
+    // This fails only if no process is left.
+    let _ = kill_process_group(id, Signal::KILL);
+    let status = child.wait().map_err(Error::io(&program))?;
+    if bounds.cancel.load(Ordering::Relaxed) {
+        return Err(Error::Interrupted);
+    }
+    Ok(stopped.unwrap_or(Outcome::Exited(status.code().unwrap_or(128 + status.signal().unwrap_or(0)))))
+}
+
+/// Kills the processes that `tracer` traces, including daemons that have left its process group.
+fn kill_tracees(tracer: Pid) {
+    let line = format!("\nTracerPid:\t{}\n", tracer.as_raw_nonzero());
+    for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
+        let id = entry.file_name().to_str().and_then(|name| name.parse().ok()).and_then(Pid::from_raw);
+        if let Some(id) = id
+            && fs::read_to_string(entry.path().join("status")).is_ok_and(|status| status.contains(&line))
+        {
+            let _ = kill_process(id, Signal::KILL);
+        }
+    }
+}
+
+/// The last lines of a log; empty if it cannot be read.
+pub(crate) fn tail(log: &Path) -> String {
+    let mut bytes = Vec::new();
+    let _ = File::open(log).and_then(|mut file| {
+        file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(TAIL_BYTES)))?;
+        file.take(TAIL_BYTES).read_to_end(&mut bytes)
+    });
+    last_lines(&bytes)
+}
+
+pub(crate) fn last_lines(bytes: &[u8]) -> String {
+    let text = String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(TAIL_BYTES as usize)..]);
+    let lines: Vec<&str> = text.trim_end().lines().collect();
+    lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n")
+}
+
+/// The last lines of a log, as the end of an error message.
+pub(crate) fn quoted_tail(log: &Path) -> String {
+    tail(log).lines().map(|line| format!("\n  | {}", crate::describe::printable(line))).collect()
+}
