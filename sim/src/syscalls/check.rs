@@ -12,7 +12,7 @@
 use std::fs;
 use std::io;
 use std::ops::Bound;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::sync::{PoisonError, RwLock};
 
@@ -21,9 +21,9 @@ use cluster::embedded::key_in_partition;
 use engine::blocking::{BlockingDb, Wait};
 use engine::world::World;
 use engine::{Error, Options, ScanLimits};
+use stormglass_syscalls::Tree;
 
 use super::ledger::{Bounds, Copy, Held, Stamp, Story};
-use super::model::Tree;
 use super::record::DATA;
 
 /// Access to the real engine and binary.
@@ -81,9 +81,7 @@ impl<W: World> Reality<'_, W> {
     pub(super) fn judge(&self, folder: &Path, case: Case<'_>) -> Result<Judged, String> {
         let judged = {
             let _nothing_starts = self.starts.read().unwrap_or_else(PoisonError::into_inner);
-            write_out(folder, case.tree)
-                .map_err(|error| format!("{}: {error}", folder.display()))
-                .and_then(|()| self.judge_engine(folder, case))
+            case.tree.write(folder).map_err(|error| error.to_string()).and_then(|()| self.judge_engine(folder, case))
         };
         remove(folder);
         judged
@@ -182,12 +180,13 @@ impl<W: World> Reality<'_, W> {
 
     /// Checks a state with the binary, which must find `held`.
     pub(super) fn judge_by_program(&self, folder: &Path, tree: &Tree, held: &Held) -> Result<(), String> {
-        if !tree.contains_key(MARKER) {
+        if tree.file(MARKER).is_none() {
             // Not yet a data directory: there is nothing for the program to find.
             return Ok(());
         }
-        let judged = write_out(folder, tree)
-            .map_err(|error| format!("{}: {error}", folder.display()))
+        let judged = tree
+            .write(folder)
+            .map_err(|error| error.to_string())
             .and_then(|()| self.ask_program(&folder.join(DATA), held));
         remove(folder);
         judged
@@ -266,19 +265,6 @@ fn scan<W: World>(db: &BlockingDb<W>) -> Result<Held, Error> {
 fn difference<'a>(found: &'a Held, right: &'a Held) -> Option<&'a [u8]> {
     let mut keys = found.keys().chain(right.keys());
     keys.find(|key| found.get(*key) != right.get(*key)).map(Vec::as_slice)
-}
-
-/// Writes files and folders below a folder that is not there yet.
-pub(super) fn write_out(folder: &Path, tree: &Tree) -> io::Result<()> {
-    fs::create_dir_all(folder)?;
-    for (path, bytes) in tree {
-        let path: PathBuf = folder.join(path);
-        match bytes {
-            None => fs::create_dir(&path)?,
-            Some(bytes) => fs::write(&path, &bytes[..])?,
-        }
-    }
-    Ok(())
 }
 
 /// Removes a scratch directory. Errors are ignored, because a leftover only wastes space.

@@ -14,13 +14,15 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use engine::world::{Rng, World};
+use stormglass_syscalls::{Disk, FileSystem, History, Losses, Model, Sectors, Time, Tree};
 
-use super::check::{Case, Judged, Reality, made, within, write_out};
+use super::check::{Case, Judged, Reality, made, within};
 use super::ledger::{Bounds, Stamp, Story};
-use super::legal::{Choices, Survivor, hash};
-use super::model::{Model, Tree};
 use super::record::{Recording, Script, Studio};
 use super::{Failure, Settings, Violation};
+
+/// The engine must recover on any file system and any disk.
+const MODEL: Model = Model::new(FileSystem::Posix, Sectors::Torn);
 
 /// The phase that starts with an empty directory.
 const LIFE: &str = "life";
@@ -97,18 +99,16 @@ struct Explorer<'a, W: World> {
 
 /// The starting state of a later phase, with its write count and crash time.
 struct Left {
-    model: Model,
+    history: History,
     count: usize,
     until: Stamp,
 }
 
 /// A crash: when, and what survived.
 struct Crash<'a> {
-    model: &'a Model,
-    made_by: &'a str,
+    disk: &'a Disk<'a>,
+    losses: &'a Losses,
     until: Stamp,
-    choices: &'a Choices,
-    survivor: &'a Survivor,
 }
 
 impl<W: World> Explorer<'_, W> {
@@ -116,15 +116,16 @@ impl<W: World> Explorer<'_, W> {
         let scratch = self.scratch.join("recording");
         let Reality { stormglass, starts, .. } = *self.reality;
         let studio = Studio { stormglass, starts, scratch: &scratch };
-        let life = studio.record(&Script::of_a_life(rng.fork("life")), Model::default(), Story::default())?;
-        if self.recording(&life)?.is_break() {
+        let life =
+            studio.record(&Script::of_a_life(rng.fork("life")), History::new(&Tree::default()), Story::default())?;
+        if self.recording(&life).is_break() {
             return Ok(());
         }
-        for (phase, (_, Left { model, count, until })) in std::mem::take(&mut self.left) {
+        for (phase, (_, Left { history, count, until })) in std::mem::take(&mut self.left) {
             (self.phase, self.seen) = (phase, BTreeMap::new());
             let script = Script::of_a_recovery(rng.fork(phase));
-            let recording = studio.record(&script, model, life.story.recovered(count, until))?;
-            if self.recording(&recording)?.is_break() {
+            let recording = studio.record(&script, history, life.story.recovered(count, until))?;
+            if self.recording(&recording).is_break() {
                 break;
             }
         }
@@ -132,24 +133,25 @@ impl<W: World> Explorer<'_, W> {
     }
 
     /// Every state of the disk in a recording.
-    fn recording(&mut self, recording: &Recording) -> Result<ControlFlow<()>, Failure> {
-        self.found.calls += recording.calls();
-        let mut ended = ControlFlow::Continue(());
-        let played = recording.play(&mut |lasted, until| {
-            self.found.moments += 1;
-            ended = self.moment(&recording.story, lasted.model, lasted.made_by, until);
-            ended
-        });
-        played.map(|()| ended).map_err(Failure::Program)
+    fn recording(&mut self, recording: &Recording) -> ControlFlow<()> {
+        self.found.calls += recording.calls;
+        let disk = Disk::new(&recording.history, MODEL);
+        for point in disk.crash_points() {
+            if let Some(until) = recording.stamp(point) {
+                self.found.moments += 1;
+                self.moment(recording, &disk, point, until)?;
+            }
+        }
+        ControlFlow::Continue(())
     }
 
     /// Checks the post-crash states of one disk state.
-    fn moment(&mut self, story: &Story, model: &Model, made_by: &str, until: Stamp) -> ControlFlow<()> {
-        let choices = Choices::of(model, &mut self.rng);
-        for survivor in choices.survivors(self.settings.survivors_most, &mut self.rng) {
-            let tree = choices.found(model, &survivor);
-            let crash = Crash { model, made_by, until, choices: &choices, survivor: &survivor };
-            let hash_of_tree = hash(&tree);
+    fn moment(&mut self, recording: &Recording, disk: &Disk<'_>, point: Time, until: Stamp) -> ControlFlow<()> {
+        let story = &recording.story;
+        for losses in disk.sample(point, self.settings.survivors_most, self.rng.next_u64()).iter() {
+            let tree = disk.state(point, &losses);
+            let crash = Crash { disk, losses: &losses, until };
+            let hash_of_tree = tree.hash();
             if let Some(judged) = self.seen.get(&hash_of_tree) {
                 // Identical disks recover identically; only the bounds can differ.
                 if let Err(message) = owed(story, until, judged) {
@@ -160,22 +162,21 @@ impl<W: World> Explorer<'_, W> {
             self.judge(&crash, story, tree, hash_of_tree)?;
         }
         // A kill here leaves the currently visible state, which is in `seen` if it passed.
-        if let Some(Judged { count, .. }) = self.seen.get(&hash(&model.tree())) {
-            let left = Left { model: model.clone(), count: *count, until };
-            self.leave(KILLED, left);
+        if let Some(&Judged { count, .. }) = self.seen.get(&disk.state(point, &Losses::default()).hash()) {
+            self.leave(KILLED, || Left { history: recording.history.killed_at(point), count, until });
         }
         ControlFlow::Continue(())
     }
 
     /// Offers a starting state for a later phase. Reservoir sampling picks one uniformly.
-    fn leave(&mut self, phase: &'static str, left: Left) {
+    fn leave(&mut self, phase: &'static str, left: impl FnOnce() -> Left) {
         if self.phase != LIFE {
             return;
         }
         let seen = self.left.get(phase).map_or(0, |(seen, _)| *seen) + 1;
         match self.left.get_mut(phase) {
             Some(kept) if self.rng.below(seen) > 0 => kept.0 = seen,
-            _ => drop(self.left.insert(phase, (seen, left))),
+            _ => drop(self.left.insert(phase, (seen, left()))),
         }
     }
 
@@ -195,13 +196,13 @@ impl<W: World> Explorer<'_, W> {
         match judged {
             Err(message) => self.violated(crash, story, &tree, message)?,
             Ok(judged) => {
-                let left = || Left { model: Model::of(&tree), count: judged.count, until: crash.until };
+                let left = || Left { history: History::new(&tree), count: judged.count, until: crash.until };
                 if judged.is_torn {
                     self.found.torn += 1;
-                    self.leave(TORN, left());
+                    self.leave(TORN, left);
                 }
-                if tree.keys().any(|path| path.ends_with(".tmp")) {
-                    self.leave(UNFINISHED, left());
+                if tree.paths().any(|path| path.extension().is_some_and(|extension| extension == "tmp")) {
+                    self.leave(UNFINISHED, left);
                 }
                 self.seen.insert(hash, judged);
             }
@@ -214,13 +215,16 @@ impl<W: World> Explorer<'_, W> {
         let number = self.found.violations.len() + 1;
         let kept = self.settings.kept.join(format!("seed-{}-{number}", self.seed));
         let _ = std::fs::remove_dir_all(&kept);
-        let kept = write_out(&kept, tree).is_ok().then_some(kept);
+        let kept = tree.write(&kept).is_ok().then_some(kept);
         self.found.violations.push(Violation {
             seed: self.seed,
             state: self.found.states,
             phase: self.phase,
-            moment: format!("run {}, after {}", crash.until.0, crash.made_by),
-            survivor: crash.choices.words(crash.model, crash.survivor),
+            moment: match crash.until {
+                (run, u32::MAX) => format!("run {run}, after its exit"),
+                (run, line) => format!("run {run}, before line {line} of its trace"),
+            },
+            survivor: crash.disk.describe(crash.losses),
             expected: (at_least, at_most),
             message,
             kept,

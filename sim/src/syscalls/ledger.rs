@@ -12,7 +12,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::replay::Note;
+/// A write to the ledger: the trace line on which it started, and its bytes.
+pub(super) type Note = (u32, Vec<u8>);
 
 /// When something happened: the number of the program's run, and the line of its trace.
 pub(super) type Stamp = (usize, u32);

@@ -2,28 +2,20 @@
 //! each with the real engine on a real disk (ALICE: Pillai et al., OSDI 2014).
 //!
 //! ```text
-//!   record    runs `stormglass` scripts under strace      strace   parses the trace
-//!   replay    applies the calls to the model              model    durable and unsynced names and bytes
-//!   legal     possible post-crash states                  ledger   writes issued and acknowledged by then
-//!   check     opens and checks one state                  explore  all states of a seed
+//!   record    runs `stormglass` scripts under strace      ledger    writes issued and acknowledged by then
+//!   check     opens and checks one state                  explore   all states of a seed
 //! ```
 //!
 //! The crash explorer (`crash`) sees only the engine's calls to the simulated disk. This module does not use the simulator, so it
-//! also catches a missing file or directory sync in the production I/O layer. The kernel's behavior is still a model.
+//! also catches a missing file or directory sync in the production I/O layer. The kernel's behavior is still a model: the
+//! harshest of `stormglass_syscalls`, which parses the traces and builds the states.
 //!
 //! Only binaries refer to the production `World`, so the caller supplies it through [`Reality`].
 
 mod check;
 mod explore;
 mod ledger;
-mod legal;
-mod model;
 mod record;
-mod replay;
-mod strace;
-
-#[cfg(test)]
-mod tests;
 
 use std::path::PathBuf;
 

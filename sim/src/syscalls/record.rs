@@ -9,21 +9,18 @@
 //! Memtables, segments, blocks and levels are small enough that a few writes cause flushes, compactions and WAL rotations. Threads
 //! and clocks are real, so a seed reproduces the requests but not the order of the system calls.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io;
-use std::ops::ControlFlow;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-use std::sync::{Arc, RwLock};
+use std::path::Path;
+use std::process::Output;
+use std::sync::RwLock;
 
 use cluster::embedded::key_in_partition;
 use engine::world::Rng;
+use stormglass_syscalls::trace::{parse, strace};
+use stormglass_syscalls::{Error, History, Place, Time, Tree};
 
-use super::ledger::{Stamp, Story};
-use super::model::{Model, Tree};
-use super::replay::{Lasted, Note, Place, TRACED, replay};
-use super::strace::{Call, parse};
+use super::ledger::{Note, Stamp, Story};
 use super::{Failure, check};
 
 /// The data directory, below the root.
@@ -31,9 +28,6 @@ pub(super) const DATA: &str = "data";
 
 /// The copy that a checkpoint makes, below the root.
 const COPY: &str = "copy";
-
-/// Buffers longer than this would be cut short in the trace.
-const STRING_BYTES_MOST: &str = "16777216";
 
 /// One run of the program.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -155,11 +149,19 @@ impl Author {
 
 /// The recording of an executed script.
 pub(super) struct Recording {
-    base: Model,
-    runs: Vec<Vec<Call>>,
-    root: String,
-    ledger: String,
+    pub(super) history: History,
+    /// The number of runs in the history before this script's.
+    runs_before: u32,
+    /// The system calls in the traces.
+    pub(super) calls: u64,
     pub(super) story: Story,
+}
+
+impl Recording {
+    /// A time as the story counts it, with this script's runs numbered from 1; `None` if it is before them.
+    pub(super) fn stamp(&self, time: Time) -> Option<Stamp> {
+        (time.run > self.runs_before).then(|| ((time.run - self.runs_before) as usize, time.line))
+    }
 }
 
 /// The binary to trace and its scratch directory.
@@ -172,42 +174,39 @@ pub(super) struct Studio<'a> {
 }
 
 impl Studio<'_> {
-    /// Runs and traces a script on the visible state of `base`, which holds the writes of `story`.
-    pub(super) fn record(&self, script: &Script, base: Model, mut story: Story) -> Result<Recording, Failure> {
+    /// Runs and traces a script on the visible state of `history`, which holds the writes of `story`.
+    pub(super) fn record(&self, script: &Script, mut history: History, mut story: Story) -> Result<Recording, Failure> {
         let _ = fs::remove_dir_all(self.scratch);
-        let root = self.scratch.join("root");
-        let io = |error: io::Error| Failure::Environment(format!("{}: {error}", root.display()));
-        check::write_out(&root, &base.tree()).map_err(io)?;
-        // strace shows paths as the program passes them, so give it the canonical path.
-        let root = root.canonicalize().map_err(io)?;
-        let ledger = self.scratch.join("ledger.tsv");
-        let (mut model, mut runs) = (base.clone(), Vec::new());
-        let text = |path: &Path| path.to_string_lossy().into_owned();
-        let (root_text, ledger_text) = (text(&root), text(&ledger));
-        for (number, run) in script.runs.iter().enumerate() {
-            let trace = self.scratch.join(format!("trace-{number}"));
-            let said = self.perform(run, script, &root, &ledger, &trace)?;
-            let traced = fs::read_to_string(&trace)
-                .map_err(|error| Failure::Environment(format!("{}: {error}", trace.display())))?;
-            let calls = parse(&traced);
-            let place = Place { root: &root_text, ledger: &ledger_text };
-            let notes =
-                replay(&mut model, &calls, place, &mut |_| ControlFlow::Continue(())).map_err(Failure::Program)?;
-            // Run numbers start at 1; 0 means before this recording.
-            tell(&mut story, run, number + 1, &notes, &said).map_err(Failure::Program)?;
-            runs.push(calls);
+        let io = |error: io::Error| Failure::Environment(format!("{}: {error}", self.scratch.display()));
+        history.tree().write(&self.scratch.join("root")).map_err(failure)?;
+        // strace shows descriptors by their canonical paths.
+        let scratch = self.scratch.canonicalize().map_err(io)?;
+        let mut place = Place::new(scratch.join("root"), scratch.join("ledger.tsv"));
+        place.cwd = std::env::current_dir().map_err(io)?;
+        let (runs_before, mut calls_total) = (history.runs(), 0);
+        // Run numbers start at 1; 0 means before this recording.
+        for (run, number) in script.runs.iter().zip(1..) {
+            let trace = scratch.join(format!("trace-{number}"));
+            let said = self.perform(run, script, &place.root, &place.output, &trace)?;
+            let calls = parse(&fs::read_to_string(&trace).map_err(io)?).map_err(failure)?;
+            history.replay(&calls, &place).map_err(failure)?;
+            let outputs = history.outputs().filter(|(time, _)| time.run == history.runs());
+            let notes: Vec<Note> = outputs.map(|(time, bytes)| (time.line, bytes.to_vec())).collect();
+            tell(&mut story, run, number, &notes, &said).map_err(Failure::Program)?;
+            calls_total += calls.len() as u64;
         }
-        if let Some(path) = differs(&model.tree(), &read(&root).map_err(io)?) {
+        if let Some(path) = history.tree().differences(&Tree::read(&place.root).map_err(failure)?).next() {
             return Err(Failure::Program(format!(
-                "replaying the system call trace does not reproduce the directory: {path} differs"
+                "replaying the system call trace does not reproduce the directory: {} differs",
+                path.display()
             )));
         }
-        Ok(Recording { base, runs, root: root_text, ledger: ledger_text, story })
+        Ok(Recording { history, runs_before, calls: calls_total, story })
     }
 
     fn perform(&self, run: &Run, script: &Script, root: &Path, ledger: &Path, trace: &Path) -> Result<String, Failure> {
-        let mut command = Command::new("strace");
-        command.args(["-f", "-xx", "-s", STRING_BYTES_MOST, "-e", TRACED, "-o"]).arg(trace).arg(self.stormglass);
+        let mut command = strace(trace);
+        command.arg(self.stormglass);
         let data = root.join(DATA);
         match run {
             Run::Load { arguments } => {
@@ -258,50 +257,6 @@ fn tell(story: &mut Story, run: &Run, number: usize, notes: &[Note], said: &str)
     Ok(())
 }
 
-impl Recording {
-    /// Calls `see` with every disk state and the time at which it ended.
-    pub(super) fn play(&self, see: &mut dyn FnMut(Lasted<'_>, Stamp) -> ControlFlow<()>) -> Result<(), String> {
-        let (mut model, mut is_over) = (self.base.clone(), false);
-        let place = Place { root: &self.root, ledger: &self.ledger };
-        for (calls, number) in self.runs.iter().zip(1..) {
-            replay(&mut model, calls, place, &mut |lasted| {
-                let seen = see(lasted, (number, lasted.until));
-                is_over |= seen.is_break();
-                seen
-            })?;
-            if is_over {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    /// System calls in the traces.
-    pub(super) fn calls(&self) -> u64 {
-        self.runs.iter().map(|calls| calls.len() as u64).sum()
-    }
-}
-
-/// Every file and folder below a folder.
-fn read(root: &Path) -> io::Result<Tree> {
-    let (mut tree, mut folders) = (Tree::new(), vec![(PathBuf::from(root), String::new())]);
-    while let Some((folder, path)) = folders.pop() {
-        for entry in fs::read_dir(&folder)? {
-            let entry = entry?;
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let path = if path.is_empty() { name } else { format!("{path}/{name}") };
-            if entry.file_type()?.is_dir() {
-                tree.insert(path.clone(), None);
-                folders.push((entry.path(), path));
-            } else {
-                tree.insert(path, Some(Arc::new(fs::read(entry.path())?)));
-            }
-        }
-    }
-    Ok(tree)
-}
-
-fn differs(one: &Tree, other: &Tree) -> Option<String> {
-    let all: BTreeMap<&String, ()> = one.keys().chain(other.keys()).map(|path| (path, ())).collect();
-    all.into_keys().find(|path| one.get(*path) != other.get(*path)).cloned()
+fn failure(error: Error) -> Failure {
+    if error.is_environment() { Failure::Environment(error.to_string()) } else { Failure::Program(error.to_string()) }
 }

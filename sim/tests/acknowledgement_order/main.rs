@@ -17,8 +17,6 @@ mod node;
 mod order;
 #[path = "../program/mod.rs"]
 mod program;
-#[path = "../../src/syscalls/strace.rs"]
-mod strace;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -30,6 +28,7 @@ use std::time::{Duration, Instant};
 use node::{Server, Setup};
 use order::Seen;
 use serde_json::Value;
+use stormglass_syscalls::trace;
 
 /// System calls that create directory entries, write, sync or talk to clients. strace skips those that the system lacks.
 const TRACED: &str = "trace=open,openat,creat,mkdir,mkdirat,rename,renameat,renameat2,link,linkat,read,readv,write,writev,pwrite64,\
@@ -78,7 +77,7 @@ fn traced_run(cluster: &Setup, name: &str) -> Seen {
         std::thread::sleep(Duration::from_millis(5));
     }
 
-    let calls = strace::parse(&fs::read_to_string(&trace).unwrap());
+    let calls = trace::parse(&fs::read_to_string(&trace).unwrap()).unwrap();
     let (seen, violations) = order::check(&calls, cluster.folder.to_str().unwrap(), &existing);
     let told: String =
         violations.iter().take(5).map(|found| format!("\n  line {}: {}", found.line, found.what)).collect();

@@ -17,7 +17,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::strace::{Call, unescaped};
+use stormglass_syscalls::trace::{self, Call};
 
 /// The prefix of every key in the workload.
 const KEY: &str = "bench-";
@@ -127,9 +127,8 @@ fn action(call: &Call, root: &str, known: &BTreeSet<String>) -> Option<Action> {
 }
 
 /// The path or socket that `strace -y` appends to a descriptor: `12</d/wal-1.log>`, with or without hex escapes.
-fn annotation(descriptor: &str) -> Option<String> {
-    let (target, _) = descriptor.split_once('<')?.1.split_once('>')?;
-    Some(unescaped(target).map_or_else(|| target.to_string(), |bytes| String::from_utf8_lossy(&bytes).into_owned()))
+fn annotation(text: &str) -> Option<String> {
+    Some(trace::annotation(text)?.to_string_lossy().into_owned())
 }
 
 /// The workload's keys in a call's buffers, such as `bench-RUN-0000000042`.

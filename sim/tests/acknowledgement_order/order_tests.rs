@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Seen, Violation, check};
-use crate::strace::{self, Call};
+use stormglass_syscalls::trace::{self, Call};
 
 /// A node that makes its directory, its marker and a segment, and acknowledges two puts with one sync.
 const GOOD: &str = r#"
@@ -46,7 +46,7 @@ fn parse(text: &str) -> Vec<Call> {
             escaped.push('"');
         }
     }
-    strace::parse(&escaped)
+    trace::parse(&escaped).unwrap()
 }
 
 fn judged(text: &str) -> (Seen, Vec<Violation>) {
