@@ -44,7 +44,7 @@ pub(crate) enum Command {
     Check(crate::check::Check),
     /// Generate a linearizable or non-linearizable history for testing checkers.
     Generate(crate::generate::Generate),
-    /// Trace the real program's system calls, simulate power loss between them, and check recovery.
+    /// Trace the system calls of any program, or of stormglass, simulate power loss between them, and check recovery.
     Syscalls(crate::syscalls::Syscalls),
     /// Stress-test the engine with real threads on a real disk.
     Threads(crate::threads::Threads),

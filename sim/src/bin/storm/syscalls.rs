@@ -1,5 +1,7 @@
 //! `storm syscalls`: runs the real program under strace, and simulates power loss between any two system calls, in every way that POSIX
-//! allows, until time runs out. Seeds run in parallel.
+//! allows, until time runs out. Seeds run in parallel. With `--workload`, it tests any other program: see `workload`.
+
+mod workload;
 
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
@@ -20,25 +22,37 @@ use crate::{Failed, print, progress};
 /// The most violations printed.
 const TOLD_MAX: usize = 5;
 
+/// The time limit for testing `stormglass`.
+const TIME_DEFAULT: Duration = Duration::from_secs(60);
+
 /// An in-memory file system, used if it exists.
 const IN_MEMORY: &str = "/dev/shm";
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
+    mkdir data && echo old >data/config\n  \
+    storm syscalls --dir data --workload 'echo new >tmp && mv tmp config' \\\n      \
+    --check 'grep -qx -e old -e new config'\n  \
     storm syscalls --time 5m\n  \
     storm syscalls --seed 3 --states 1000\n\n\
-    Requires strace, and `stormglass` next to storm (cargo build -p cluster). The program loads, puts, deletes, flushes, \
-    compacts and copies, with 2 KB memtables. Each unsynced write, file length and directory entry is then kept, lost, \
-    truncated or torn: in all combinations if there are few, otherwise in a sample. Each crash state is written to a real \
-    disk and opened by the real engine, and one in 64 also by `stormglass verify` and `stormglass scan`. It must open, \
-    contain every acknowledged write, and be a prefix of the submitted writes.\n\n\
-    A seed reproduces the requests but not the thread schedule, so failing crash states are saved. Examine one with: \
-    stormglass verify DIR/data; stormglass inspect wal DIR/data")]
+    Requires Linux and strace. Each unsynced write, file length and directory entry is kept, lost or partly written: in \
+    all combinations if there are few, otherwise in a sample.\n\n\
+    With --workload, any program is tested. Both commands run under `sh -c` in private copies of --dir. The check gets \
+    what the workload had printed before the crash on standard input, and exits with 0 if the state is acceptable. \
+    Failures are grouped by cause, reduced, explained and saved. Exit codes: 0 the check passed on every state; 1 it \
+    failed, or the workload changed nothing; 2 invalid input, or a workload that cannot be modelled; 3 environment \
+    failure; 4 undecided, for example at a limit. Manual: sim/docs/syscalls.md\n\n\
+    Without --workload, `stormglass` is tested; it must be next to storm (cargo build -p cluster). It loads, puts, \
+    deletes, flushes, compacts and copies, with 2 KB memtables. Each crash state is written to a real disk and opened by \
+    the real engine, and one in 64 also by `stormglass verify` and `stormglass scan`. It must open, contain every \
+    acknowledged write, and be a prefix of the submitted writes. A seed reproduces the requests but not the thread \
+    schedule, so failing crash states are saved. Examine one with: stormglass verify DIR/data; stormglass inspect wal \
+    DIR/data")]
 pub(crate) struct Syscalls {
-    /// Time limit.
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
-    time: Duration,
-    /// The first seed; consecutive seeds follow until the time is up.
+    /// Time limit [default: 1m; 5m with --workload].
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    time: Option<Duration>,
+    /// The first seed; consecutive seeds follow until the time is up. With --workload, the seed of the sample.
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
     /// Stop after N crash states.
@@ -47,15 +61,17 @@ pub(crate) struct Syscalls {
     /// Maximum number of post-crash disk states to try per crash point.
     #[arg(long, value_name = "N", default_value_t = 24)]
     survivors: usize,
-    /// Seeds to run in parallel [default: one per CPU].
+    /// Seeds or checks to run in parallel [default: one per CPU; 1 with --workload].
     #[arg(long, value_name = "N")]
     jobs: Option<usize>,
     /// The executable to trace [default: `stormglass` next to this program].
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", conflicts_with = "workload")]
     stormglass: Option<PathBuf>,
-    /// Save failing crash states in this directory [default: in the system's temporary directory].
+    /// Save failing crash states, and with --workload the reports, in this directory [default: in the system's temporary directory].
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    #[command(flatten)]
+    program: workload::Program,
 }
 
 /// The combined results of all jobs.
@@ -81,6 +97,9 @@ struct Campaign<'a> {
 }
 
 pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Failed> {
+    if let Some(options) = workload::options(arguments) {
+        return workload::crash_test(&options, json);
+    }
     let stormglass = arguments.stormglass.clone().map_or_else(beside, Ok)?;
     let started = Instant::now();
     let work = Path::new(IN_MEMORY);
@@ -97,7 +116,7 @@ pub(crate) fn syscalls(arguments: &Syscalls, json: bool) -> Result<ExitCode, Fai
         },
         stormglass,
         starts: RwLock::default(),
-        deadline: started + arguments.time,
+        deadline: started + arguments.time.unwrap_or(TIME_DEFAULT),
         next_seed: AtomicU64::new(arguments.seed),
         states: AtomicU64::new(0),
         is_over: AtomicBool::new(false),
