@@ -53,10 +53,10 @@ impl Machine {
         &self.snapshot
     }
 
-    /// Whether a follower that responds still needs the snapshot, or entries up to `index`. Compacting now would make it start again.
-    pub(crate) fn is_needed_by_a_follower(&self, index: u64) -> bool {
-        let Role::Leader(leadership) = &self.role else { return false };
-        leadership.progress.values().any(|progress| progress.is_active && progress.next <= index)
+    /// The followers that have not acknowledged the log up to `index`. Compacting it may leave them in need of a new snapshot.
+    pub(crate) fn followers_behind(&self, index: u64) -> Vec<NodeId> {
+        let Role::Leader(leadership) = &self.role else { return Vec::new() };
+        leadership.progress.iter().filter(|(_, progress)| progress.held < index).map(|(node, _)| *node).collect()
     }
 
     /// Sends the next piece of the snapshot.

@@ -22,6 +22,9 @@ const PATIENCE: Duration = TICK.saturating_mul(2);
 /// Size of the commands after the snapshot that triggers a new one, regardless of the entry count.
 const LOG_BYTES_MAX: usize = 16 << 20;
 
+/// Below that size, the leader keeps the entries that a follower lacks while it hears from the follower this often.
+const RESPONSIVE: std::time::Duration = std::time::Duration::from_millis(400);
+
 /// A write in flight.
 pub(super) struct Writing {
     done: Pin<Box<dyn Future<Output = Result<(), engine::Error>> + Send>>,
@@ -111,8 +114,10 @@ impl<W: ClusterWorld> Participant<W> {
         if self.applied <= log.start_index() + entries_max {
             return;
         }
-        // Under steady changes, a slow follower would otherwise need the next snapshot as soon as it has one.
-        if !is_heavy && self.machine.is_needed_by_a_follower(self.applied) {
+        // Under steady changes, a slow follower would otherwise never receive a whole snapshot, and the entries after it.
+        let now = self.world.clock().now();
+        let responds = |node| self.heard.get(node).is_some_and(|(at, _)| now.saturating_since(*at) < RESPONSIVE);
+        if !is_heavy && self.machine.followers_behind(self.applied).iter().any(responds) {
             return;
         }
         // After a restart, the commit index is unknown until the leader sends it.
