@@ -36,7 +36,7 @@ pub(super) struct Addresses {
     introduced: BTreeSet<NodeId>,
     /// This node's entry at its previous start.
     listened: String,
-    /// Whether this node's entry is from `advertise`, and the metadata has not had it since the start.
+    /// Whether this node's entry is from `advertise` or was confirmed by its backup, and the cluster has not recorded it since the start.
     pub(super) is_advertised: bool,
 }
 
@@ -171,8 +171,8 @@ impl<W: ClusterWorld> Participant<W> {
     pub(super) async fn keep_address(&mut self) -> Result<(), engine::Error> {
         let Some(listens) = self.addresses.of_file.get(&self.node) else { return Ok(()) };
         if self.members.get(&self.node).is_some_and(|own| own.address == *listens) {
-            // From now on, `cluster move` decides.
-            self.addresses.is_advertised = false;
+            // From now on, `cluster move` decides. But a restored node may yet get the metadata of a later backup, with a later address.
+            self.addresses.is_advertised = self.restored.is_some() && !is_wildcard(listens);
         }
         if self.addresses.listened == *listens || self.moved().is_some() {
             return Ok(());
