@@ -13,8 +13,10 @@
 //! nor undoes it.
 //!
 //! See `faults` and `rules` for runtime faults, `image` for post-crash states, and `backup` for disk replacement.
+//! `blocking` has the files of code that is not async.
 
 mod backup;
+mod blocking;
 pub(super) mod content;
 mod control;
 mod durability;
@@ -23,6 +25,7 @@ mod file;
 pub(super) mod file_system;
 mod image;
 mod operation;
+pub(super) mod positional;
 mod rules;
 mod settings;
 
@@ -33,6 +36,7 @@ use std::sync::Arc;
 use stormglass_world::{Access, Directory, Disk, DiskError, DiskErrorKind, Space};
 
 pub use self::backup::DiskCopy;
+pub use self::blocking::BlockingFile;
 pub use self::control::DiskControl;
 pub use self::file::SimulatedFile;
 use self::file_system::{FileSystem, Inode};

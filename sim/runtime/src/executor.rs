@@ -21,6 +21,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use stormglass_world::Rng;
 
 use super::confined::Confined;
+use super::current;
 use super::state::{ProcessIndex, Shared};
 
 /// Polls after which time advances even if tasks are ready.
@@ -271,9 +272,10 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
         for _ in 0..POLLS_OF_A_MOMENT_MOST {
             match shared.tasks.next(&mut order) {
                 None => break,
-                Some(Next::Drop(task)) => drop(task),
-                Some(Next::Poll(task)) => _ = task.run(),
+                Some(Next::Drop(task)) => drop(entered(task)),
+                Some(Next::Poll(task)) => _ = entered(task).run(),
                 Some(Next::Main) => {
+                    current::set_running(None);
                     main_wake.is_ready.store(false, Ordering::Relaxed);
                     if let Poll::Ready(value) = main.as_mut().poll(&mut Context::from_waker(&main_waker)) {
                         return value;
@@ -289,6 +291,13 @@ pub(super) fn run<T>(shared: &Arc<Shared>, mut order: Rng, main: impl Future<Out
     }
 }
 
+/// Makes the task's process the current one.
+#[inline]
+fn entered(task: Runnable) -> Runnable {
+    current::set_running(task.metadata().owner.0.checked_sub(1).map(|process| ProcessIndex(process as u32)));
+    task
+}
+
 /// Drops all ready tasks, and those that the drops wake. Called at the end of a run, after every owner has ended.
 pub(super) fn bury(shared: &Shared) {
     loop {
@@ -296,6 +305,6 @@ pub(super) fn bury(shared: &Shared) {
         if ready.is_empty() {
             return;
         }
-        drop(ready);
+        ready.into_iter().flatten().for_each(|task| drop(entered(task)));
     }
 }

@@ -100,6 +100,11 @@ impl Laboratory {
         self.shared.lock().record_laboratory(kind, words);
     }
 
+    /// Makes the run panic at this true time, so that one that never ends is a failure instead of a hang.
+    pub fn limit_time(&self, micros: u64) {
+        self.shared.lock().limit_micros = micros;
+    }
+
     /// Says how frames are interpreted. Call it before any process starts.
     pub fn set_protocol(&self, protocol: Protocol) {
         self.shared.lock().protocol = protocol;

@@ -21,6 +21,7 @@
 mod clock;
 mod confined;
 mod counters;
+mod current;
 mod disk;
 mod events;
 mod executor;
@@ -35,6 +36,7 @@ mod rules;
 mod safety_net;
 mod solo;
 mod state;
+mod stream;
 mod tasks;
 mod trace;
 mod watch;
@@ -48,8 +50,8 @@ pub use self::clock::Skew;
 pub use self::clock::{ClockControl, SimulatedClock, WALL_ZERO_MICROS};
 pub use self::counters::{Counters, DiskCounters, SeatCounters};
 pub use self::disk::{
-    Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId, DiskSettings, Fate,
-    PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
+    BlockingFile, Boundary, Casualties, DiskControl, DiskCopy, DiskFault, DiskImage, DiskRule, DiskRuleId,
+    DiskSettings, Fate, PowerLoss, SimulatedDisk, SimulatedFile, SimulatedLock, Survival, Survivor,
 };
 pub use self::harness::{Laboratory, laboratory_rng};
 pub use self::latency::Latency;
@@ -63,6 +65,7 @@ pub use self::rules::{NetworkRule, NetworkVerdict, RuleId};
 pub use self::solo::turns;
 pub use self::solo::{OUTAGE, SoloMachine, SoloWorld};
 use self::state::{Shared, State};
+pub use self::stream::{Listener, Stream};
 pub use self::tasks::{SimulatedTask, SimulatedTasks};
 pub use self::trace::{Event, EventSink, Recording, TraceHash};
 pub use self::watch::{Mark, Watch, WatchHandle, Watched};
@@ -114,9 +117,24 @@ where
     F: Future<Output = T>,
     T: Send + 'static,
 {
+    run_sealed_within(|_, run| run(), recording, seed, body)
+}
+
+/// Like [`run_sealed_recording`], inside `around`. That is given the seed, on the run's thread, and must call its second argument once.
+pub fn run_sealed_within<T, F>(
+    around: fn(u64, &mut dyn FnMut()),
+    recording: Recording,
+    seed: u64,
+    body: impl FnOnce(Laboratory) -> F + Send + 'static,
+) -> Sealed<T>
+where
+    F: Future<Output = T>,
+    T: Send + 'static,
+{
     let run = thread::Builder::new().name(format!("seed {seed}")).spawn(move || {
         let shared = Arc::new(Shared::new(State::new(seed, recording)));
-        let mut sealed = safety_net::above(seed, move || {
+        let mut simulate = Some(move || {
+            let _registry = current::Registry;
             let _tail = TailOfPanic(Arc::clone(&shared));
             let laboratory = Laboratory::new(Arc::clone(&shared));
             let order = shared.lock().rng.fork("order");
@@ -136,8 +154,9 @@ where
             laboratory.close();
             sealed
         });
-        sealed.cpu_micros = thread_cpu_micros();
-        sealed
+        let mut sealed = None;
+        safety_net::above(seed, || around(seed, &mut || sealed = simulate.take().map(|simulate| simulate())));
+        Sealed { cpu_micros: thread_cpu_micros(), ..sealed.expect("`around` calls its argument once") }
     });
     let run = run.expect("the OS can spawn a thread").join();
     run.unwrap_or_else(|panic| std::panic::resume_unwind(panic))

@@ -224,9 +224,11 @@ impl State {
             let frame = frame.clone();
             state.network.board(Flight { from, sender, to, receiver, frame, frame_hash, number, damaged, reset })
         };
+        // A frame leaves when the blocking calls before it have ended.
+        let blocked_micros = self.seat(identity.seat).positional.busy_until_micros.saturating_sub(self.now_micros());
         if from == to {
             let flight = board(self, sender, false);
-            let due = self.now_micros().saturating_add(LOOPBACK_MICROS);
+            let due = self.now_micros().saturating_add(blocked_micros + LOOPBACK_MICROS);
             self.schedule.push(due, Action::Deliver { flight });
             return;
         }
@@ -247,6 +249,7 @@ impl State {
         let copies = fate.copies + if self.network.chance(link.duplicate_ppm) { 2 } else { 1 };
         for _ in 0..copies {
             let latency_micros = link.latency.draw(&mut self.network.rng).saturating_mul(fate.slow_factor.max(1));
+            let latency_micros = latency_micros.saturating_add(blocked_micros);
             let flight = board(self, receiver, fate.damaged);
             match fate.held_by {
                 Some(rule) => self.network.rules.hold(rule, flight, latency_micros),
@@ -260,6 +263,30 @@ impl State {
             self.counters.messages_duplicated += u64::from(copies) - 1;
             self.record("duplicate", from, &[who(to), frame_hash]);
         }
+    }
+
+    /// Sends one segment of a stream, and returns how long it takes; `None` if it is lost.
+    pub(super) fn transmit(&mut self, sender: &Identity, to: Peer, segment: &Bytes) -> Option<u64> {
+        let (from, hash, to_seat) = (sender.peer, xxh3_64(segment), self.peers.get(&to).copied());
+        self.counters.messages_sent += 1;
+        self.seat_mut(sender.seat).counters.messages_sent += 1;
+        self.record("segment", from, &[who(to), hash, segment.len() as u64]);
+        if from == to {
+            return Some(LOOPBACK_MICROS);
+        }
+        let link = self.link(sender.seat, to, to_seat);
+        let fate = self.fate((from, sender.process), (to, to_seat.and_then(|seat| self.seat(seat).process)), segment);
+        let reason = match () {
+            () if self.network.chance(link.loss_ppm) => DROP_LOSS,
+            () if self.network.meets_partition(from, to) => DROP_PARTITION,
+            () if fate.lost || fate.damaged || fate.held_by.is_some() => DROP_RULE,
+            () => {
+                let latency_micros = link.latency.draw(&mut self.network.rng).saturating_mul(fate.slow_factor.max(1));
+                return Some(latency_micros.saturating_add(fate.later_micros));
+            }
+        };
+        self.drop_frame(reason, from, to, hash);
+        None
     }
 
     /// Applies the active rules to a frame.

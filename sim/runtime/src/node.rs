@@ -17,7 +17,7 @@ use stormglass_world::{ClusterWorld, Peer};
 
 use super::clock::{ClockControl, SimulatedClock};
 use super::counters::SeatCounters;
-use super::disk::{Casualties, DiskControl, DiskSettings, PowerLoss, SimulatedDisk, Survival};
+use super::disk::{BlockingFile, Casualties, DiskControl, DiskSettings, PowerLoss, SimulatedDisk, Survival};
 use super::network::SimulatedNetwork;
 use super::state::{Identity, ProcessIndex, SeatIndex, Shared};
 use super::tasks::{SimulatedTask, SimulatedTasks};
@@ -70,7 +70,26 @@ impl NodeWorld {
         let tasks = SimulatedTasks::new(Arc::clone(&identity));
         let is_newer = buggify.fires_one_in(2, "a node is of a newer build, and adds to its messages");
         let network = SimulatedNetwork::new(Arc::clone(&identity), is_newer);
-        Self { sides: Arc::new(Sides { identity, clock, disk, tasks, network, buggify }) }
+        let world = Self { sides: Arc::new(Sides { identity, clock, disk, tasks, network, buggify }) };
+        super::current::register(process, &world);
+        world
+    }
+
+    pub(super) fn identity(&self) -> &Arc<Identity> {
+        &self.sides.identity
+    }
+
+    /// Opens a file for blocking I/O at any offset. It is empty if it has never been written.
+    pub fn blocking_file(&self, name: &str) -> BlockingFile {
+        BlockingFile::new(Arc::clone(&self.sides.identity), name)
+    }
+
+    /// Waits until the blocking calls made so far have ended. Call it before their result leaves the process by any other way than
+    /// its network or its disk.
+    pub async fn unblocked(&self) {
+        if let Some(wait) = self.sides.identity.blocked() {
+            wait.await;
+        }
     }
 
     /// Waits until all tasks of the machine's earlier processes have been dropped.
@@ -167,7 +186,8 @@ impl SimulatedNode {
         let mut state = self.shared.lock();
         let ended = state.end_process(self.seat, &self.shared.tasks);
         let seat = state.seat_mut(self.seat);
-        let found = seat.files.power_loss(survival);
+        let mut found = seat.files.power_loss(survival);
+        seat.positional.power_loss(survival, &mut seat.files.rng, &mut found);
         let peer = seat.peer;
         state.counters.power_losses += 1;
         state.counters.sectors_lost += found.sectors_lost;

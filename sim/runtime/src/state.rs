@@ -16,17 +16,20 @@ use std::task::Waker;
 use bytes::Bytes;
 use stormglass_world::{Buggify, Rng};
 use stormglass_world::{NodeId, Peer};
+use tokio::sync::mpsc::UnboundedSender;
 
 use super::clock::ClockState;
 use super::confined::Confined;
 use super::counters::{Counters, SeatCounters};
 use super::disk::Casualties;
 use super::disk::file_system::FileSystem;
-use super::events::{Action, Schedule};
+use super::disk::positional::PositionalFiles;
+use super::events::{Action, Schedule, Wait};
 use super::executor::TaskTable;
 use super::messages::MessageLog;
 use super::network::NetworkState;
 use super::protocol::Protocol;
+use super::stream::Stream;
 use super::trace::{Recording, Trace, WHO_CLIENT, WHO_LABORATORY};
 use super::watch::Watches;
 
@@ -49,6 +52,7 @@ pub(super) struct Seat {
     pub(super) near: Option<NodeId>,
     pub(super) clock: ClockState,
     pub(super) files: FileSystem,
+    pub(super) positional: PositionalFiles,
     pub(super) buggify: bool,
     pub(super) counters: SeatCounters,
     /// The process that runs here now.
@@ -68,12 +72,16 @@ pub(super) struct Process {
     pub(super) receiver: Option<Waker>,
     /// The address that it knows for each node.
     pub(super) routes: BTreeMap<NodeId, String>,
+    /// Where the streams to each port go.
+    pub(super) listeners: BTreeMap<u16, UnboundedSender<Stream>>,
 }
 
 /// The complete state of one run.
 #[derive(Debug)]
 pub(super) struct State {
     pub(super) schedule: Schedule,
+    /// The run panics if it is still going at this time.
+    pub(super) limit_micros: u64,
     pub(super) trace: Trace,
     pub(super) counters: Counters,
     pub(super) network: NetworkState,
@@ -98,6 +106,7 @@ impl State {
         let rng = Rng::from_seed(seed);
         Self {
             schedule: Schedule::default(),
+            limit_micros: u64::MAX,
             trace: Trace::new(recording),
             counters: Counters::default(),
             network: NetworkState::new(rng.fork("network")),
@@ -165,6 +174,7 @@ impl State {
             near,
             clock,
             files,
+            positional: PositionalFiles::default(),
             buggify: false,
             counters: SeatCounters::default(),
             process: None,
@@ -183,6 +193,7 @@ impl State {
             inbox: VecDeque::new(),
             receiver: None,
             routes: BTreeMap::new(),
+            listeners: BTreeMap::new(),
         });
         let place = self.seat_mut(seat);
         assert!(place.process.is_none(), "{} was started while already running", place.peer);
@@ -214,6 +225,7 @@ impl State {
         let index = place.process.take()?;
         let bytes_unsynced = place.files.bytes_unsynced();
         place.files.process_died(now);
+        place.positional.process_died(now);
         let process = &mut self.processes[index.0 as usize];
         process.alive = false;
         let inbox = std::mem::take(&mut process.inbox);
@@ -225,9 +237,8 @@ impl State {
 
     /// Advances to the next instant, runs its events and collects their wakers. Returns false if no event is pending.
     pub(super) fn fire_next_moment(&mut self, wakers: &mut Vec<Waker>) -> bool {
-        if self.schedule.advance().is_none() {
-            return false;
-        }
+        let Some(now) = self.schedule.advance() else { return false };
+        assert!(now <= self.limit_micros, "the run does not end: it is still going after {} s", now / 1_000_000);
         while let Some(action) = self.schedule.pop_due() {
             match action {
                 Action::Wake { slot } => {
@@ -295,4 +306,14 @@ pub(super) struct Identity {
     pub(super) seat: SeatIndex,
     pub(super) peer: Peer,
     pub(super) rng: Rng,
+}
+
+impl Identity {
+    /// Waits for the end of the process's blocking calls; `None` if they have ended.
+    #[inline]
+    pub(super) fn blocked(&self) -> Option<Wait> {
+        let state = self.shared.lock();
+        let until = state.seat(self.seat).positional.busy_until_micros;
+        (until > state.now_micros()).then(|| Wait::until(&self.shared, Some(self.process), until))
+    }
 }

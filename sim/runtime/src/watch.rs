@@ -122,8 +122,7 @@ impl Watches {
 
 impl State {
     /// Counts an event for every watch that matches it, and fires those that reach their count.
-    fn seen(&mut self, is_about: impl Fn(Watched) -> bool) {
-        let now = self.now_micros();
+    fn seen(&mut self, now: u64, is_about: impl Fn(Watched) -> bool) {
         let mut fired = Vec::new();
         for (place, waiting) in self.watches.waiting.iter_mut().enumerate() {
             if waiting.active && waiting.armed && is_about(waiting.watch.what) {
@@ -143,14 +142,20 @@ impl State {
         }
     }
 
-    /// A call has taken effect. `other` is its second path, if it has one.
-    pub(super) fn watch_operation(&mut self, peer: Peer, operation: &'static str, path: &Path, other: Option<&Path>) {
+    /// A call takes effect at `at_micros`. `other` is its second path, if it has one.
+    pub(super) fn watch_operation(
+        &mut self,
+        peer: Peer,
+        operation: &'static str,
+        (path, other): (&Path, Option<&Path>),
+        at_micros: u64,
+    ) {
         if self.watches.operations == 0 {
             return;
         }
         let (Peer::Node(node), Some(operation)) = (peer, FileOperation::of_call(operation)) else { return };
         let kinds = [FileKind::of(path), other.and_then(FileKind::of)];
-        self.seen(|watched| match watched {
+        self.seen(at_micros, |watched| match watched {
             Watched::Operation { node: whose, operation: wanted, file } => {
                 whose.is_none_or(|whose| whose == node)
                     && wanted == operation
@@ -166,7 +171,7 @@ impl State {
             return;
         }
         let kind = (self.protocol.kind)(frame);
-        self.seen(|watched| match watched {
+        self.seen(self.now_micros(), |watched| match watched {
             Watched::Message { message, from: sender, to: receiver } => {
                 message.is_none_or(|message| Some(message) == kind)
                     && sender.is_none_or(|sender| sender == from)
@@ -181,7 +186,7 @@ impl State {
         if self.watches.waiting.is_empty() {
             return;
         }
-        self.seen(|watched| matches!(watched, Watched::Mark(asked) if mark.answers(asked)));
+        self.seen(self.now_micros(), |watched| matches!(watched, Watched::Mark(asked) if mark.answers(asked)));
         for waiting in &mut self.watches.waiting {
             waiting.armed |= waiting.watch.after.is_some_and(|asked| mark.answers(asked));
         }

@@ -99,7 +99,7 @@ impl DiskControl {
         assert!(seat.process.is_none(), "the disk of {} is replaced while a process runs", seat.peer);
         let lost = match copy {
             Some(copy) => seat.files.restore(copy),
-            None => seat.files.wipe(),
+            None => seat.files.wipe() + seat.positional.wipe(),
         };
         let peer = seat.peer;
         state.record("disk replaced", peer, &[lost, u64::from(copy.is_some())]);

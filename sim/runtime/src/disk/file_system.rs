@@ -43,7 +43,7 @@ pub(super) enum Thing {
 #[derive(Debug)]
 pub(crate) struct FileSystem {
     pub(crate) settings: DiskSettings,
-    pub(super) rng: Rng,
+    pub(crate) rng: Rng,
     pub(super) things: BTreeMap<Inode, Thing>,
     pub(super) next_number: u64,
     pub(super) changes: Vec<Change>,

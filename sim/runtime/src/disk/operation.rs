@@ -81,6 +81,9 @@ pub(super) struct Call<'a> {
 impl Call<'_> {
     /// Applies the call if its process is alive, then waits for its completion time.
     pub(super) async fn perform<T>(self, begin: impl FnOnce(&Self, &mut State) -> Begun<T>) -> Result<T, DiskError> {
+        if let Some(wait) = self.identity.blocked() {
+            wait.await;
+        }
         let begun = {
             let mut state = self.identity.shared.lock();
             state.is_alive(self.identity.process).then(|| begin(&self, &mut state))
@@ -100,15 +103,9 @@ impl Call<'_> {
         words: [u64; 2],
     ) -> Begun<T> {
         let now = state.now_micros();
-        class.count(&mut state.counters.disk);
+        let mut due_micros = state.account(self.identity.seat, class, now);
         let seat = state.seat_mut(self.identity.seat);
-        class.count(&mut seat.counters.disk);
         let files = &mut seat.files;
-        let latency = class.latency(&files.settings).draw(&mut files.rng);
-        let (bytes, bytes_per_second) = class.transfer(&files.settings);
-        let begins = if bytes_per_second > 0 { files.faults.transfer(now, bytes, bytes_per_second) } else { now };
-        let mut due_micros = begins.saturating_add(slowed(latency, files.settings.slow_factor).max(1));
-        due_micros = files.faults.not_while_stalled(due_micros);
         if let Some(content) = file.and_then(|inode| files.content_mut(inode).ok()) {
             due_micros = due_micros.max(content.busy_until_micros);
             content.busy_until_micros = due_micros;
@@ -118,7 +115,7 @@ impl Call<'_> {
         state.counters.disk.faults_injected += injected;
         let outcome = result.as_ref().err().map_or(0, |kind| 1 + *kind as u64);
         state.record(self.operation, self.identity.peer, &[path_hash(self.path), outcome, words[0], words[1]]);
-        state.watch_operation(self.identity.peer, self.operation, self.path, self.other);
+        state.watch_operation(self.identity.peer, self.operation, (self.path, self.other), now);
         Begun { result, due_micros }
     }
 
@@ -144,6 +141,19 @@ impl Call<'_> {
 }
 
 impl State {
+    /// Counts a call that begins at `now`, and returns when the device has done it.
+    pub(super) fn account(&mut self, seat: SeatIndex, class: Class, now: u64) -> u64 {
+        class.count(&mut self.counters.disk);
+        let seat = self.seat_mut(seat);
+        class.count(&mut seat.counters.disk);
+        let files = &mut seat.files;
+        let latency = class.latency(&files.settings).draw(&mut files.rng);
+        let (bytes, bytes_per_second) = class.transfer(&files.settings);
+        let begins = if bytes_per_second > 0 { files.faults.transfer(now, bytes, bytes_per_second) } else { now };
+        let due_micros = begins.saturating_add(slowed(latency, files.settings.slow_factor).max(1));
+        files.faults.not_while_stalled(due_micros)
+    }
+
     /// A sync is done.
     pub(crate) fn complete_sync(&mut self, seat: SeatIndex, sync: u64) {
         let place = self.seat_mut(seat);
