@@ -74,8 +74,16 @@ async fn run_clone(
 
 /// Returns the time by which both nodes must be found.
 async fn swap(laboratory: &Laboratory, cluster: &Cluster, nodes: [NodeId; 2], rng: &mut Rng) -> u64 {
-    for node in nodes {
+    for (place, node) in nodes.into_iter().enumerate() {
         while !cluster.leaves(node) {
+            // A node that was removed may never be released.
+            if cluster.member(node).lock().is_outside {
+                for stopped in &nodes[..place] {
+                    cluster.member(*stopped).start();
+                    cluster.is_back(*stopped);
+                }
+                return laboratory.now_micros();
+            }
             laboratory.sleep_micros(LOOK_MICROS).await;
         }
         cluster.shut_down(node).await;

@@ -85,6 +85,9 @@ use crate::world::{
 };
 use stormglass_harness::panics::PanicSlot;
 
+/// A run that outlasts its workload by this much never ends, and fails.
+const OVERTIME_MICROS: u64 = 24 * 3_600_000_000;
+
 /// A run's virtual time so far, for progress displays.
 pub type Progress = Arc<AtomicU64>;
 
@@ -265,6 +268,7 @@ fn sealed(
     let run = move || {
         run_sealed_recording(recording, seed, move |laboratory| {
             slot.watch();
+            laboratory.limit_time(inside.workload.duration_micros + OVERTIME_MICROS);
             observe(laboratory, inside, watched, reports)
         })
     };
