@@ -56,8 +56,8 @@ pub use files::{
     Written, write, write_amplification, write_campaign, write_campaign_with_matrix, write_cap, write_coverage,
     write_evidence, write_page,
 };
-pub use markdown::markdown;
+pub use markdown::{markdown, shell_word};
 pub use numbers::count;
-pub use run_page::run_page;
+pub use run_page::{run_page, run_page_with_replay};
 pub use svg::{Screen, latency_svg, timeline_svg};
-pub use text::{Style, text};
+pub use text::{Style, text, wrapped};

@@ -73,7 +73,7 @@ fn says(verdict: Verdict) -> &'static str {
 }
 
 /// Quotes a path for a shell, unless it has only safe characters.
-pub(crate) fn shell_word(path: &str) -> String {
+pub fn shell_word(path: &str) -> String {
     let harmless = |char: char| char.is_alphanumeric() || "/._-+:".contains(char);
     if !path.is_empty() && path.chars().all(harmless) {
         return path.to_string();

@@ -133,14 +133,18 @@ fn told(operation: &OperationFact, wrong: Option<u64>) -> Markup {
             format!("{}: {}", operation.outcome.word(), plain(reason))
         }
     };
+    // Other systems have no consistency levels, and no reports of them.
+    let has_levels = !operation.consistency.is_empty();
     html! {
         details open[Some(operation.id) == wrong] {
             summary {
-                (plain(&name(operation))) " · c" (operation.session) " through " (plain(&operation.coordinator)) " at "
-                (plain(&operation.consistency)) " · " (when(operation.invoked_micros, operation.completed_micros)) " · " (ended)
+                (plain(&name(operation))) " · c" (operation.session) " through " (plain(&operation.coordinator))
+                @if has_levels { " at " (plain(&operation.consistency)) }
+                " · " (when(operation.invoked_micros, operation.completed_micros)) " · " (ended)
             }
             @match &operation.report {
                 Some(report) => (consistency(report)),
+                None if !has_levels => {},
                 None => p.note { "The coordinator reported nothing for this operation: the client had given up." },
             }
         }

@@ -34,9 +34,14 @@ const SCRIPT: &str = include_str!("timeline.js");
 
 /// Renders a run as an HTML page.
 pub fn run_page(facts: &RunFacts, detail: &RunDetail) -> Result<String, ReportError> {
+    run_page_with_replay(facts, detail, &replay(facts))
+}
+
+/// Like [`run_page`], for a run that another command than `storm run` replays.
+pub fn run_page_with_replay(facts: &RunFacts, detail: &RunDetail, replay: &str) -> Result<String, ReportError> {
     let lanes = Lanes::of(facts, detail);
     let body = html! {
-        (opening(facts))
+        (opening(facts, replay))
         (section("Expectations", true, &expectations(facts)))
         (section("Timeline", true, &timeline::timeline(facts, detail, &lanes)))
         (section("Anomalies", !facts.anomalies.is_empty(), &anomalies::anomalies(facts, detail)))
@@ -49,7 +54,7 @@ pub fn run_page(facts: &RunFacts, detail: &RunDetail) -> Result<String, ReportEr
     Ok(page(&facts.scenario, &body, Some(SCRIPT)))
 }
 
-fn opening(facts: &RunFacts) -> Markup {
+fn opening(facts: &RunFacts, replay: &str) -> Markup {
     let verdict = facts.verdict;
     html! {
         h1 { (plain(&facts.scenario)) }
@@ -63,7 +68,7 @@ fn opening(facts: &RunFacts) -> Markup {
             dt { "speed" } dd { (speed(facts)) }
         }
         p.note { "The same file and seed reproduce the run and its trace hash:" }
-        pre { (replay(facts)) }
+        pre { (replay) }
     }
 }
 

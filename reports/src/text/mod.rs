@@ -41,6 +41,11 @@ const BOLD_BLUE: &str = "1;34";
 const BOLD_RED: &str = "1;31";
 const BOLD_YELLOW: &str = "1;33";
 
+/// Any text, wrapped for a terminal and without control characters.
+pub fn wrapped(text: &str) -> String {
+    labelled("", 0, text).join("\n")
+}
+
 /// The report of a run as text, ending in a line break.
 pub fn text(facts: &RunFacts, style: Style) -> String {
     let mut lines = opening(facts, style);
@@ -85,7 +90,7 @@ fn opening(facts: &RunFacts, style: Style) -> Vec<String> {
     if let Some(first) = lines.first_mut() {
         *first = first.replacen(&word, &style.paint(code, &word), 1);
     }
-    lines.extend(labelled("", indent, &format!("seed {}, {}", facts.seed, facts.file)));
+    lines.extend(labelled("", indent, format!("seed {}, {}", facts.seed, facts.file).trim_end_matches(", ")));
     lines.extend(labelled("", indent, &facts.cluster));
     if let Some(failure) = &facts.failure {
         lines.extend(labelled("", indent, failure));

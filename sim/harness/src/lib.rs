@@ -1,16 +1,46 @@
-//! Tests a system in the simulator. The modules:
+//! Tests your own system in a deterministic simulator: crashes, torn writes, partitions and wrong clocks, all drawn from one seed.
 //!
-//! x
+//! Implement [`System`], which starts a node, and [`Workload`], which performs an operation on it. [`Simulation::main`] is then a
+//! program with the commands `run`, `fuzz`, `shrink` and `determinism`, and [`Simulation::assert_holds`] is a test.
+//! `sim/docs/your-system.md` is the tutorial.
+//!
+//! The modules:
+//!
+//! ```text
+//!   system, host   what you implement, and what a node is given
+//!   scenario       a cluster, a workload and faults, in YAML            generate   seed ─▶ scenario
+//!   simulation     runs, checks, reports, campaigns, shrinking and the command line
+//!
+//!   fault          each fault type, declared once                       yaml, file, errors   values with units, and their errors
+//!   schedule       faults ─▶ times and nodes                            inject, panics       carries them out; catches panics
+//! ```
+//!
+//! The lower group is shared with the scenarios of the Stormglass database. What is hidden from this documentation is not a stable API.
 
 pub mod errors;
 pub mod fault;
 #[doc(hidden)]
 pub mod file;
+mod generate;
+mod host;
 #[doc(hidden)]
 pub mod inject;
 #[doc(hidden)]
 pub mod panics;
+mod scenario;
 #[doc(hidden)]
 pub mod schedule;
+mod simulation;
+mod system;
 #[doc(hidden)]
 pub mod yaml;
+
+pub use bytes::Bytes;
+pub use reports::facts::{RunFacts, Verdict};
+pub use stormglass_runtime::{self as runtime, BlockingFile, Listener, Stream};
+pub use stormglass_world::{self as world, NodeId, Rng};
+
+pub use self::host::Host;
+pub use self::scenario::Scenario;
+pub use self::simulation::{Campaign, Cause, Limits, Run, Simulation};
+pub use self::system::{Error, FAULTS, Model, Operation, Reply, Request, System, Workload};

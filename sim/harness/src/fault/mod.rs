@@ -44,7 +44,7 @@ mod metadata;
 mod network;
 mod parts;
 mod trigger;
-mod write;
+pub(crate) mod write;
 
 pub use action::{Action, Injection};
 #[doc(hidden)]

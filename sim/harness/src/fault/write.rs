@@ -28,7 +28,7 @@ pub(super) fn hit(hit: &Hit) -> Option<String> {
     }
 }
 
-pub(super) fn latency(Latency { median_micros, p99_micros }: &Latency) -> String {
+pub(crate) fn latency(Latency { median_micros, p99_micros }: &Latency) -> String {
     let fields = [field("median", time_text(*median_micros)), field("p99", time_text(*p99_micros))];
     field("latency", map(fields))
 }

@@ -1,0 +1,145 @@
+//! A node's view of its simulated machine: its peers, time, tasks, messages, streams and files.
+//!
+//! Code that takes these from anywhere else escapes the faults, and its runs cannot be replayed.
+
+use std::cell::RefCell;
+use std::fmt::Display;
+use std::io;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use bytes::Bytes;
+use stormglass_runtime::{BlockingFile, Laboratory, Listener, NodeWorld, SimulatedTask, Stream};
+use stormglass_world::{Clock, ClusterWorld, Instant, Network, NodeId, Peer, Rng, Tasks, World};
+
+/// What all nodes of a run share.
+#[derive(Debug)]
+pub(crate) struct Setting {
+    pub(crate) laboratory: Laboratory,
+    pub(crate) nodes: Vec<NodeId>,
+    pub(crate) violation: Arc<OnceLock<Violation>>,
+}
+
+/// What ended a run early.
+#[derive(Debug, Clone)]
+pub(crate) struct Violation {
+    pub(crate) at_micros: u64,
+    pub(crate) kind: &'static str,
+    pub(crate) sentence: String,
+}
+
+impl Setting {
+    /// Records a violation, unless there is one already.
+    pub(crate) fn fail(&self, kind: &'static str, sentence: String) {
+        self.violation.get_or_init(|| Violation { at_micros: self.laboratory.now_micros(), kind, sentence });
+    }
+}
+
+thread_local! {
+    /// A run has its own thread.
+    static SETTING: RefCell<std::sync::Weak<Setting>> = const { RefCell::new(std::sync::Weak::new()) };
+}
+
+/// Makes [`Host::current`] work on this thread.
+pub(crate) fn enter(setting: &Arc<Setting>) {
+    SETTING.set(Arc::downgrade(setting));
+}
+
+/// One process of a node. Cheap to clone. After a crash its tasks are dropped, and its calls have no effect.
+#[derive(Debug, Clone)]
+pub struct Host {
+    id: NodeId,
+    world: NodeWorld,
+    setting: Arc<Setting>,
+}
+
+impl Host {
+    pub(crate) fn new(id: NodeId, world: NodeWorld, setting: Arc<Setting>) -> Self {
+        Self { id, world, setting }
+    }
+
+    /// The host of the calling task, for code that is given no handle; `None` outside a node's task.
+    pub fn current() -> Option<Self> {
+        let world = NodeWorld::current()?;
+        let Peer::Node(id) = world.network().identity() else { return None };
+        Some(Self { id, world, setting: SETTING.with_borrow(std::sync::Weak::upgrade)? })
+    }
+
+    /// This node.
+    pub fn id(&self) -> NodeId {
+        self.id
+    }
+
+    /// All nodes, from n1, including this one.
+    pub fn nodes(&self) -> &[NodeId] {
+        &self.setting.nodes
+    }
+
+    /// The I/O traits of [`crate::world`], which also have a wall clock and an async file system.
+    pub fn world(&self) -> &NodeWorld {
+        &self.world
+    }
+
+    /// A random stream. Equal labels give equal streams within one process.
+    pub fn rng(&self, label: &str) -> Rng {
+        self.world.rng(label)
+    }
+
+    /// The machine's monotonic clock.
+    pub fn now(&self) -> Instant {
+        self.world.clock().now()
+    }
+
+    /// Waits for `duration`.
+    pub async fn sleep(&self, duration: Duration) {
+        self.world.clock().sleep_until(self.now() + duration).await;
+    }
+
+    /// The future's result; `None` if it takes longer than `duration`.
+    pub async fn timeout<T>(&self, duration: Duration, future: impl Future<Output = T>) -> Option<T> {
+        tokio::select! {
+            biased;
+            value = future => Some(value),
+            () = self.sleep(duration) => None,
+        }
+    }
+
+    /// Starts a task of this process. Dropping the handle lets it run on.
+    pub fn spawn<T: Send + 'static>(&self, future: impl Future<Output = T> + Send + 'static) -> SimulatedTask<T> {
+        self.world.tasks().spawn("task", future)
+    }
+
+    /// Sends a message of at most 16 MiB. It may be lost, delayed, duplicated or reordered.
+    pub fn send(&self, to: NodeId, frame: impl Into<Bytes>) {
+        self.world.network().send(Peer::Node(to), frame.into());
+    }
+
+    /// The next message and its sender. One task at a time may receive.
+    pub async fn recv(&self) -> (NodeId, Bytes) {
+        loop {
+            if let (Peer::Node(from), frame) = self.world.network().recv().await {
+                return (from, frame);
+            }
+        }
+    }
+
+    /// Accepts reliable streams on a port.
+    pub fn listen(&self, port: u16) -> io::Result<Listener> {
+        self.world.listen(port)
+    }
+
+    /// Opens a reliable stream to a port of a node.
+    pub async fn connect(&self, node: NodeId, port: u16) -> io::Result<Stream> {
+        self.world.connect(node, port).await
+    }
+
+    /// Opens a file for blocking I/O at any offset. It outlives the process, as far as it was synced.
+    pub fn file(&self, name: &str) -> BlockingFile {
+        self.world.blocking_file(name)
+    }
+
+    /// Fails the run, because an invariant does not hold. Unlike a panic, this keeps the messages for the timeline.
+    pub fn fail(&self, reason: impl Display) {
+        self.setting.fail("invariant", format!("{}: {reason}", self.id));
+    }
+}

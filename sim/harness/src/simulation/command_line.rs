@@ -1,0 +1,259 @@
+//! The program that a user's `main` becomes: `run`, `fuzz`, `shrink` and `determinism`.
+//!
+//! Its options and exit codes are those of `storm`.
+
+use std::io::{self, IsTerminal as _, Write as _};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::{Args, Parser, Subcommand};
+use reports::facts::Verdict;
+use serde_json::{Value, json};
+
+use super::campaign::{self, Campaign, Cause, Limits, NOT_DETERMINISTIC};
+use super::{Run, Simulation};
+use crate::scenario::Scenario;
+use crate::system::{System, Workload};
+
+const INVALID: u8 = 2;
+const ENVIRONMENT: u8 = 3;
+
+/// The most causes that are shrunk. Others are saved as they are.
+const SHRUNK_MAX: usize = 5;
+
+/// Tests this system in a deterministic simulator.
+#[derive(Debug, Parser)]
+#[command(
+    max_term_width = 80,
+    after_help = "Exit codes: 0 holds; 1 fails, or proves nothing; 2 invalid input; 3 a file cannot be written.\n\n\
+    Example:\n  cargo run --release -- fuzz --time 1m"
+)]
+struct Arguments {
+    /// Print JSON.
+    #[arg(long, global = true)]
+    json: bool,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Run one scenario with one seed, and print the verdict.
+    #[command(after_help = "Example:\n  cargo run --release -- run --seed 7 --out out/7")]
+    Run {
+        #[command(flatten)]
+        one: One,
+        /// Write the timeline page, the history and the scenario here.
+        #[arg(long, value_name = "DIR")]
+        out: Option<PathBuf>,
+        /// Print the scenario instead of running it.
+        #[arg(long, conflicts_with = "out")]
+        print: bool,
+    },
+    /// Run many seeds on all cores, and shrink the failures.
+    #[command(after_help = "Example:\n  cargo run --release -- fuzz --seeds 1..5000")]
+    Fuzz {
+        #[command(flatten)]
+        many: Many,
+        #[command(flatten)]
+        shrinking: Shrinking,
+        /// Save failures as they are.
+        #[arg(long, conflicts_with = "shrink_time")]
+        no_shrink: bool,
+    },
+    /// Reduce a failing scenario to a small one.
+    #[command(after_help = "Example:\n  cargo run --release -- shrink --seed 7")]
+    Shrink {
+        #[command(flatten)]
+        one: One,
+        #[command(flatten)]
+        shrinking: Shrinking,
+    },
+    /// Run each seed twice, and compare the traces.
+    #[command(after_help = "Example:\n  cargo run --release -- determinism --seeds 1..100")]
+    Determinism(Many),
+}
+
+#[derive(Debug, Args)]
+struct One {
+    /// A scenario file [default: one generated from the seed].
+    #[arg(value_name = "SCENARIO.yaml")]
+    file: Option<PathBuf>,
+    /// The seed [default: the file's, or 1].
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+}
+
+#[derive(Debug, Args)]
+struct Many {
+    /// A scenario file [default: one generated from each seed].
+    #[arg(value_name = "SCENARIO.yaml")]
+    file: Option<PathBuf>,
+    /// The seeds, inclusive [default: 1..1000, or unlimited with --time].
+    #[arg(long, value_name = "A..B", value_parser = seeds)]
+    seeds: Option<RangeInclusive<u64>>,
+    /// Start no run after this time.
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    time: Option<Duration>,
+    /// Parallel runs [default: one per CPU].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_024))]
+    jobs: Option<u16>,
+}
+
+#[derive(Debug, Args)]
+struct Shrinking {
+    /// Save each failure in a directory below this one.
+    #[arg(long, value_name = "DIR", default_value = "out")]
+    out: PathBuf,
+    /// The time limit for shrinking each cause.
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = humantime::parse_duration)]
+    shrink_time: Duration,
+}
+
+fn seeds(text: &str) -> Result<RangeInclusive<u64>, String> {
+    let range = text.split_once("..").and_then(|(first, last)| Some(first.parse().ok()?..=last.parse().ok()?));
+    range.filter(|range| !range.is_empty()).ok_or_else(|| "expected a range such as 1..100".to_string())
+}
+
+/// An exit code and its message.
+type Failed = (u8, String);
+
+/// What a command prints, as JSON and as text.
+struct Output {
+    verdict: Verdict,
+    json: Value,
+    text: String,
+}
+
+impl Output {
+    fn of(run: &Run, more: &str) -> Self {
+        Self { verdict: run.verdict(), json: json!(run.facts()), text: run.text() + more }
+    }
+}
+
+/// The command that replays a saved scenario.
+pub(super) fn replay_command(file: &Path) -> String {
+    let program = std::env::args_os().next().filter(|_| std::env::var_os("CARGO_MANIFEST_DIR").is_none());
+    let program = program.map_or("cargo run --release --".into(), |it| reports::shell_word(&it.to_string_lossy()));
+    format!("{program} run {}", reports::shell_word(&file.to_string_lossy()))
+}
+
+/// Overwrites the line of progress, on a terminal.
+fn show_progress(text: &str) {
+    if io::stderr().is_terminal() {
+        let _ = write!(io::stderr(), "\r\x1b[K{text}");
+    }
+}
+
+fn save(run: &Run, directory: &Path) -> Result<String, Failed> {
+    run.save(directory).map_err(|error| (ENVIRONMENT, format!("cannot write to {}: {error}", directory.display())))?;
+    let (page, replay) = (directory.join("report.html"), replay_command(&directory.join("scenario.yaml")));
+    Ok(format!("timeline: {}\nreplay:   {replay}\n", page.display()))
+}
+
+impl<S: System, W: Workload<S>> Simulation<S, W> {
+    /// Runs the command on the command line.
+    pub fn main() -> ExitCode {
+        let Arguments { json, command } = Arguments::parse();
+        let result = Self::perform(command);
+        show_progress("");
+        // A closed pipe does not change the verdict.
+        let _ = match &result {
+            Ok(output) if json => writeln!(io::stdout(), "{}", output.json),
+            Ok(output) => write!(io::stdout(), "{}", output.text),
+            Err((code, message)) if json => {
+                writeln!(io::stdout(), "{}", json!({ "error": message, "exit_code": code }))
+            }
+            Err((_, message)) => writeln!(io::stderr(), "{message}"),
+        };
+        result.map_or_else(|(code, _)| code, |output| u8::from(output.verdict != Verdict::Holds)).into()
+    }
+
+    fn perform(command: Command) -> Result<Output, Failed> {
+        match command {
+            Command::Run { one, print: true, .. } => {
+                let text = Self::scenario(&one)?.to_yaml();
+                Ok(Output { verdict: Verdict::Holds, json: json!({ "scenario": text }), text })
+            }
+            Command::Run { one, out, .. } => {
+                let run = Self::run(&Self::scenario(&one)?);
+                Ok(Output::of(&run, &out.map(|out| save(&run, &out)).transpose()?.unwrap_or_default()))
+            }
+            Command::Shrink { one, shrinking } => {
+                let scenario = Self::scenario(&one)?;
+                show_progress("shrinking");
+                let run = Self::shrink(&scenario, shrinking.shrink_time);
+                if run.verdict() != Verdict::Fails {
+                    return Err((INVALID, format!("nothing to shrink: the verdict is `{}`", run.verdict())));
+                }
+                let saved = save(&run, &shrinking.out.join(format!("seed-{}", scenario.seed)))?;
+                Ok(Output::of(&run, &format!("\n{}\n{saved}", run.scenario().to_yaml())))
+            }
+            Command::Fuzz { many, shrinking, no_shrink } => {
+                let time = if no_shrink { Duration::ZERO } else { shrinking.shrink_time };
+                Self::summarize(&many, false, Some((&shrinking.out, time)))
+            }
+            Command::Determinism(many) => Self::summarize(&many, true, None),
+        }
+    }
+
+    fn load(file: Option<&Path>) -> Result<Option<Scenario>, Failed> {
+        let loaded = file.map(|file| Scenario::load(file, *S::NODES.start())).transpose();
+        loaded.map_err(|error| (INVALID, error.to_string()))
+    }
+
+    fn scenario(One { file, seed }: &One) -> Result<Scenario, Failed> {
+        Ok(match Self::load(file.as_deref())? {
+            Some(scenario) => Scenario { seed: seed.unwrap_or(scenario.seed), ..scenario },
+            None => Self::generate(seed.unwrap_or(1)),
+        })
+    }
+
+    fn campaign(many: &Many, repeats_all: bool) -> Result<Campaign, Failed> {
+        let file = Self::load(many.file.as_deref())?;
+        let scenario_of = |seed| file.clone().map_or_else(|| Self::generate(seed), |file| Scenario { seed, ..file });
+        let usual = Limits::seeds(many.seeds.clone().unwrap_or(1..=if many.time.is_some() { u64::MAX } else { 1_000 }));
+        let limits = Limits { time: many.time, jobs: many.jobs.map_or(usual.jobs, usize::from), repeats_all, ..usual };
+        let progress = |runs, causes| show_progress(&format!("{runs} runs; causes of failure: {causes}"));
+        Ok(campaign::fuzz(&limits, &scenario_of, &Self::run_quickly, &progress))
+    }
+
+    /// Runs a campaign. `saving` has the directory for failures, and the time for shrinking each.
+    fn summarize(many: &Many, only_determinism: bool, saving: Option<(&Path, Duration)>) -> Result<Output, Failed> {
+        let began = Instant::now();
+        let mut campaign = Self::campaign(many, only_determinism)?;
+        if only_determinism {
+            campaign.causes.retain(|cause| cause.signature == NOT_DETERMINISTIC);
+            (campaign.vacuous, campaign.undecided) = (0, 0);
+        }
+        let (seconds, mut text, mut causes) = (began.elapsed().as_secs_f64(), String::new(), Vec::new());
+        for (place, Cause { signature, runs, scenario, sentence }) in campaign.causes.iter().enumerate() {
+            let (seed, mut directory) = (scenario.seed, None);
+            text += &format!("{}\n", reports::wrapped(&format!("seed {seed} ({runs} in all): {sentence}")));
+            if let Some((out, time)) = saving.filter(|_| signature != NOT_DETERMINISTIC) {
+                show_progress(&format!("shrinking seed {seed}"));
+                let run = Self::shrink(scenario, if place < SHRUNK_MAX { time } else { Duration::ZERO });
+                let (faults, operations) = (run.scenario().faults.len(), run.executed.record.calls.len());
+                let saved = save(&run, directory.insert(out.join(format!("seed-{seed}"))))?;
+                text += &format!("saved:    faults: {faults}, operations: {operations}\n{saved}");
+            }
+            text.push('\n');
+            let directory = directory.as_ref().map(|path| path.to_string_lossy());
+            causes.push(
+                json!({ "signature": signature, "runs": runs, "seed": seed, "sentence": sentence, "saved": directory }),
+            );
+        }
+        let (verdict, Campaign { runs, vacuous, undecided, .. }) = (campaign.verdict(), &campaign);
+        let failed: u64 = campaign.causes.iter().map(|cause| cause.runs).sum();
+        let word = verdict.word().to_uppercase();
+        text += &format!(
+            "{word}  {runs} runs in {seconds:.1} s: {failed} failed, {vacuous} vacuous, {undecided} undecided\n"
+        );
+        let json = json!({
+            "verdict": verdict, "runs": runs, "vacuous": vacuous, "undecided": undecided, "seconds": seconds, "causes": causes,
+        });
+        Ok(Output { verdict, json, text })
+    }
+}

@@ -1,0 +1,137 @@
+//! Executes one scenario in the simulator, and returns what happened. It checks no history.
+//!
+//! ```text
+//!   start the nodes ─▶ clients and faults ─▶ all faults heal ─▶ every key is read
+//! ```
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex, OnceLock};
+
+use reports::facts::FaultFact;
+use stormglass_runtime::{Laboratory, LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, run_sealed_within};
+use stormglass_world::TaskHandle as _;
+
+use super::clients::Clients;
+use super::locked;
+use super::nodes::Nodes;
+use super::record::Record;
+use crate::fault::Power;
+use crate::host::{self, Setting, Violation};
+use crate::inject::{Injector, LinkChanges, Machines as _, latency};
+use crate::panics::PanicSlot;
+use crate::scenario::Scenario;
+use crate::schedule::{ScheduledFault, schedule};
+use crate::system::{System, Workload};
+
+/// A run ends at most this long after a violation.
+const POLL_MICROS: u64 = 100_000;
+
+/// The most messages that are logged for a timeline.
+const MESSAGES_MAX: usize = 2_000_000;
+
+pub(super) struct Executed {
+    pub(super) record: Record,
+    pub(super) violation: Option<Violation>,
+    /// Empty after a panic.
+    pub(super) sealed: Sealed<MessageLog>,
+}
+
+pub(super) fn execute<S: System, W: Workload<S>>(scenario: &Scenario, logs_messages: bool) -> Executed {
+    let (record, violation, slot) = (Arc::<Mutex<Record>>::default(), Arc::new(OnceLock::new()), PanicSlot::default());
+    let shared = (scenario.clone(), record.clone(), violation.clone(), slot.clone());
+    let body = async move |laboratory: Laboratory| {
+        let (scenario, record, violation, slot) = shared;
+        slot.watch();
+        laboratory.keep_messages(if logs_messages { MESSAGES_MAX } else { 0 });
+        set_up_network::<S>(&laboratory, &scenario);
+        let setting = Arc::new(Setting { laboratory: laboratory.clone(), nodes: scenario.node_ids(), violation });
+        host::enter(&setting);
+        let (nodes, workload) = (Nodes::<S>::new(setting.clone(), &scenario), Arc::new(W::default()));
+        let clients = Arc::new(Clients { workload, nodes, setting, scenario, record, seen: Mutex::default() });
+        let is_violated = async {
+            while clients.setting.violation.get().is_none() {
+                laboratory.sleep_micros(POLL_MICROS).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = is_violated => {}
+            () = drive(&clients) => {}
+        }
+        // Tasks are dropped while `Host::current` still works.
+        for node in clients.nodes.nodes() {
+            clients.nodes.strike(Power::Kept, node);
+            clients.nodes.machine(node).gone().await;
+        }
+        laboratory.take_messages()
+    };
+    let sealed =
+        catch_unwind(AssertUnwindSafe(|| run_sealed_within(S::around, Recording::default(), scenario.seed, body)));
+    let record = std::mem::take(&mut *locked(&record));
+    let sealed = sealed.unwrap_or_else(|panic| {
+        let at_micros = record.calls.last().map_or(0, |call| call.invoked_micros);
+        violation.get_or_init(|| Violation { at_micros, kind: "panic", sentence: slot.told(&*panic) });
+        Sealed { virtual_micros: at_micros, ..Sealed::of(MessageLog::default()) }
+    });
+    Executed { record, violation: violation.get().cloned(), sealed }
+}
+
+fn set_up_network<S: System>(laboratory: &Laboratory, scenario: &Scenario) {
+    let mut protocol = Protocol::default();
+    protocol.name = S::name_message;
+    laboratory.set_protocol(protocol);
+    let Scenario { loss_ppm, duplicate_ppm, .. } = *scenario;
+    laboratory.network().set_default_link(LinkSettings { latency: latency(scenario.latency), loss_ppm, duplicate_ppm });
+}
+
+async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
+    let Clients { nodes, setting, scenario, record, .. } = &**clients;
+    let laboratory = &setting.laboratory;
+    let links = LinkChanges::new(laboratory, BTreeMap::new());
+    let scheduled = schedule(&scenario.faults, &setting.nodes, scenario.duration_micros, &laboratory.rng("schedule"));
+    let mut tasks = Vec::new();
+    setting.nodes.iter().for_each(|node| nodes.start(*node));
+    for (place, fault) in scheduled.into_iter().enumerate() {
+        let injector = Injector::new(laboratory, nodes.clone(), &links, place, 0);
+        tasks.push(laboratory.spawn(inject(injector, fault, scenario.duration_micros, record.clone())));
+    }
+    for client in 0..scenario.clients {
+        let clients = clients.clone();
+        tasks.push(laboratory.spawn(async move { clients.work(client).await }));
+    }
+    for task in tasks {
+        task.join().await.expect("the harness's tasks are not cancelled");
+    }
+    for node in setting.nodes.iter().filter(|node| nodes.has_had_disk_errors(**node)) {
+        nodes.strike(Power::Kept, *node);
+        nodes.start(*node);
+    }
+    // Blocking calls that a fault has slowed down are still part of it.
+    for (host, _) in setting.nodes.iter().filter_map(|node| nodes.serving(*node)) {
+        host.world().unblocked().await;
+    }
+    clients.read_everything().await;
+}
+
+async fn inject<S: System>(
+    mut injector: Injector<Nodes<S>>,
+    fault: ScheduledFault,
+    duration_micros: u64,
+    record: Arc<Mutex<Record>>,
+) {
+    let Some((at_micros, end)) = injector.wait_for(&fault, duration_micros).await else { return };
+    let ((name, targets), until_micros) = (fault.injection.told(), (!fault.injection.is_instant()).then_some(end));
+    // It is recorded first, because the run may end before it heals.
+    let place = {
+        let faults = &mut locked(&record).faults;
+        faults.push((fault.fault, FaultFact { name, targets, at_micros, until_micros, met: 0 }));
+        faults.len() - 1
+    };
+    let met = injector.inject(&fault.injection, end).await.expect("a scenario has no other faults");
+    if fault.injection.is_of_the_network() {
+        injector.laboratory.mark(Mark::Heal);
+    }
+    let fact = &mut locked(&record).faults[place].1;
+    (fact.met, fact.until_micros) = (met, until_micros.map(|_| injector.now()));
+}

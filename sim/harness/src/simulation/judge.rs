@@ -1,0 +1,126 @@
+//! Decides the verdict of an executed scenario.
+//!
+//! A run fails if its history is not linearizable, or if it ended with a violation: a panic, an invariant, a node that does not start, or
+//! no recovery. It is vacuous if no read was answered or no change acknowledged.
+
+use reports::facts::{AnomalyFact, ExpectationFact, Held, Verdict};
+use stormglass_check::check::order::{self, Bounds};
+use stormglass_check::journal::{self, KeyStyle, ModelName, Options};
+
+use super::clients::RECOVERY_MICROS;
+use super::execute::Executed;
+use super::record::Record;
+use crate::system::{Model, Reply};
+use crate::yaml::time_text;
+
+/// The memory of the search, which also bounds its time.
+const SEARCH_BYTES: u64 = 64 << 20;
+
+const NOT_LINEARIZABLE: &str = "not linearizable";
+
+pub(super) struct Judged {
+    pub(super) verdict: Verdict,
+    pub(super) expectations: Vec<ExpectationFact>,
+    /// The earliest first.
+    pub(super) anomalies: Vec<AnomalyFact>,
+}
+
+pub(super) fn judge(model: Model, Executed { record, violation, .. }: &Executed) -> Judged {
+    let (linearizable, mut anomalies) = linearizability(model, record);
+    let failure = |is_of_recovery| violation.as_ref().filter(|it| (it.kind == "no recovery") == is_of_recovery);
+    let row = |name: &str, demanded: String, examined, failure: Option<&crate::host::Violation>| ExpectationFact {
+        name: name.to_string(),
+        demanded,
+        observed: if failure.is_some() { "no" } else { "yes" }.to_string(),
+        examined,
+        held: if failure.is_some() { Held::No } else { Held::Yes },
+        note: String::new(),
+    };
+    let mut expectations =
+        vec![linearizable, row("no panic or violation", "true".to_string(), record.calls.len() as u64, failure(false))];
+    if failure(false).is_none() {
+        let within = format!("within {}", time_text(RECOVERY_MICROS));
+        expectations.push(row("recovers after faults", within, record.keys_recovered, failure(true)));
+    }
+    anomalies.extend(violation.iter().map(|it| AnomalyFact {
+        at_micros: it.at_micros,
+        kind: it.kind.to_string(),
+        sentence: it.sentence.clone(),
+        operations: Vec::new(),
+    }));
+    anomalies.sort_by_key(|anomaly| anomaly.at_micros);
+    let verdict = match expectations[0].held {
+        _ if !anomalies.is_empty() => Verdict::Fails,
+        Held::Undecided => Verdict::Undecided,
+        Held::Vacuous => Verdict::Vacuous,
+        Held::Yes | Held::No => Verdict::Holds,
+    };
+    Judged { verdict, expectations, anomalies }
+}
+
+impl Model {
+    /// Its name for `storm check --model`.
+    pub(super) fn checked_as(self) -> ModelName {
+        match self {
+            Self::Register => ModelName::Register,
+            Self::CasRegister => ModelName::CasRegister,
+            Self::Counter => ModelName::Counter,
+            Self::Set => ModelName::Set,
+            Self::Queue => ModelName::Queue,
+        }
+    }
+}
+
+fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<AnomalyFact>) {
+    let replies = || record.calls.iter().filter_map(|call| call.ended.as_ref()?.1.as_ref().ok());
+    let mut fact = ExpectationFact {
+        name: "linearizable".to_string(),
+        demanded: "true".to_string(),
+        observed: "true".to_string(),
+        examined: replies().count() as u64,
+        held: Held::Yes,
+        note: String::new(),
+    };
+    if replies().all(|reply| *reply == Reply::Done) {
+        (fact.held, fact.note) = (Held::Vacuous, "no read was answered".to_string());
+        return (fact, Vec::new());
+    }
+    let options = Options { model: model.checked_as(), keys: KeyStyle::Field, failed_cas_differed: false, jobs: 1 };
+    let journal = journal::read(record.history().as_bytes(), &options).expect("the record is a valid history").journal;
+    let judgement = order::judge(&journal, &Bounds { memory_bytes: SEARCH_BYTES, jobs: 1 });
+    if !judgement.failed_keys.is_empty() {
+        (fact.held, fact.observed) = (Held::No, "false".to_string());
+    } else if let Some(undecided) = judgement.undecided.first() {
+        (fact.held, fact.observed) = (Held::Undecided, "unknown".to_string());
+        fact.note = format!("{} has too many concurrent or unknown outcomes", journal.show_key(undecided.key));
+    } else if !replies().any(|reply| *reply == Reply::Done) {
+        (fact.held, fact.note) = (Held::Vacuous, "no change was acknowledged".to_string());
+    }
+    let id = |call: &journal::Call| record.lines[call.line as usize - 1].0;
+    let anomaly = |violation: &order::Violation| {
+        let culprit = id(&violation.culprit);
+        let others = violation.needed.iter().map(id).filter(|other| *other != culprit);
+        AnomalyFact {
+            at_micros: record.calls[culprit].ended.as_ref().map_or(0, |(micros, _)| *micros),
+            kind: NOT_LINEARIZABLE.to_string(),
+            sentence: violation.sentence.clone(),
+            operations: [culprit].into_iter().chain(others).map(|id| id as u64).collect(),
+        }
+    };
+    (fact, judgement.violations.iter().map(anomaly).collect())
+}
+
+/// What failures with one cause have in common.
+pub(super) fn signature(anomaly: &AnomalyFact) -> String {
+    match anomaly.kind.as_str() {
+        NOT_LINEARIZABLE | "no recovery" | "wrong reply" => anomaly.kind.clone(),
+        // The sentence begins with the location.
+        "panic" => anomaly.sentence.split(": ").next().unwrap_or_default().to_string(),
+        // Names, counts and lists vary.
+        _ => {
+            let words =
+                anomaly.sentence.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()));
+            words.take(16).collect::<Vec<_>>().join(" ")
+        }
+    }
+}

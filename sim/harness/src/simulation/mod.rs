@@ -1,0 +1,155 @@
+//! A user's system in the simulator.
+//!
+//! ```text
+//!   Scenario ─▶ execute (nodes, clients, record) ─▶ judge ─▶ report ─▶ Run ─▶ campaign, shrink ─▶ command_line
+//! ```
+
+mod campaign;
+mod clients;
+mod command_line;
+mod execute;
+mod judge;
+mod nodes;
+mod record;
+mod report;
+mod shrink;
+
+use std::marker::PhantomData;
+use std::ops::RangeInclusive;
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use std::{fs, io};
+
+use reports::facts::{RunFacts, Verdict};
+
+pub use self::campaign::{Campaign, Cause, Limits};
+use self::execute::{Executed, execute};
+use crate::errors::ScenarioError;
+use crate::generate::{generate, generator};
+use crate::scenario::Scenario;
+use crate::system::{System, Workload};
+
+/// How long a failing test shrinks its scenario.
+const TEST_SHRINK_TIME: Duration = Duration::from_secs(20);
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The system `S` under the workload `W`.
+pub struct Simulation<S, W = S>(PhantomData<fn() -> (S, W)>);
+
+impl<S: System, W: Workload<S>> Simulation<S, W> {
+    /// The scenario that a seed generates.
+    ///
+    /// # Panics
+    ///
+    /// [`System::NODES`] or [`System::FAULTS`] is invalid.
+    pub fn generate(seed: u64) -> Scenario {
+        assert!(*S::NODES.start() > 0 && !S::NODES.is_empty(), "System::NODES must be a range from at least 1");
+        for key in S::FAULTS {
+            assert!(generator(key).is_some(), "System::FAULTS: `{key}` is not a fault that can be generated");
+        }
+        generate(seed, S::NODES, S::FAULTS)
+    }
+
+    /// Reads a scenario from YAML text.
+    pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
+        Scenario::parse("scenario", text, *S::NODES.start())
+    }
+
+    /// Runs a scenario with its seed.
+    pub fn run(scenario: &Scenario) -> Run {
+        Self::run_logging(scenario, true)
+    }
+
+    /// A run without messages on its page.
+    fn run_quickly(scenario: &Scenario) -> Run {
+        Self::run_logging(scenario, false)
+    }
+
+    fn run_logging(scenario: &Scenario, logs_messages: bool) -> Run {
+        let began = Instant::now();
+        let executed = execute::<S, W>(scenario, logs_messages);
+        let judged = judge::judge(W::MODEL, &executed);
+        let facts = report::facts((scenario, W::MODEL), &executed, judged, began.elapsed().as_micros() as u64);
+        Run { scenario: scenario.clone(), facts, executed }
+    }
+
+    /// Runs the scenario that each seed generates.
+    pub fn fuzz(limits: &Limits) -> Campaign {
+        campaign::fuzz(limits, &Self::generate, &Self::run_quickly, &|_, _| {})
+    }
+
+    /// The run of the smallest scenario found within `time` that fails as this one does. If it does not fail, its own run.
+    pub fn shrink(scenario: &Scenario, time: Duration) -> Run {
+        Self::run(shrink::shrink(Self::run_quickly(scenario), *S::NODES.start(), time, &Self::run_quickly).scenario())
+    }
+
+    /// A test: runs the scenario that each seed generates.
+    ///
+    /// # Panics
+    ///
+    /// A run fails, or none proves anything. The message has the report and the shrunk scenario.
+    #[track_caller]
+    pub fn assert_holds(seeds: RangeInclusive<u64>) {
+        let campaign = Self::fuzz(&Limits::seeds(seeds));
+        if let Some(Cause { scenario, sentence, .. }) = campaign.causes.first() {
+            let run = Self::shrink(scenario, TEST_SHRINK_TIME);
+            panic!("seed {}: {sentence}\n\n{}\n{}", scenario.seed, run.text(), run.scenario.to_yaml());
+        }
+        assert!(campaign.verdict() == Verdict::Holds, "all {} runs were {}", campaign.runs, campaign.verdict());
+    }
+}
+
+/// One run of a scenario.
+pub struct Run {
+    scenario: Scenario,
+    facts: RunFacts,
+    executed: Executed,
+}
+
+impl Run {
+    /// What was run.
+    pub fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
+    /// Its verdict.
+    pub fn verdict(&self) -> Verdict {
+        self.facts.verdict
+    }
+
+    /// Its results: expectations, faults, anomalies and counters.
+    pub fn facts(&self) -> &RunFacts {
+        &self.facts
+    }
+
+    /// The report for a terminal.
+    pub fn text(&self) -> String {
+        reports::text(&self.facts, reports::Style::default())
+    }
+
+    /// Writes `report.html`, `report.json`, `history.jsonl` and `scenario.yaml` to a directory, which is created if need be.
+    pub fn save(&self, directory: &Path) -> io::Result<()> {
+        let detail = report::detail(&self.scenario, &self.facts, &self.executed);
+        let replay = command_line::replay_command(&directory.join("scenario.yaml"));
+        let page = reports::run_page_with_replay(&self.facts, &detail, &replay).map_err(io::Error::other)?;
+        fs::create_dir_all(directory)?;
+        fs::write(directory.join("report.html"), page)?;
+        fs::write(directory.join("report.json"), serde_json::to_string_pretty(&self.facts)? + "\n")?;
+        fs::write(directory.join("history.jsonl"), self.executed.record.history())?;
+        fs::write(directory.join("scenario.yaml"), self.scenario.to_yaml())
+    }
+
+    /// The signature and the sentence of its first anomaly.
+    fn failure(&self) -> Option<(String, String)> {
+        self.facts.anomalies.first().map(|anomaly| (judge::signature(anomaly), anomaly.sentence.clone()))
+    }
+
+    /// A run that panicked has no trace, so the outcomes are compared too.
+    fn is_same_as(&self, other: &Self) -> bool {
+        self.facts.trace == other.facts.trace && self.executed.record.calls == other.executed.record.calls
+    }
+}

@@ -1,0 +1,89 @@
+//! What a run records: operations, faults and the final reads. It is kept outside the simulation, so that it survives a panic.
+//!
+//! Its history has Jepsen's JSON format, which is the checker's input and which `storm check` reads too.
+
+use reports::facts::FaultFact;
+use serde_json::{Value, json};
+use stormglass_world::NodeId;
+
+use crate::system::{Error, Operation, Reply, Request};
+
+/// One operation, as its client saw it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Call {
+    pub(super) client: u32,
+    /// A client becomes a new process after an unknown outcome, because that operation may still be running.
+    pub(super) process: u64,
+    pub(super) node: NodeId,
+    pub(super) operation: Operation,
+    pub(super) invoked_micros: u64,
+    pub(super) ended: Option<(u64, Result<Reply, Error>)>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Record {
+    pub(super) calls: Vec<Call>,
+    /// The lines of the history: a call's index, and whether this is its completion.
+    pub(super) lines: Vec<(usize, bool)>,
+    /// With the position of each in the scenario.
+    pub(super) faults: Vec<(usize, FaultFact)>,
+    /// The keys that were read after all faults had healed.
+    pub(super) keys_recovered: u64,
+}
+
+impl Record {
+    pub(super) fn invoke(&mut self, call: Call) -> usize {
+        self.lines.push((self.calls.len(), false));
+        self.calls.push(call);
+        self.calls.len() - 1
+    }
+
+    pub(super) fn complete(&mut self, call: usize, micros: u64, result: Result<Reply, Error>) {
+        self.lines.push((call, true));
+        self.calls[call].ended = Some((micros, result));
+    }
+
+    pub(super) fn history(&self) -> String {
+        self.lines.iter().map(|(call, is_end)| format!("{}\n", self.calls[*call].event(*is_end))).collect()
+    }
+}
+
+impl Call {
+    /// The function's name in a history, and its argument.
+    pub(super) fn request(&self) -> (&'static str, Value) {
+        match self.operation.request {
+            Request::Read => ("read", Value::Null),
+            Request::Write(value) => ("write", value.into()),
+            Request::Cas { expected, new } => ("cas", json!([expected, new])),
+            Request::Add(value) => ("add", value.into()),
+            Request::Enqueue(value) => ("enqueue", value.into()),
+            Request::Dequeue => ("dequeue", Value::Null),
+        }
+    }
+
+    /// What it returned, if anything.
+    pub(super) fn returned(&self) -> Option<Value> {
+        match self.ended.as_ref()?.1.as_ref().ok()? {
+            Reply::Done => None,
+            Reply::Value(value) => Some(json!(value)),
+            Reply::Values(values) => Some(json!(values)),
+        }
+    }
+
+    pub(super) fn key(&self) -> String {
+        format!("k{}", self.operation.key)
+    }
+
+    fn event(&self, is_end: bool) -> Value {
+        let (function, argument) = self.request();
+        let (kind, micros, value) = match self.ended.as_ref().filter(|_| is_end) {
+            None => ("invoke", self.invoked_micros, argument),
+            Some((micros, Ok(_))) => ("ok", *micros, self.returned().unwrap_or(argument)),
+            Some((micros, Err(error))) => (if error.may_have_applied { "info" } else { "fail" }, *micros, argument),
+        };
+        json!({
+            "type": kind, "process": self.process, "f": function, "key": self.key(), "value": value, "time_micros": micros,
+            "node": self.node.to_string(),
+        })
+    }
+}

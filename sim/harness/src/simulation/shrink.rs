@@ -1,0 +1,97 @@
+//! Shrinks a failing scenario: fewer faults, a shorter run, fewer nodes, clients and keys, and a calmer network.
+//!
+//! Any change reshuffles the run, so each smaller scenario is tried with several seeds. It is kept if one fails with the same signature.
+
+use std::time::{Duration, Instant};
+
+use super::Run;
+use crate::fault::{Action, FaultPlan, Times};
+use crate::scenario::Scenario;
+
+/// The seeds tried for each candidate in successive rounds. Cheap rounds come first, and make the later ones cheaper.
+const SEEDS: [u64; 3] = [1, 8, 64];
+
+/// Returns the smallest failing run that it finds within `time`.
+pub(super) fn shrink(mut best: Run, nodes_least: u16, time: Duration, run: &dyn Fn(&Scenario) -> Run) -> Run {
+    let signature_of = |run: &Run| run.failure().map(|(signature, _)| signature);
+    let (began, signature) = (Instant::now(), signature_of(&best));
+    for seeds in SEEDS.into_iter().filter(|_| signature.is_some()) {
+        let failing = |candidate: Scenario| {
+            let seeds = (0..seeds).take_while(|_| began.elapsed() < time).map(|step| candidate.seed.wrapping_add(step));
+            seeds.map(|seed| run(&Scenario { seed, ..candidate.clone() })).find(|run| signature_of(run) == signature)
+        };
+        while let Some(smaller) =
+            candidates(&best, nodes_least).into_iter().filter(Scenario::is_valid).find_map(failing)
+        {
+            best = smaller;
+        }
+    }
+    best
+}
+
+/// Smaller scenarios, the most promising first.
+fn candidates(run: &Run, nodes_least: u16) -> Vec<Scenario> {
+    let (scenario, mut candidates) = (run.scenario(), Vec::new());
+    let mut add = |change: &dyn Fn(&mut Scenario)| {
+        let mut candidate = scenario.clone();
+        change(&mut candidate);
+        candidates.extend((candidate != *scenario).then_some(candidate));
+    };
+    let failed_micros = run.facts().anomalies.first().map_or(scenario.duration_micros, |anomaly| anomaly.at_micros);
+    add(&|it| end_at(it, failed_micros + 1));
+    let count = scenario.faults.len();
+    add(&|it| it.faults.truncate(count / 2));
+    add(&|it| drop(it.faults.drain(..count / 2)));
+    (0..count).for_each(|place| add(&|it| drop(it.faults.remove(place))));
+    for (place, fault) in run.executed.record.faults.iter().rev().filter(|(_, fault)| fault.at_micros <= failed_micros)
+    {
+        if matches!(scenario.faults[*place].times, Times::Every { .. }) {
+            add(&|it| it.faults[*place].times = Times::At { micros: fault.at_micros });
+        }
+    }
+    (0..count).for_each(|place| add(&|it| crash_once(&mut it.faults[place].action)));
+    add(&|it| it.loss_ppm = 0);
+    add(&|it| it.duplicate_ppm = 0);
+    add(&|it| it.nodes = nodes_least.max(it.nodes - 1).min(it.nodes));
+    add(&|it| it.clients = it.clients.div_ceil(2));
+    add(&|it| it.keys = it.keys.div_ceil(2));
+    add(&|it| it.value_bytes = (it.value_bytes.0.min(16), it.value_bytes.1.min(100)));
+    add(&|it| skip(it, it.faults.iter().map(|fault| fault.times.from_micros()).min().unwrap_or(0) / 2));
+    add(&|it| end_at(it, it.duration_micros / 2));
+    add(&|it| it.operations_per_second = it.operations_per_second.div_ceil(2));
+    candidates
+}
+
+const STEP_MICROS: u64 = 100_000;
+
+fn end_at(scenario: &mut Scenario, micros: u64) {
+    let end = micros.max(1).next_multiple_of(STEP_MICROS).min(scenario.duration_micros);
+    scenario.duration_micros = end;
+    scenario.faults.retain(|fault| fault.times.from_micros() < end);
+    for FaultPlan { times, .. } in &mut scenario.faults {
+        if let Times::Every { until_micros, .. } = times {
+            *until_micros = end.min(*until_micros);
+        }
+    }
+}
+
+/// Removes up to `micros` from the beginning, before any fault.
+fn skip(scenario: &mut Scenario, micros: u64) {
+    let micros = micros / STEP_MICROS * STEP_MICROS;
+    scenario.duration_micros -= micros;
+    for fault in &mut scenario.faults {
+        match &mut fault.times {
+            Times::At { micros: at } => *at -= micros,
+            Times::Every { from_micros, until_micros, .. } => {
+                (*from_micros, *until_micros) = (*from_micros - micros, *until_micros - micros);
+            }
+            Times::When(trigger) => trigger.from_micros -= micros,
+        }
+    }
+}
+
+fn crash_once(action: &mut Action) {
+    if let Action::Crash { again, .. } = action {
+        *again = None;
+    }
+}

@@ -1,0 +1,155 @@
+//! What a user implements: how a node starts, and how an operation is performed on it.
+//!
+//! Both types are created anew for each run, so their fields can hold what the nodes of one run share, such as the state of an invariant.
+
+use std::fmt::Display;
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use stormglass_world::NodeId;
+
+use crate::host::Host;
+
+/// The faults that a correct system survives on sound hardware, whatever its clocks say. They are the default of [`System::FAULTS`].
+pub const FAULTS: &[&str] = &[
+    "crash",
+    "rolling_restart",
+    "pause",
+    "slow_node",
+    "slow_disk",
+    "stalled_disk",
+    "partition",
+    "partition_one_way",
+    "isolate",
+    "bridge",
+    "majorities_ring",
+    "flapping",
+    "slow_link",
+    "network",
+    "drop",
+    "delay",
+    "duplicate",
+    "clog",
+];
+
+/// A system under test.
+pub trait System: Default + Send + Sync + 'static {
+    /// What an operation needs of a running node.
+    type Node: Send + Sync + 'static;
+
+    /// The cluster sizes of generated scenarios. A scenario file gets the smallest by default.
+    const NODES: RangeInclusive<u16> = 3..=3;
+
+    /// The faults of generated scenarios, by their keys in `scenarios/FAULTS.md`.
+    const FAULTS: &'static [&'static str] = FAULTS;
+
+    /// Starts a node, at the beginning and after each crash. An error fails the run, unless a fault has made the node's disk fail.
+    fn start(&self, host: Host) -> impl Future<Output = Result<Self::Node, Error>> + Send;
+
+    /// The name of a message on the timeline.
+    fn name_message(_frame: &Bytes) -> &'static str {
+        "message"
+    }
+
+    /// Wraps each run, on its own thread, to seed thread-local state that a library draws from. It must call `run` once.
+    fn around(_seed: u64, run: &mut dyn FnMut()) {
+        run();
+    }
+}
+
+/// What clients do with a system.
+pub trait Workload<S: System>: Default + Send + Sync + 'static {
+    /// What each key is. It decides which operations are sent, and they must be linearizable under it.
+    const MODEL: Model;
+
+    /// Performs an operation, as a task of the node. The outcome is unknown if the node crashes or the client times out first.
+    fn invoke(&self, node: &S::Node, operation: Operation) -> impl Future<Output = Result<Reply, Error>> + Send;
+
+    /// The node to send an operation to. By default a random one.
+    fn node_for(&self, _operation: &Operation) -> Option<NodeId> {
+        None
+    }
+}
+
+/// A sequential object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Model {
+    /// `Read` replies `Value`, which is `None` at first; `Write` replies `Done`.
+    Register,
+    /// The same, and `Cas`, which replies `Done` or fails with [`Error::not_applied`].
+    CasRegister,
+    /// `Read` replies `Value` with the sum, which is 0 at first; `Add` replies `Done`.
+    Counter,
+    /// `Read` replies `Values`; `Add` replies `Done`.
+    Set,
+    /// `Dequeue` replies `Value`, which is `None` if the queue is empty; `Enqueue` replies `Done`.
+    Queue,
+}
+
+/// One operation of a client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Operation {
+    /// The object, from 0.
+    pub key: u64,
+    /// What to do with it.
+    pub request: Request,
+    /// How large to make a stored value, for a system whose behaviour depends on sizes.
+    pub value_bytes: usize,
+}
+
+/// What a client asks for. No value is written, added to a set or enqueued twice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Request {
+    /// Returns the object's contents.
+    Read,
+    /// Sets a register.
+    Write(u64),
+    /// Sets a register if it has the expected value.
+    Cas {
+        /// The value that it must have.
+        expected: u64,
+        /// The value to set.
+        new: u64,
+    },
+    /// Adds to a counter, or an element to a set.
+    Add(u64),
+    /// Appends to a queue.
+    Enqueue(u64),
+    /// Removes a queue's first value.
+    Dequeue,
+}
+
+/// The result of an operation; see [`Model`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Reply {
+    /// The change was applied.
+    Done,
+    /// One value, or none.
+    Value(Option<u64>),
+    /// The elements of a set.
+    Values(Vec<u64>),
+}
+
+/// A failure. `?` converts any other error to one whose outcome is unknown, which is always safe.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Error {
+    pub(crate) message: String,
+    pub(crate) may_have_applied: bool,
+}
+
+impl Error {
+    /// The operation had no effect, and never will.
+    pub fn not_applied(reason: impl Display) -> Self {
+        Self { message: reason.to_string(), may_have_applied: false }
+    }
+}
+
+impl<E: Display> From<E> for Error {
+    fn from(error: E) -> Self {
+        Self { message: error.to_string(), may_have_applied: true }
+    }
+}

@@ -1,0 +1,151 @@
+//! Small systems with and without bugs: each model passes on a correct one, and each kind of failure is found, shrunk and saved.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use stormglass_harness::{
+    BlockingFile, Error, Host, Limits, Model, Operation, Reply, Request, Simulation, System, Verdict, Workload,
+};
+
+const CORRECT: u8 = 0;
+const NEVER_SYNCS: u8 = 1;
+const PANICS_AT_A_RESTART: u8 = 2;
+const REFUSES_TO_RESTART: u8 = 3;
+const IS_RANDOM: u8 = 4;
+const HANGS_AFTER_A_RESTART: u8 = 5;
+
+/// One node that keeps a list for each key. It alternates between two files, so that one is always whole.
+#[derive(Default)]
+struct Lists<const BUG: u8> {
+    starts: AtomicU64,
+}
+
+struct Node {
+    files: [BlockingFile; 2],
+    is_restarted: bool,
+}
+
+type Contents = (usize, BTreeMap<u64, Vec<u64>>);
+
+impl Node {
+    fn load(&self) -> Contents {
+        let read = |file: &BlockingFile| {
+            let mut bytes = vec![0; file.length().ok()? as usize];
+            file.read_exact_at(&mut bytes, 0).ok()?;
+            serde_json::from_slice(&bytes).ok()
+        };
+        self.files.iter().filter_map(read).max().unwrap_or_default()
+    }
+}
+
+impl<const BUG: u8> System for Lists<BUG> {
+    type Node = Node;
+    const NODES: RangeInclusive<u16> = 1..=1;
+    const FAULTS: &[&str] = &["crash", "pause", "slow_disk"];
+
+    async fn start(&self, host: Host) -> Result<Node, Error> {
+        let is_restarted = self.starts.fetch_add(1, Ordering::Relaxed) > 0;
+        assert!(!(is_restarted && BUG == PANICS_AT_A_RESTART), "once is enough");
+        if is_restarted && BUG == REFUSES_TO_RESTART {
+            return Err("once is enough".into());
+        }
+        let files = ["a", "b"].map(|name| Host::current().expect("it runs on a node").file(name));
+        files.iter().try_for_each(BlockingFile::sync)?;
+        assert_eq!(host.nodes(), [host.id()]);
+        Ok(Node { files, is_restarted })
+    }
+}
+
+#[derive(Default)]
+struct As<const MODEL: usize>;
+
+const MODELS: [Model; 5] = [Model::Register, Model::CasRegister, Model::Counter, Model::Set, Model::Queue];
+
+impl<const BUG: u8, const MODEL: usize> Workload<Lists<BUG>> for As<MODEL> {
+    const MODEL: Model = MODELS[MODEL];
+
+    async fn invoke(&self, node: &Node, Operation { key, request, .. }: Operation) -> Result<Reply, Error> {
+        static OUTSIDE: AtomicU64 = AtomicU64::new(0);
+        if BUG == IS_RANDOM {
+            return Err(Error::not_applied(OUTSIDE.fetch_add(1, Ordering::Relaxed)));
+        }
+        if BUG == HANGS_AFTER_A_RESTART && node.is_restarted {
+            std::future::pending::<()>().await;
+        }
+        let (version, mut lists) = node.load();
+        let (list, mut reply) = (lists.entry(key).or_default(), Reply::Done);
+        match (request, MODELS[MODEL]) {
+            (Request::Read, Model::Set) => return Ok(Reply::Values(list.clone())),
+            (Request::Read, _) => return Ok(Reply::Value(list.first().copied())),
+            (Request::Cas { expected, .. }, _) if *list != [expected] => return Err(Error::not_applied("it differs")),
+            (Request::Write(new) | Request::Cas { new, .. }, _) => *list = vec![new],
+            (Request::Add(more), Model::Counter) => *list = vec![list.iter().sum::<u64>() + more],
+            (Request::Add(value) | Request::Enqueue(value), _) => list.push(value),
+            _ => reply = Reply::Value((!list.is_empty()).then(|| list.remove(0))),
+        }
+        // The file is emptied first, so that a torn write leaves zeros, which are no JSON.
+        let file = &node.files[version % 2];
+        let sync = || if BUG == NEVER_SYNCS { Ok(()) } else { file.sync() };
+        file.set_len(0).and_then(|()| sync())?;
+        file.write_all_at(&serde_json::to_vec(&(version + 1, lists))?, 0).and_then(|()| sync())?;
+        Ok(reply)
+    }
+}
+
+const CRASHES: &str = "workload: { duration: 2s, keys: 2 }\n\
+    faults: [{ every: 300ms..500ms, crash: { node: n1, power: lost, down: 10ms } }, { at: 1s, for: 50ms, pause: { node: n1 } }]";
+
+fn verdict<const BUG: u8, const MODEL: usize>() -> (Verdict, String) {
+    let run = Simulation::<Lists<BUG>, As<MODEL>>::run(&Simulation::<Lists<BUG>, As<MODEL>>::parse(CRASHES).unwrap());
+    (run.verdict(), run.facts().anomalies.first().map(|anomaly| anomaly.kind.clone()).unwrap_or_default())
+}
+
+#[test]
+fn every_model_holds_with_syncs_and_fails_without() {
+    let correct = [
+        verdict::<CORRECT, 0>,
+        verdict::<CORRECT, 1>,
+        verdict::<CORRECT, 2>,
+        verdict::<CORRECT, 3>,
+        verdict::<CORRECT, 4>,
+    ];
+    assert_eq!(correct.map(|run| run().0), [Verdict::Holds; 5]);
+    let careless = [verdict::<1, 0>, verdict::<1, 1>, verdict::<1, 2>, verdict::<1, 3>, verdict::<NEVER_SYNCS, 4>];
+    assert_eq!(careless.map(|run| run().1), ["not linearizable"; 5]);
+}
+
+#[test]
+fn a_panic_a_failed_start_and_a_hang_each_fail_the_run() {
+    let runs =
+        [verdict::<PANICS_AT_A_RESTART, 0>, verdict::<REFUSES_TO_RESTART, 0>, verdict::<HANGS_AFTER_A_RESTART, 0>];
+    assert_eq!(runs.map(|run| run()), ["panic", "start", "no recovery"].map(|kind| (Verdict::Fails, kind.to_string())));
+}
+
+#[test]
+fn generated_scenarios_accuse_no_correct_system() {
+    Simulation::<Lists<CORRECT>, As<1>>::assert_holds(1..=20);
+}
+
+#[test]
+fn a_failure_is_shrunk_to_one_fault_and_its_saved_scenario_replays() {
+    type Careless = Simulation<Lists<NEVER_SYNCS>, As<0>>;
+    let campaign = Careless::fuzz(&Limits::seeds(1..=10));
+    assert_eq!(Vec::from_iter(campaign.causes.iter().map(|cause| &cause.signature)), ["not linearizable"]);
+    let (run, folder) =
+        (Careless::shrink(&campaign.causes[0].scenario, Duration::from_secs(60)), tempfile::tempdir().unwrap());
+    run.save(folder.path()).unwrap();
+    let read = |name| std::fs::read_to_string(folder.path().join(name)).unwrap();
+    assert_eq!(read("scenario.yaml").matches("crash:").count(), 1, "{}", read("scenario.yaml"));
+    assert_eq!(Careless::run(&Careless::parse(&read("scenario.yaml")).unwrap()).facts().trace, run.facts().trace);
+    assert!(read("report.html").contains("cannot be linearized") && !read("report.html").contains("storm run"));
+}
+
+#[test]
+fn a_system_with_state_outside_the_run_is_reported_and_one_that_does_nothing_is_vacuous() {
+    let campaign = Simulation::<Lists<IS_RANDOM>, As<0>>::fuzz(&Limits::seeds(1..=1));
+    assert!(campaign.causes.iter().any(|cause| cause.signature == "not deterministic"), "{campaign:?}");
+    type Correct = Simulation<Lists<CORRECT>, As<0>>;
+    assert_eq!(Correct::run(&Correct::parse("workload: { duration: 1us }").unwrap()).verdict(), Verdict::Vacuous);
+}
