@@ -13,7 +13,6 @@
 //!   real           runs a scenario against real node processes behind a proxy, with the same checks
 //!   history        the operations that clients observed
 //!   check          history checkers, one invariant per file
-//!   events         the shared parser for history files, from Stormglass and from other tools
 //!   campaign       runs many seeds on all cores, groups failures by cause and shrinks each to a readable scenario
 //!   journal        operation histories of other databases, imported (from Jepsen, for example) or generated, for check
 //!   cap            measures every choice of N, R and W under every fault type, for the CAP report
@@ -29,13 +28,15 @@
 //! ```
 //!
 //! The path of one write: `run::sessions` records the invocation in the `history` at true time and passes the write to the real
-//! `cluster::client`. Its frames cross `world::network` to a real node on `world::node`, whose engine appends and syncs
-//! on `world::disk`. The reply completes the operation in the history. A read takes the same path. Every message, disk operation and
+//! `cluster::client`. Its frames cross the simulated network to a real node on a simulated machine, whose engine appends and syncs
+//! on its simulated disk. The reply completes the operation in the history. A read takes the same path. Every message, disk operation and
 //! timer is hashed into the trace. The same scenario and seed give the same trace hash on every machine.
+//!
+//! `world`, `check`, `history`, `journal`, `fault` and `yaml` re-export packages that know no database; see `docs/architecture.md`.
 //!
 //! The default feature `tools` enables everything that is not needed to run a scenario. Without it, `cargo replay` compiles much faster.
 //!
-//! No checker reads the database's own timestamps. Only `world` and its nodes depend on madsim.
+//! No checker reads the database's own timestamps. Only the runtime depends on madsim.
 
 #![warn(missing_docs, unreachable_pub)]
 #![cfg_attr(

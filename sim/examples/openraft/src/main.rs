@@ -1,0 +1,130 @@
+//! A key-value store on openraft, unmodified: three to seven nodes, whose leader keeps changing the set of voters.
+//!
+//! `runtime`, `network` and `store` implement openraft's traits, and `invariants` checks what it commits.
+
+mod invariants;
+mod network;
+mod runtime;
+mod store;
+
+use std::collections::BTreeSet;
+use std::io::Cursor;
+use std::ops::RangeInclusive;
+use std::process::ExitCode;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use openraft::{Config, EmptyNode, Raft, SnapshotPolicy};
+use serde::{Deserialize, Serialize};
+use stormglass_harness::{Bytes, Error, Host, Model, NodeId, Operation, Reply, Request, Simulation, System, Workload};
+use tokio::runtime::{Builder, RngSeed};
+
+use crate::invariants::Invariants;
+use crate::network::Network;
+use crate::store::Store;
+
+/// Sets a register, if it has the expected value.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Change {
+    key: u64,
+    expected: Option<u64>,
+    new: u64,
+}
+
+openraft::declare_raft_types!(pub Types: D = Change, R = bool, Node = EmptyNode, AsyncRuntime = runtime::Simulated);
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().expect("a panic ends the run")
+}
+
+#[derive(Default)]
+struct Cluster {
+    invariants: Arc<Mutex<Invariants>>,
+}
+
+impl System for Cluster {
+    type Node = (Raft<Types>, Store);
+    const NODES: RangeInclusive<u16> = 3..=7;
+
+    async fn start(&self, host: Host) -> Result<Self::Node, Error> {
+        let config = Config {
+            heartbeat_interval: 100,
+            election_timeout_min: 300,
+            election_timeout_max: 600,
+            snapshot_policy: SnapshotPolicy::LogsSinceLast(200),
+            max_in_snapshot_log_to_keep: 50,
+            ..Config::default()
+        };
+        let (store, network) = (Store::open(host.clone(), self.invariants.clone())?, Network::new(host.clone()));
+        let id = host.id().0.into();
+        let raft = Raft::new(id, Arc::new(config.validate()?), network.clone(), store.clone(), store.clone()).await?;
+        host.spawn(network.serve(raft.clone()));
+        host.spawn(administer(host.clone(), raft.clone()));
+        Ok((raft, store))
+    }
+
+    fn name_message(frame: &Bytes) -> &'static str {
+        network::KINDS[usize::from(frame[0])]
+    }
+
+    /// openraft has an unbiased `select!`, which draws from tokio's generator. Within a runtime, that can be seeded.
+    fn around(seed: u64, run: &mut dyn FnMut()) {
+        let runtime = Builder::new_current_thread().rng_seed(RngSeed::from_bytes(&seed.to_le_bytes())).build();
+        runtime.expect("it needs no resources").block_on(tokio::task::unconstrained(async { run() }));
+    }
+}
+
+/// Forms the cluster, and then changes its voters now and then. The others stay as learners.
+async fn administer(host: Host, raft: Raft<Types>) {
+    let (mut nodes, mut rng) = (Vec::from_iter(host.nodes().iter().map(|node| u64::from(node.0))), host.rng("voters"));
+    if host.id() == NodeId(1) {
+        // It fails after a restart, when the cluster exists.
+        let _ = raft.initialize(BTreeSet::from_iter(nodes.clone())).await;
+    }
+    loop {
+        host.sleep(Duration::from_millis(rng.within(100..3_000))).await;
+        rng.shuffle(&mut nodes);
+        let count = rng.within(nodes.len().min(3) as u64..nodes.len() as u64 + 1) as usize;
+        // Only a leader succeeds.
+        let _ = raft.change_membership(BTreeSet::from_iter(nodes[..count].iter().copied()), true).await;
+    }
+}
+
+/// Clients follow a redirection, and otherwise try any node after a failure.
+#[derive(Default)]
+struct Registers {
+    leader: Mutex<Option<NodeId>>,
+}
+
+impl Workload<Cluster> for Registers {
+    const MODEL: Model = Model::CasRegister;
+
+    fn node_for(&self, _: &Operation) -> Option<NodeId> {
+        locked(&self.leader).take()
+    }
+
+    async fn invoke(&self, (raft, store): &(Raft<Types>, Store), operation: Operation) -> Result<Reply, Error> {
+        let metrics = raft.metrics().borrow().clone();
+        *locked(&self.leader) = metrics.current_leader.map(|leader| NodeId(leader as u16));
+        if metrics.current_leader != Some(metrics.id) {
+            return Err(Error::not_applied("not the leader"));
+        }
+        let key = operation.key;
+        let change = match operation.request {
+            Request::Write(new) => Change { key, expected: None, new },
+            Request::Cas { expected, new } => Change { key, expected: Some(expected), new },
+            _ => {
+                raft.ensure_linearizable().await?;
+                return Ok(Reply::Value(store.read(key)));
+            }
+        };
+        match raft.client_write(change).await?.data {
+            true => Ok(Reply::Done),
+            false => Err(Error::not_applied("it has another value")),
+        }
+    }
+}
+
+fn main() -> ExitCode {
+    Simulation::<Cluster, Registers>::main()
+}

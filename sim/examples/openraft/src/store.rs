@@ -1,0 +1,240 @@
+//! openraft's log and state machine: registers in memory, over one append-only file that is synced after every change.
+//!
+//! ```text
+//!   a line of the file:   CRC-32, and a JSON list of records                   a torn last line is dropped at the next start
+//! ```
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+use std::io::{self, Cursor};
+use std::ops::RangeBounds;
+use std::sync::{Arc, Mutex};
+
+use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
+use openraft::{
+    EmptyNode, Entry, EntryPayload, LogId, LogState, RaftLogReader, RaftSnapshotBuilder, Snapshot, SnapshotMeta,
+    StorageError, StorageIOError, StoredMembership, Vote,
+};
+use serde::{Deserialize, Serialize};
+use stormglass_harness::{BlockingFile, Host};
+
+use crate::invariants::Invariants;
+use crate::{Change, Types, locked};
+
+type Stored<T> = Result<T, StorageError<u64>>;
+type Meta = SnapshotMeta<u64, EmptyNode>;
+
+#[derive(Serialize, Deserialize)]
+enum Record {
+    Vote(Vote<u64>),
+    Entry(Entry<Types>),
+    Committed(Option<LogId<u64>>),
+    Truncate(u64),
+    Purge(LogId<u64>),
+    Snapshot(Meta, Registers),
+}
+
+type Registers = Vec<(u64, u64)>;
+
+#[derive(Default)]
+struct State {
+    file_bytes: u64,
+    vote: Option<Vote<u64>>,
+    committed: Option<LogId<u64>>,
+    log: BTreeMap<u64, Entry<Types>>,
+    purged: Option<LogId<u64>>,
+    snapshot: Option<(Meta, Registers)>,
+    applied: Option<LogId<u64>>,
+    membership: StoredMembership<u64, EmptyNode>,
+    registers: BTreeMap<u64, u64>,
+}
+
+impl State {
+    fn replay(&mut self, record: Record) {
+        match record {
+            Record::Vote(vote) => self.vote = Some(vote),
+            Record::Entry(entry) => drop(self.log.insert(entry.log_id.index, entry)),
+            Record::Committed(id) => self.committed = id,
+            Record::Truncate(index) => drop(self.log.split_off(&index)),
+            Record::Purge(id) => (self.log, self.purged) = (self.log.split_off(&(id.index + 1)), Some(id)),
+            // A snapshot that was being built may be older than one installed meanwhile.
+            Record::Snapshot(meta, _)
+                if self.snapshot.as_ref().is_some_and(|(it, _)| it.last_log_id > meta.last_log_id) => {}
+            Record::Snapshot(meta, registers) => self.snapshot = Some((meta, registers)),
+        }
+    }
+
+    fn restore(&mut self, meta: Meta, registers: Registers) {
+        (self.applied, self.membership) = (meta.last_log_id, meta.last_membership);
+        self.registers = registers.into_iter().collect();
+    }
+}
+
+#[derive(Clone)]
+pub struct Store {
+    host: Host,
+    file: BlockingFile,
+    state: Arc<Mutex<State>>,
+    invariants: Arc<Mutex<Invariants>>,
+}
+
+fn line_of(json: &[u8]) -> Vec<u8> {
+    [format!("{:08x}", crc32fast::hash(json)).as_bytes(), json, b"\n"].concat()
+}
+
+fn snapshot_of((meta, registers): (Meta, Registers)) -> Snapshot<Types> {
+    Snapshot { meta, snapshot: Box::new(Cursor::new(serde_json::to_vec(&registers).expect("numbers serialize"))) }
+}
+
+impl Store {
+    pub fn open(host: Host, invariants: Arc<Mutex<Invariants>>) -> io::Result<Self> {
+        let (file, mut state) = (host.file("raft"), State::default());
+        let mut bytes = vec![0; file.length()? as usize];
+        file.read_exact_at(&mut bytes, 0)?;
+        for line in bytes.split_inclusive(|byte| *byte == b'\n') {
+            let Some(json) = line.get(8..line.len() - 1).filter(|json| line_of(json) == line) else { break };
+            serde_json::from_slice::<Vec<Record>>(json)?.into_iter().for_each(|record| state.replay(record));
+            state.file_bytes += line.len() as u64;
+        }
+        file.set_len(state.file_bytes)?;
+        file.sync()?;
+        state.snapshot.clone().into_iter().for_each(|(meta, registers)| state.restore(meta, registers));
+        Ok(Self { host, file, state: Arc::new(Mutex::new(state)), invariants })
+    }
+
+    pub fn read(&self, key: u64) -> Option<u64> {
+        locked(&self.state).registers.get(&key).copied()
+    }
+
+    async fn persist(&self, records: Vec<Record>) -> Stored<()> {
+        {
+            let mut state = locked(&self.state);
+            let line = line_of(&serde_json::to_vec(&records).expect("records serialize"));
+            let written = self.file.write_all_at(&line, state.file_bytes).and_then(|()| self.file.sync());
+            written.map_err(|error| StorageIOError::write(&error))?;
+            state.file_bytes += line.len() as u64;
+            records.into_iter().for_each(|record| state.replay(record));
+        }
+        self.host.world().unblocked().await;
+        Ok(())
+    }
+}
+
+impl RaftLogReader<Types> for Store {
+    async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + Send>(
+        &mut self,
+        range: R,
+    ) -> Stored<Vec<Entry<Types>>> {
+        Ok(locked(&self.state).log.range(range).map(|(_, entry)| entry.clone()).collect())
+    }
+}
+
+impl RaftLogStorage<Types> for Store {
+    type LogReader = Self;
+
+    async fn get_log_state(&mut self) -> Stored<LogState<Types>> {
+        let state = locked(&self.state);
+        let last_log_id = state.log.last_key_value().map(|(_, entry)| entry.log_id).or(state.purged);
+        Ok(LogState { last_purged_log_id: state.purged, last_log_id })
+    }
+
+    async fn get_log_reader(&mut self) -> Self {
+        self.clone()
+    }
+
+    async fn save_vote(&mut self, vote: &Vote<u64>) -> Stored<()> {
+        self.persist(vec![Record::Vote(*vote)]).await
+    }
+
+    async fn read_vote(&mut self) -> Stored<Option<Vote<u64>>> {
+        Ok(locked(&self.state).vote)
+    }
+
+    /// The state machine is volatile. Without this, a restarted leader serves stale reads, as openraft's documentation warns.
+    async fn save_committed(&mut self, id: Option<LogId<u64>>) -> Stored<()> {
+        self.persist(vec![Record::Committed(id)]).await
+    }
+
+    async fn read_committed(&mut self) -> Stored<Option<LogId<u64>>> {
+        Ok(locked(&self.state).committed)
+    }
+
+    async fn append<I: IntoIterator<Item = Entry<Types>> + Send>(
+        &mut self,
+        entries: I,
+        done: LogFlushed<Types>,
+    ) -> Stored<()> {
+        let note = |entry: &Entry<Types>| locked(&self.invariants).note_written(self.host.id().0.into(), entry);
+        let records = entries.into_iter().inspect(note).map(Record::Entry).collect();
+        self.persist(records).await?;
+        done.log_io_completed(Ok(()));
+        Ok(())
+    }
+
+    async fn truncate(&mut self, from: LogId<u64>) -> Stored<()> {
+        self.persist(vec![Record::Truncate(from.index)]).await
+    }
+
+    async fn purge(&mut self, through: LogId<u64>) -> Stored<()> {
+        self.persist(vec![Record::Purge(through)]).await
+    }
+}
+
+impl RaftSnapshotBuilder<Types> for Store {
+    async fn build_snapshot(&mut self) -> Stored<Snapshot<Types>> {
+        let (meta, registers): (Meta, Registers) = {
+            let state = locked(&self.state);
+            let snapshot_id = format!("{} {:?} {}", self.host.id(), state.applied, self.host.now().as_nanos());
+            let meta = Meta { last_log_id: state.applied, last_membership: state.membership.clone(), snapshot_id };
+            (meta, state.registers.clone().into_iter().collect())
+        };
+        self.persist(vec![Record::Snapshot(meta.clone(), registers.clone())]).await?;
+        Ok(snapshot_of((meta, registers)))
+    }
+}
+
+impl RaftStateMachine<Types> for Store {
+    type SnapshotBuilder = Self;
+
+    async fn applied_state(&mut self) -> Stored<(Option<LogId<u64>>, StoredMembership<u64, EmptyNode>)> {
+        let state = locked(&self.state);
+        Ok((state.applied, state.membership.clone()))
+    }
+
+    /// Returns whether each change was applied.
+    async fn apply<I: IntoIterator<Item = Entry<Types>> + Send>(&mut self, entries: I) -> Stored<Vec<bool>> {
+        let state = &mut *locked(&self.state);
+        let apply = |Entry { log_id, payload }| {
+            state.applied = Some(log_id);
+            if let EntryPayload::Membership(membership) = &payload {
+                state.membership = StoredMembership::new(Some(log_id), Clone::clone(membership));
+            }
+            locked(&self.invariants).check_applied(log_id, &state.membership).unwrap_or_else(|why| self.host.fail(why));
+            let EntryPayload::<Types>::Normal(Change { key, expected, new }) = payload else { return true };
+            let applies = expected.is_none() || expected == state.registers.get(&key).copied();
+            state.registers.extend(applies.then_some((key, new)));
+            applies
+        };
+        Ok(entries.into_iter().map(apply).collect())
+    }
+
+    async fn get_snapshot_builder(&mut self) -> Self {
+        self.clone()
+    }
+
+    async fn begin_receiving_snapshot(&mut self) -> Stored<Box<Cursor<Vec<u8>>>> {
+        Ok(Box::default())
+    }
+
+    async fn install_snapshot(&mut self, meta: &Meta, data: Box<Cursor<Vec<u8>>>) -> Stored<()> {
+        let registers: Registers =
+            serde_json::from_slice(data.get_ref()).map_err(|error| StorageIOError::read(&error))?;
+        self.persist(vec![Record::Snapshot(meta.clone(), registers.clone())]).await?;
+        locked(&self.state).restore(meta.clone(), registers);
+        Ok(())
+    }
+
+    async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<Types>>> {
+        Ok(locked(&self.state).snapshot.clone().map(snapshot_of))
+    }
+}
