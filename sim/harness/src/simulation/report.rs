@@ -169,5 +169,6 @@ fn messages(log: &MessageLog, moment: u64) -> MessagesFact {
         log.messages[end.saturating_sub(MESSAGES_DRAWN_MAX)..end].iter().map(fact).collect();
     shown.sort_by_key(|message| message.sent_micros);
     let [from, until] = [shown.first(), shown.last()].map(|it| time_text(it.map_or(0, |it| it.sent_micros)));
-    MessagesFact { shown, total: log.total, chosen: format!("those sent from {from} to {until}") }
+    // The log has an entry for each copy of a duplicated message.
+    MessagesFact { shown, total: log.total.max(log.messages.len() as u64), chosen: format!("those sent from {from} to {until}") }
 }
