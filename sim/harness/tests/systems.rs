@@ -98,7 +98,9 @@ const CRASHES: &str = "workload: { duration: 2s, keys: 2 }\n\
     faults: [{ every: 300ms..500ms, crash: { node: n1, power: lost, down: 10ms } }, { at: 1s, for: 50ms, pause: { node: n1 } }]";
 
 fn verdict<const BUG: u8, const MODEL: usize>() -> (Verdict, String) {
-    let run = Simulation::<Lists<BUG>, As<MODEL>>::run(&Simulation::<Lists<BUG>, As<MODEL>>::parse(CRASHES).unwrap());
+    let run = Simulation::<Lists<BUG>, As<MODEL>>::run(
+        &Simulation::<Lists<BUG>, As<MODEL>>::parse(CRASHES).expect("it is valid"),
+    );
     (run.verdict(), run.facts().anomalies.first().map(|anomaly| anomaly.kind.clone()).unwrap_or_default())
 }
 

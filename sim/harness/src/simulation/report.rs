@@ -170,5 +170,9 @@ fn messages(log: &MessageLog, moment: u64) -> MessagesFact {
     shown.sort_by_key(|message| message.sent_micros);
     let [from, until] = [shown.first(), shown.last()].map(|it| time_text(it.map_or(0, |it| it.sent_micros)));
     // The log has an entry for each copy of a duplicated message.
-    MessagesFact { shown, total: log.total.max(log.messages.len() as u64), chosen: format!("those sent from {from} to {until}") }
+    MessagesFact {
+        shown,
+        total: log.total.max(log.messages.len() as u64),
+        chosen: format!("those sent from {from} to {until}"),
+    }
 }
