@@ -90,9 +90,9 @@ impl Host {
         self.world.clock().now()
     }
 
-    /// Waits for `duration`.
+    /// Waits for `duration`, and at least a microsecond, so that time passes in every loop.
     pub async fn sleep(&self, duration: Duration) {
-        self.world.clock().sleep_until(self.now() + duration).await;
+        self.world.clock().sleep_until(self.now() + duration.max(Duration::from_micros(1))).await;
     }
 
     /// The future's result; `None` if it takes longer than `duration`.
@@ -111,6 +111,7 @@ impl Host {
 
     /// Sends a message of at most 16 MiB. It may be lost, delayed, duplicated or reordered.
     pub fn send(&self, to: NodeId, frame: impl Into<Bytes>) {
+        assert!(self.nodes().contains(&to), "{} sends to {to}, which is not in the cluster", self.id);
         self.world.network().send(Peer::Node(to), frame.into());
     }
 
@@ -136,6 +137,12 @@ impl Host {
     /// Opens a file for blocking I/O at any offset. It outlives the process, as far as it was synced.
     pub fn file(&self, name: &str) -> BlockingFile {
         self.world.blocking_file(name)
+    }
+
+    /// Waits until the blocking calls so far have ended. They return at once, but a crash before this point can still undo them. So await it
+    /// before you record their effect in memory that outlives the process, such as the state of an invariant.
+    pub async fn unblocked(&self) {
+        self.world.unblocked().await;
     }
 
     /// Fails the run, because an invariant does not hold. Unlike a panic, this keeps the messages for the timeline.

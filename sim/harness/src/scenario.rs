@@ -19,7 +19,7 @@ use crate::fault::{Action, FaultPlan, Happening, Times, fault_text};
 use crate::file;
 use crate::yaml::{Checker, FieldPath, Flaw, Latency, LatencyText, Node, Note, Text, TextOrMap, positive_time, units};
 
-const NODES_MAX: u64 = 256;
+pub(crate) const NODES_MAX: u64 = 256;
 const CLIENTS_MAX: u64 = 1_024;
 const KEYS_MAX: u64 = 100_000;
 const VALUE_BYTES_MAX: u64 = 16 << 20;

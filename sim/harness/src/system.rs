@@ -1,6 +1,7 @@
 //! What a user implements: how a node starts, and how an operation is performed on it.
 //!
 //! Both types are created anew for each run, so their fields can hold what the nodes of one run share, such as the state of an invariant.
+//! See [`Host::unblocked`] before you record there what a file holds.
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;
@@ -43,7 +44,7 @@ pub trait System: Default + Send + Sync + 'static {
     /// The faults of generated scenarios, by their keys in `scenarios/FAULTS.md`.
     const FAULTS: &'static [&'static str] = FAULTS;
 
-    /// Starts a node, at the beginning and after each crash. An error fails the run, unless a fault has made the node's disk fail.
+    /// Starts a node, at the beginning and after each crash. An error fails the run, unless a fault made one of its disk calls fail.
     fn start(&self, host: Host) -> impl Future<Output = Result<Self::Node, Error>> + Send;
 
     /// The name of a message on the timeline.

@@ -15,6 +15,10 @@ const PANICS_AT_A_RESTART: u8 = 2;
 const REFUSES_TO_RESTART: u8 = 3;
 const IS_RANDOM: u8 = 4;
 const HANGS_AFTER_A_RESTART: u8 = 5;
+const REFUSES_THE_THIRD_START: u8 = 6;
+const N2_NEVER_STARTS: u8 = 7;
+const IS_SLOW: u8 = 8;
+const READS_GARBAGE: u8 = 9;
 
 /// One node that keeps a list for each key. It alternates between two files, so that one is always whole.
 #[derive(Default)]
@@ -46,14 +50,17 @@ impl<const BUG: u8> System for Lists<BUG> {
     const FAULTS: &[&str] = &["crash", "pause", "slow_disk"];
 
     async fn start(&self, host: Host) -> Result<Node, Error> {
-        let is_restarted = self.starts.fetch_add(1, Ordering::Relaxed) > 0;
+        let starts = self.starts.fetch_add(1, Ordering::Relaxed);
+        let is_restarted = starts > 0;
+        if BUG == N2_NEVER_STARTS && host.id().0 == 2 {
+            std::future::pending::<()>().await;
+        }
         assert!(!(is_restarted && BUG == PANICS_AT_A_RESTART), "once is enough");
-        if is_restarted && BUG == REFUSES_TO_RESTART {
+        if (is_restarted && BUG == REFUSES_TO_RESTART) || (starts == 2 && BUG == REFUSES_THE_THIRD_START) {
             return Err("once is enough".into());
         }
         let files = ["a", "b"].map(|name| Host::current().expect("it runs on a node").file(name));
         files.iter().try_for_each(BlockingFile::sync)?;
-        assert_eq!(host.nodes(), [host.id()]);
         Ok(Node { files, is_restarted })
     }
 }
@@ -73,6 +80,12 @@ impl<const BUG: u8, const MODEL: usize> Workload<Lists<BUG>> for As<MODEL> {
         }
         if BUG == HANGS_AFTER_A_RESTART && node.is_restarted {
             std::future::pending::<()>().await;
+        }
+        if BUG == IS_SLOW {
+            Host::current().expect("it runs on a node").sleep(Duration::from_secs(3)).await;
+        }
+        if BUG == READS_GARBAGE && request == Request::Read {
+            return Ok(Reply::Value(Some(u64::MAX)));
         }
         let (version, mut lists) = node.load();
         let (list, mut reply) = (lists.entry(key).or_default(), Reply::Done);
@@ -98,9 +111,12 @@ const CRASHES: &str = "workload: { duration: 2s, keys: 2 }\n\
     faults: [{ every: 300ms..500ms, crash: { node: n1, power: lost, down: 10ms } }, { at: 1s, for: 50ms, pause: { node: n1 } }]";
 
 fn verdict<const BUG: u8, const MODEL: usize>() -> (Verdict, String) {
-    let run = Simulation::<Lists<BUG>, As<MODEL>>::run(
-        &Simulation::<Lists<BUG>, As<MODEL>>::parse(CRASHES).expect("it is valid"),
-    );
+    verdict_of::<BUG, MODEL>(CRASHES)
+}
+
+fn verdict_of<const BUG: u8, const MODEL: usize>(text: &str) -> (Verdict, String) {
+    let scenario = Simulation::<Lists<BUG>, As<MODEL>>::parse(text).expect("it is valid");
+    let run = Simulation::<Lists<BUG>, As<MODEL>>::run(&scenario);
     (run.verdict(), run.facts().anomalies.first().map(|anomaly| anomaly.kind.clone()).unwrap_or_default())
 }
 
@@ -150,4 +166,22 @@ fn a_system_with_state_outside_the_run_is_reported_and_one_that_does_nothing_is_
     assert!(campaign.causes.iter().any(|cause| cause.signature == "not deterministic"), "{campaign:?}");
     type Correct = Simulation<Lists<CORRECT>, As<0>>;
     assert_eq!(Correct::run(&Correct::parse("workload: { duration: 1us }").unwrap()).verdict(), Verdict::Vacuous);
+}
+
+#[test]
+fn neither_an_old_disk_error_nor_the_other_nodes_excuse_a_node_that_does_not_start() {
+    let faults = "workload: { duration: 4s }\nfaults: [{ at: 100ms, for: 200ms, read_only_disk: { node: n1 } }, \
+        { at: 1s, crash: { node: n1, down: 1ms } }, { at: 3s, crash: { node: n1, down: 1ms } }]";
+    assert_eq!(verdict_of::<REFUSES_THE_THIRD_START, 0>(faults).1, "start");
+    assert_eq!(verdict_of::<N2_NEVER_STARTS, 0>("cluster: { nodes: 2 }\nworkload: { duration: 1s }").1, "start");
+}
+
+#[test]
+fn a_system_that_is_slower_than_the_timeout_proves_nothing() {
+    assert_eq!(verdict_of::<IS_SLOW, 0>("workload: { duration: 1s }").0, Verdict::Vacuous);
+}
+
+#[test]
+fn the_largest_number_is_a_failure_of_the_system_and_not_of_the_harness() {
+    assert_eq!([verdict::<READS_GARBAGE, 0>().1, verdict::<READS_GARBAGE, 2>().1], ["not linearizable", "wrong reply"]);
 }

@@ -126,7 +126,10 @@ mod tests {
         let of = |seed| draw(seed).faults;
         let drawn: BTreeSet<String> = (0..3_000).flat_map(of).map(|fault| kind(&fault_text(&fault))).collect();
         let declared: BTreeSet<String> = fault::all().map(|declared| declared.key.to_string()).collect();
-        assert_eq!(drawn, declared, "a fault missing on the left is declared in sim/src/fault/ but never generated");
+        assert_eq!(
+            drawn, declared,
+            "a fault missing on the left is declared in sim/harness/src/fault/ but never generated"
+        );
     }
 
     /// Asserts that at least `least` of 2,000 plans have a property.

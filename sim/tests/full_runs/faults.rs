@@ -43,8 +43,8 @@ fn every_fault_has_hits_and_changes_the_trace() {
         let cluster = format!("{{ nodes: 5, memtable_bytes: 4096, metadata: {metadata} }}");
         let run = run_in(&cluster, &format!("faults: [{{ at: 1s, {fault} }}]\n"));
         let met: Vec<u64> = run.facts.faults.iter().map(|fault| fault.met).collect();
-        assert!(met.len() == 1 && met[0] > 0, "{fault}: hits {met:?}; see its injection in sim/src/run/inject/");
-        assert_ne!(run.trace, calm, "{fault} had no effect; see its injection in sim/src/run/inject/");
+        assert!(met.len() == 1 && met[0] > 0, "{fault}: hits {met:?}; see its injection in sim/harness/src/inject/");
+        assert_ne!(run.trace, calm, "{fault} had no effect; see its injection in sim/harness/src/inject/");
         assert_eq!(expectation(&run, "phantom_reads").held, Held::Yes, "{fault}");
         assert_eq!(run.facts.failure, None, "{fault}");
     }

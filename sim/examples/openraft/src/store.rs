@@ -115,7 +115,7 @@ impl Store {
             state.file_bytes += line.len() as u64;
             records.into_iter().for_each(|record| state.replay(record));
         }
-        self.host.world().unblocked().await;
+        self.host.unblocked().await;
         Ok(())
     }
 }

@@ -52,6 +52,10 @@ pub struct Campaign {
     pub vacuous: u64,
     /// Runs whose history was too hard to check.
     pub undecided: u64,
+    /// The lowest seed among those.
+    pub first_undecided: Option<u64>,
+    /// How much each kind of fault has hit, by its key. One with 0 has tested nothing.
+    pub hits: BTreeMap<&'static str, u64>,
     /// The failures, by their lowest seed.
     pub causes: Vec<Cause>,
 }
@@ -100,13 +104,19 @@ pub(super) fn fuzz(
             let mut failures = Vec::from_iter(first.failure());
             if is_repeated && !first.is_same_as(&run(&scenario)) {
                 let sentence = "two runs of this seed differ: the system uses a clock, randomness, threads or a hash order \
-                                that the simulator does not control";
+                                that the simulator does not control; the feature `madsim` seeds clocks and hash orders";
                 failures.push((NOT_DETERMINISTIC.to_string(), sentence.to_string()));
             }
             let (campaign, causes) = &mut *locked(&found);
             campaign.runs += 1;
             campaign.vacuous += u64::from(first.verdict() == Verdict::Vacuous);
-            campaign.undecided += u64::from(first.verdict() == Verdict::Undecided);
+            if first.verdict() == Verdict::Undecided {
+                campaign.undecided += 1;
+                campaign.first_undecided = Some(campaign.first_undecided.map_or(seed, |first| first.min(seed)));
+            }
+            for (place, fault) in &first.executed.record.faults {
+                *campaign.hits.entry(scenario.faults[*place].action.declaration().key).or_default() += fault.met;
+            }
             for (signature, sentence) in failures {
                 let new = Cause { signature: signature.clone(), runs: 0, scenario: scenario.clone(), sentence };
                 let cause = causes.entry(signature).or_insert_with(|| new.clone());

@@ -18,6 +18,9 @@ use crate::system::{Error, Model, Operation, Reply, Request, System, Workload};
 pub(super) const RECOVERY_MICROS: u64 = 60_000_000;
 const RETRY_MICROS: u64 = 50_000;
 
+/// The timeout of the final reads doubles up to this, so that a slow system is not taken for a dead one.
+const PATIENCE_MICROS_MAX: u64 = RECOVERY_MICROS / 4;
+
 /// What the clients of a run share.
 pub(super) struct Clients<S: System, W> {
     pub(super) workload: Arc<W>,
@@ -33,12 +36,14 @@ pub(super) struct Clients<S: System, W> {
 struct Session {
     client: u32,
     process: u64,
+    timeout_micros: u64,
     rng: Rng,
 }
 
 impl<S: System, W: Workload<S>> Clients<S, W> {
     fn session(&self, client: u32) -> Session {
-        Session { client, process: client.into(), rng: self.setting.laboratory.rng(&format!("client {client}")) }
+        let rng = self.setting.laboratory.rng(&format!("client {client}"));
+        Session { client, process: client.into(), timeout_micros: self.scenario.timeout_micros, rng }
     }
 
     /// Sends random operations until the workload ends.
@@ -87,7 +92,11 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
                         (deadline, dequeues_left) = (laboratory.now_micros() + RECOVERY_MICROS, dequeues_left - 1);
                     }
                     Ok(_) => break,
-                    Err(_) if laboratory.now_micros() < deadline => laboratory.sleep_micros(RETRY_MICROS).await,
+                    Err(_) if laboratory.now_micros() < deadline => {
+                        let timeout_micros = session.timeout_micros;
+                        session.timeout_micros = PATIENCE_MICROS_MAX.min(2 * timeout_micros).max(timeout_micros);
+                        laboratory.sleep_micros(RETRY_MICROS).await;
+                    }
                     Err(error) => {
                         let sentence =
                             format!("k{key} cannot be read although all faults have healed: {}", error.message);
@@ -104,9 +113,14 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         let any = *session.rng.pick(&self.setting.nodes).expect("a cluster has nodes");
         let operation = Operation { key, request, value_bytes: session.rng.within(least..most + 1) as usize };
         let node = self.workload.node_for(&operation).unwrap_or(any);
+        assert!(
+            self.setting.nodes.contains(&node),
+            "`Workload::node_for` returned {node}, which is not in the cluster"
+        );
         let (client, process, invoked_micros) = (session.client, session.process, laboratory.now_micros());
         let call = locked(&self.record).invoke(Call { client, process, node, operation, invoked_micros, ended: None });
-        let result = self.perform(node, operation).await.and_then(|reply| self.accept(operation, reply));
+        let result =
+            self.perform(node, operation, session.timeout_micros).await.and_then(|reply| self.accept(operation, reply));
         let outcome = match &result {
             Ok(Reply::Done) => 0,
             Ok(Reply::Value(value)) => value.unwrap_or(0),
@@ -121,20 +135,20 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
         result
     }
 
-    async fn perform(&self, node: NodeId, operation: Operation) -> Result<Reply, Error> {
+    async fn perform(&self, node: NodeId, operation: Operation, timeout_micros: u64) -> Result<Reply, Error> {
         let (host, serving) = self.nodes.serving(node).ok_or_else(|| Error::not_applied(format!("{node} is down")))?;
         let workload = self.workload.clone();
         let task = host.clone().spawn(async move {
             // A process that is blocked in I/O takes no request.
-            host.world().unblocked().await;
+            host.unblocked().await;
             let result = workload.invoke(&serving, operation).await;
-            host.world().unblocked().await;
+            host.unblocked().await;
             result
         });
         tokio::select! {
             biased;
             joined = task.join() => joined.unwrap_or_else(|_| Err(format!("{node} crashed").into())),
-            () = self.setting.laboratory.sleep_micros(self.scenario.timeout_micros) => Err("timed out".into()),
+            () = self.setting.laboratory.sleep_micros(timeout_micros) => Err("timed out".into()),
         }
     }
 
@@ -144,6 +158,11 @@ impl<S: System, W: Workload<S>> Clients<S, W> {
             (_, Request::Write(value) | Request::Cas { new: value, .. }, Reply::Done)
             | (Model::CasRegister, Request::Read, &Reply::Value(Some(value))) => {
                 locked(&self.seen).insert(key, value);
+            }
+            (Model::Counter, Request::Read, &Reply::Value(Some(sum))) if i64::try_from(sum).is_err() => {
+                self.setting
+                    .fail("wrong reply", format!("k{key} was read as {sum}, which is more than was ever added"));
+                return Err("an impossible sum".into());
             }
             (Model::Counter, Request::Read, Reply::Value(None)) => return Ok(Reply::Value(Some(0))),
             (Model::Register | Model::CasRegister | Model::Counter, Request::Read, Reply::Value(_))

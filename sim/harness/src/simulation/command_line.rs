@@ -157,7 +157,7 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     /// Runs the command on the command line.
     pub fn main() -> ExitCode {
         let Arguments { json, command } = Arguments::parse();
-        let result = Self::perform(command);
+        let result = Self::check_constants().map_err(|reason| (INVALID, reason)).and_then(|()| Self::perform(command));
         show_progress("");
         // A closed pipe does not change the verdict.
         let _ = match &result {
@@ -226,20 +226,22 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         let mut campaign = Self::campaign(many, only_determinism)?;
         if only_determinism {
             campaign.causes.retain(|cause| cause.signature == NOT_DETERMINISTIC);
-            (campaign.vacuous, campaign.undecided) = (0, 0);
+            (campaign.vacuous, campaign.undecided, campaign.first_undecided) = (0, 0, None);
         }
         let (seconds, mut text, mut causes) = (began.elapsed().as_secs_f64(), String::new(), Vec::new());
         for (place, Cause { signature, runs, scenario, sentence }) in campaign.causes.iter().enumerate() {
             let (seed, mut directory) = (scenario.seed, None);
-            text += &format!("{}\n", reports::wrapped(&format!("seed {seed} ({runs} in all): {sentence}")));
+            let (mut sentence, mut saved) = (sentence.clone(), String::new());
             if let Some((out, time)) = saving.filter(|_| signature != NOT_DETERMINISTIC) {
                 show_progress(&format!("shrinking seed {seed}"));
                 let run = Self::shrink(scenario, if place < SHRUNK_MAX { time } else { Duration::ZERO });
                 let (faults, operations) = (run.scenario().faults.len(), run.executed.record.calls.len());
-                let saved = save(&run, directory.insert(out.join(format!("seed-{seed}"))))?;
-                text += &format!("saved:    faults: {faults}, operations: {operations}\n{saved}");
+                let paths = save(&run, directory.insert(out.join(format!("seed-{seed}"))))?;
+                saved = format!("saved:    faults: {faults}, operations: {operations}\n{paths}");
+                // It must agree with the page.
+                sentence = run.failure().map_or(sentence, |(_, shrunk)| shrunk);
             }
-            text.push('\n');
+            text += &format!("{}\n{saved}\n", reports::wrapped(&format!("seed {seed} ({runs} in all): {sentence}")));
             let directory = directory.as_ref().map(|path| path.to_string_lossy());
             causes.push(
                 json!({ "signature": signature, "runs": runs, "seed": seed, "sentence": sentence, "saved": directory }),
@@ -247,12 +249,18 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
         }
         let (verdict, Campaign { runs, vacuous, undecided, .. }) = (campaign.verdict(), &campaign);
         let failed: u64 = campaign.causes.iter().map(|cause| cause.runs).sum();
+        let missed: Vec<&str> = campaign.hits.iter().filter(|(_, hits)| **hits == 0).map(|(key, _)| *key).collect();
+        if !missed.is_empty() {
+            text += &(reports::wrapped(&format!("faults that never hit anything: {}", missed.join(", "))) + "\n");
+        }
+        text.extend(campaign.first_undecided.map(|seed| format!("the first undecided run has seed {seed}\n")));
         let word = verdict.word().to_uppercase();
         text += &format!(
             "{word}  {runs} runs in {seconds:.1} s: {failed} failed, {vacuous} vacuous, {undecided} undecided\n"
         );
         let json = json!({
             "verdict": verdict, "runs": runs, "vacuous": vacuous, "undecided": undecided, "seconds": seconds, "causes": causes,
+            "first_undecided": campaign.first_undecided, "hits": campaign.hits,
         });
         Ok(Output { verdict, json, text })
     }

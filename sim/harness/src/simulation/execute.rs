@@ -12,7 +12,7 @@ use reports::facts::FaultFact;
 use stormglass_runtime::{Laboratory, LinkSettings, Mark, MessageLog, Protocol, Recording, Sealed, run_sealed_within};
 use stormglass_world::TaskHandle as _;
 
-use super::clients::Clients;
+use super::clients::{Clients, RECOVERY_MICROS};
 use super::locked;
 use super::nodes::Nodes;
 use super::record::Record;
@@ -103,15 +103,22 @@ async fn drive<S: System, W: Workload<S>>(clients: &Arc<Clients<S, W>>) {
     for task in tasks {
         task.join().await.expect("the harness's tasks are not cancelled");
     }
-    for node in setting.nodes.iter().filter(|node| nodes.has_had_disk_errors(**node)) {
+    for node in setting.nodes.iter().filter(|node| nodes.disk_errors(**node) > 0) {
         nodes.strike(Power::Kept, *node);
         nodes.start(*node);
     }
     // Blocking calls that a fault has slowed down are still part of it.
     for (host, _) in setting.nodes.iter().filter_map(|node| nodes.serving(*node)) {
-        host.world().unblocked().await;
+        host.unblocked().await;
     }
     clients.read_everything().await;
+    let deadline = laboratory.now_micros() + RECOVERY_MICROS;
+    while let Some(node) = setting.nodes.iter().find(|node| nodes.serving(**node).is_none()) {
+        if laboratory.now_micros() >= deadline {
+            return setting.fail("start", format!("{node} is still starting although all faults have healed"));
+        }
+        laboratory.sleep_micros(POLL_MICROS).await;
+    }
 }
 
 async fn inject<S: System>(

@@ -3,6 +3,10 @@
 //! A run fails if its history is not linearizable, or if it ended with a violation: a panic, an invariant, a node that does not start, or
 //! no recovery. It is vacuous if no read was answered or no change acknowledged.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::time::Duration;
+
 use reports::facts::{AnomalyFact, ExpectationFact, Held, Verdict};
 use stormglass_check::check::order::{self, Bounds};
 use stormglass_check::journal::{self, KeyStyle, ModelName, Options};
@@ -13,8 +17,9 @@ use super::record::Record;
 use crate::system::{Model, Reply};
 use crate::yaml::time_text;
 
-/// The memory of the search, which also bounds its time.
+/// A search that needs more memory or time than this is undecided.
 const SEARCH_BYTES: u64 = 64 << 20;
+const SEARCH_TIME: Duration = Duration::from_secs(5);
 
 const NOT_LINEARIZABLE: &str = "not linearizable";
 
@@ -71,6 +76,19 @@ impl Model {
     }
 }
 
+fn search(journal: &journal::Journal) -> order::Judgement {
+    let (stop, (done, is_done)) = (&AtomicBool::new(false), mpsc::channel::<()>());
+    std::thread::scope(|scope| {
+        scope.spawn(move || {
+            // It returns early when the search drops the sender.
+            let _ = is_done.recv_timeout(SEARCH_TIME);
+            stop.store(true, Ordering::Relaxed);
+        });
+        let _done = done;
+        order::judge_until(journal, &Bounds { memory_bytes: SEARCH_BYTES, jobs: 1 }, stop)
+    })
+}
+
 fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<AnomalyFact>) {
     let replies = || record.calls.iter().filter_map(|call| call.ended.as_ref()?.1.as_ref().ok());
     let mut fact = ExpectationFact {
@@ -87,7 +105,7 @@ fn linearizability(model: Model, record: &Record) -> (ExpectationFact, Vec<Anoma
     }
     let options = Options { model: model.checked_as(), keys: KeyStyle::Field, failed_cas_differed: false, jobs: 1 };
     let journal = journal::read(record.history().as_bytes(), &options).expect("the record is a valid history").journal;
-    let judgement = order::judge(&journal, &Bounds { memory_bytes: SEARCH_BYTES, jobs: 1 });
+    let judgement = search(&journal);
     if !judgement.failed_keys.is_empty() {
         (fact.held, fact.observed) = (Held::No, "false".to_string());
     } else if let Some(undecided) = judgement.undecided.first() {

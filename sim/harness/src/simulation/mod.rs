@@ -27,7 +27,7 @@ pub use self::campaign::{Campaign, Cause, Limits};
 use self::execute::{Executed, execute};
 use crate::errors::ScenarioError;
 use crate::generate::{generate, generator};
-use crate::scenario::Scenario;
+use crate::scenario::{NODES_MAX, Scenario};
 use crate::system::{System, Workload};
 
 /// How long a failing test shrinks its scenario.
@@ -47,11 +47,17 @@ impl<S: System, W: Workload<S>> Simulation<S, W> {
     ///
     /// [`System::NODES`] or [`System::FAULTS`] is invalid.
     pub fn generate(seed: u64) -> Scenario {
-        assert!(*S::NODES.start() > 0 && !S::NODES.is_empty(), "System::NODES must be a range from at least 1");
-        for key in S::FAULTS {
-            assert!(generator(key).is_some(), "System::FAULTS: `{key}` is not a fault that can be generated");
-        }
+        Self::check_constants().unwrap_or_else(|reason| panic!("{reason}"));
         generate(seed, S::NODES, S::FAULTS)
+    }
+
+    fn check_constants() -> Result<(), String> {
+        if *S::NODES.start() == 0 || S::NODES.is_empty() || u64::from(*S::NODES.end()) > NODES_MAX {
+            return Err(format!("System::NODES must be a range within 1..={NODES_MAX}"));
+        }
+        let Some(key) = S::FAULTS.iter().find(|key| generator(key).is_none()) else { return Ok(()) };
+        let valid: Vec<&str> = crate::fault::all().map(|it| it.key).filter(|key| generator(key).is_some()).collect();
+        Err(format!("System::FAULTS: `{key}` is not one of {}", valid.join(", ")))
     }
 
     /// Reads a scenario from YAML text.

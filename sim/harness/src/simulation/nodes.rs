@@ -1,6 +1,6 @@
 //! The machines of a run, and the user's system on them.
 //!
-//! A node whose disk has returned errors may fail to start. It tries again, and is restarted once all faults have healed.
+//! A start during which the disk fails is tried again. A node that has had disk errors is restarted once all faults have healed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -51,18 +51,19 @@ impl<S: System> Nodes<S> {
         locked(&self.0.serving).get(&node).cloned()
     }
 
-    pub(super) fn has_had_disk_errors(&self, node: NodeId) -> bool {
-        self.machine(node).counters().disk.faults_injected > 0
+    pub(super) fn disk_errors(&self, node: NodeId) -> u64 {
+        self.machine(node).counters().disk.faults_injected
     }
 
     async fn run(self, host: Host) {
         // The node is dropped with this task, so that its destructors run as its own process.
         let node = loop {
+            let errors = self.disk_errors(host.id());
             match self.0.system.start(host.clone()).await {
                 Ok(node) => break Arc::new(node),
-                Err(_) if self.has_had_disk_errors(host.id()) => host.sleep(RETRY).await,
+                Err(_) if self.disk_errors(host.id()) > errors => host.sleep(RETRY).await,
                 Err(error) => {
-                    host.world().unblocked().await;
+                    host.unblocked().await;
                     return self.0.setting.fail("start", format!("{} failed to start: {}", host.id(), error.message));
                 }
             }

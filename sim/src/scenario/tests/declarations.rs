@@ -33,7 +33,8 @@ fn example(declared: &Declaration) -> Plan {
         "name: x\nabout: y\ncluster: {{ nodes: 5, metadata: true }}\nexpect: {{ lost_writes: 0 }}\n\
          faults: [{{ at: 2s, {lasts}{key}: {example} }}]\n"
     );
-    parse("x.yaml", &text).unwrap_or_else(|error| panic!("the example of `{key}` in sim/src/fault is invalid: {error}"))
+    parse("x.yaml", &text)
+        .unwrap_or_else(|error| panic!("the example of `{key}` in sim/harness/src/fault is invalid: {error}"))
 }
 
 #[test]
