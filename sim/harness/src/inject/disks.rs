@@ -88,7 +88,7 @@ impl<M: Machines> Injector<M> {
         let DiskSettings { append_bytes_per_second, read_bytes_per_second, .. } = disk.settings();
         let slow = bytes_per_second;
         disk.set(DiskSettings { append_bytes_per_second: slow, read_bytes_per_second: slow, ..disk.settings() });
-        disk.end_throttle_at(end);
+        disk.end_throttle_at(self.zero + end);
         self.wait_until(end).await;
         disk.set(DiskSettings { append_bytes_per_second, read_bytes_per_second, ..disk.settings() });
         let after = machine.counters().disk;
