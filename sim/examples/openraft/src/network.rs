@@ -30,11 +30,13 @@ const HEADER_BYTES: usize = 9;
 
 type Replied<T, E = openraft::error::Infallible> = Result<T, RPCError<u64, EmptyNode, RaftError<u64, E>>>;
 
+/// The last request number, and the requests that wait.
+type Waiting = (u64, BTreeMap<u64, oneshot::Sender<Bytes>>);
+
 #[derive(Clone)]
 pub struct Network {
     host: Host,
-    /// The last request number, and the requests that wait.
-    waiting: Arc<Mutex<(u64, BTreeMap<u64, oneshot::Sender<Bytes>>)>>,
+    waiting: Arc<Mutex<Waiting>>,
 }
 
 fn decode<T: DeserializeOwned>(frame: &Bytes) -> T {
