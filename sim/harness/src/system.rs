@@ -1,6 +1,6 @@
 //! What a user implements: how a node starts, and how an operation is performed on it.
 //!
-//! Both types are created anew for each run, so their fields can hold what the nodes of one run share, such as the state of an invariant.
+//! Each run creates its own instance of both types, so their fields can hold what the nodes of one run share, such as the state of an invariant.
 //! See [`Host::unblocked`] before you record there what a file holds.
 
 use std::fmt::Display;

@@ -77,7 +77,7 @@ pub struct Stream {
     peer: Peer,
     incoming: Arc<Pipe>,
     outgoing: Arc<Pipe>,
-    /// Tells the task that sends `outgoing` that nobody reads `incoming` any more.
+    /// Tells the task that sends `outgoing` that the reader of `incoming` was dropped.
     dropped: Arc<Notify>,
 }
 
