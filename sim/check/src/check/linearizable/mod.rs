@@ -16,6 +16,7 @@
 //! Every prefix of a linearizable history is linearizable, so a binary search finds the first completion that causes a violation.
 //! Only the first violation of each key is reported.
 
+mod chain_order;
 mod chains;
 mod swaps;
 #[cfg(test)]
@@ -81,10 +82,11 @@ pub fn check_with_swaps(index: &Index<'_>, swaps: &BTreeMap<u32, Swap>, steps_pe
         swaps::compare(&mut calls, swaps, |value| index.value(number, value));
         if calls.iter().any(|call| call.function == Function::Cas) && chains::are_chains(&calls) {
             // The general search branches heavily when many of these calls overlap.
-            result
-                .findings
-                .anomalies
-                .extend(chains::judge(&calls).err().map(|broken| swaps::explain(index, key, &broken)));
+            match chains::judge(&calls, steps_per_key) {
+                Ok(true) => {}
+                Ok(false) => result.undecided.push(Undecided { key: key.key.to_string(), steps: steps_per_key }),
+                Err(broken) => result.findings.anomalies.push(swaps::explain(index, key, &broken)),
+            }
             continue;
         }
         match decide(&journal, &calls, &budget) {
