@@ -12,10 +12,10 @@ use std::collections::BTreeMap;
 use reports::cap::{AGE_CLASSES, CapRun, age_class};
 
 use super::cell::{Cell, Settings};
-use crate::check::{AnomalyKind, Findings, Index, Phase, carts, lost_writes, stale_reads};
+use crate::check::{AnomalyKind, Findings, Index, Phase, lost_writes, stale_reads};
 use crate::history::{History, Operation, OperationKind};
-use crate::run::{Seen, run_unjudged};
-use crate::scenario::{Plan, Target};
+use crate::run::{Seen, run_unjudged, workloads};
+use crate::scenario::Plan;
 
 /// Margin at both ends of the fault, longer than the slowest message plus the slowest sync. Without it, when only responses are
 /// lost, a request that takes 15 ms could be answered successfully after the fault ends.
@@ -35,18 +35,18 @@ pub fn measure(cell: &Cell, settings: &Settings, run: u64) -> CapRun {
 
 /// Runs a plan that was made of a cell.
 pub(super) fn measure_plan(cell: &Cell, settings: &Settings, seed: u64, plan: &Plan) -> CapRun {
-    of_seen(cell, settings, seed, &run_unjudged(plan, seed), plan.workload.target)
+    of_seen(cell, settings, seed, &run_unjudged(plan, seed), plan)
 }
 
-fn of_seen(cell: &Cell, settings: &Settings, seed: u64, seen: &Seen, target: Target) -> CapRun {
+fn of_seen(cell: &Cell, settings: &Settings, seed: u64, seen: &Seen, plan: &Plan) -> CapRun {
     let fault = settings.fault_micros();
-    let waits_micros = if matches!(target, Target::Settings | Target::Registers) { PATIENCE_MICROS } else { 0 };
+    let waits_micros = if plan.workload.target.uses_consensus() { PATIENCE_MICROS } else { 0 };
     let (from_micros, until_micros) = (fault.start + MARGIN_MICROS, fault.end - MARGIN_MICROS - waits_micros);
     let window = Phase { name: String::new(), from_micros, until_micros };
     let counted: Vec<&Operation> =
         seen.history.operations.iter().filter(|operation| window.contains(operation.invoked_micros)).collect();
-    let (lost, stale) = if target == Target::Carts {
-        let sets = carts::check(&seen.history, &seen.rewrites, &seen.final_values, seen.settled_micros);
+    let sets = workloads::of(plan).check_sets(&seen.history, &seen.rewrites, &seen.final_values, seen.settled_micros);
+    let (lost, stale) = if let Some(sets) = sets {
         (sets.lost, sets.stale)
     } else {
         let index = Index::of(&seen.history);
@@ -218,7 +218,7 @@ mod tests {
                 (3, "n1", Err(None), 3_050, 4_050, false),
                 (2, "n2", Err(Some("v2")), 5_905, 5_909, true),
             ]),
-            Target::Rows,
+            &CELL.plan(&Settings::default(), 0).unwrap(),
         );
         assert_eq!((run.reads, run.writes), (vec![(0, 1), (0, 0), (2, 2)], vec![(1, 1), (0, 0), (0, 0)]));
         assert_eq!((run.examined, run.stale, run.examined_whole, run.stale_whole), (2, 1, 3, 1));

@@ -31,8 +31,8 @@ pub use self::feasible::{Feasible, feasible};
 use self::links::Links;
 use self::nodes::Nodes;
 use crate::run::external::{self, SeenOutside};
-use crate::run::{Progress, Run, documents};
-use crate::scenario::{Plan, Target};
+use crate::run::{Progress, Run, workloads};
+use crate::scenario::Plan;
 use crate::world::laboratory_rng;
 
 /// The name of the node binary.
@@ -123,7 +123,7 @@ async fn observe(
     let mut faults = faults::begin(&nodes, &links, &plan, feasible.schedule(seed), (clock, &laboratory_rng(seed)));
     let seen = tokio::join!(
         sessions::run_workload(&nodes, &plan, seed, clock, progress),
-        change_documents(&nodes, &plan, seed, clock)
+        send_commands(&nodes, &plan, seed, clock)
     )
     .0;
     let mut done = Vec::new();
@@ -146,14 +146,10 @@ async fn observe(
     })
 }
 
-/// Changes indexes and runs migrations during a document workload.
-async fn change_documents(nodes: &Nodes, plan: &Plan, seed: u64, clock: WorkloadClock) {
-    if plan.workload.target != Target::Documents {
-        return;
-    }
-    let drawn = |what| laboratory_rng(seed).fork(what).chance(1, 2);
+/// Sends the metadata commands that run beside the clients.
+async fn send_commands(nodes: &Nodes, plan: &Plan, seed: u64, clock: WorkloadClock) {
     let end = plan.workload.duration_micros;
-    for (at_micros, change) in documents::changes(end, drawn("indexes"), drawn("migrations")) {
+    for (at_micros, change) in workloads::of(plan).timed_commands(plan, &laboratory_rng(seed)) {
         clock.sleep_until(at_micros).await;
         let left = Duration::from_micros(end.saturating_sub(clock.now_micros()));
         // Continue with the next change even if this one times out.

@@ -27,8 +27,8 @@ use tokio::time::{Instant, sleep};
 
 use super::Failure;
 use super::links::Links;
-use crate::run::documents;
-use crate::scenario::{Compaction, Durability, Plan, Target};
+use crate::run::workloads;
+use crate::scenario::{Compaction, Durability, Plan};
 
 /// Startup timeout for a new cluster.
 const START: Duration = Duration::from_secs(30);
@@ -199,8 +199,8 @@ impl Nodes {
     }
 
     async fn create_keyspace(&self, plan: &Plan, deadline: Instant) -> Result<(), Failure> {
-        let index = (plan.workload.target == Target::Documents).then(documents::index_by_key);
-        for change in crate::run::create_keyspace(plan).into_iter().chain(index) {
+        let workload = workloads::of(plan);
+        for change in workload.create_keyspace(plan).into_iter().chain(workload.first_commands()) {
             let told = format!("{change:?}");
             if !self.operate(&Request::Change(change), deadline).await {
                 return Err(Failure::Environment(format!("the metadata group did not commit {told}")));

@@ -22,9 +22,10 @@ use super::nodes::{LOOK, Nodes};
 use crate::check::linearizable::Swap;
 use crate::check::removals::Rewrites;
 use crate::history::{OperationId, Outcome, Recorder};
+use crate::run::Progress;
 use crate::run::arrivals::{ARRIVALS, Arrivals, Order};
-use crate::run::sessions::{Asked, ask, client_id, refused_early};
-use crate::run::{Progress, keyspace_of};
+use crate::run::sessions::{client_id, refused_early};
+use crate::run::workloads::{self, Asked, Context};
 use crate::scenario::{Plan, near_node};
 use crate::world::laboratory_rng;
 
@@ -143,7 +144,7 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
     let timeout = Duration::from_micros(plan.cluster.coordinator_timeout_micros);
     let client_timeout = Duration::from_micros(plan.workload.client_timeout_micros);
     let (client, world) = shared.nodes.client(client_id(session), near_node(session, plan.cluster.node_count));
-    let client = client.in_keyspace(keyspace_of(plan));
+    let client = client.in_keyspace(workloads::of(plan).keyspace());
     let client = if plan.workload.remembers { client } else { client.without_session() };
     let mut client = client.with_patience(client_timeout.saturating_sub(timeout));
     let timeout = timeout.min(client_timeout);
@@ -151,7 +152,9 @@ async fn serve_session(shared: Arc<Shared>, session: u32, mut orders: mpsc::Unbo
         client.ask_node(order.node);
         let id = shared.invoke(session, &order);
         let now = || shared.clock.now_micros();
-        let Asked { outcome, report, swap, rewrite } = ask(&mut client, &order, (session, plan), timeout, now).await;
+        let context = Context { plan, session, timeout, now_micros: &now };
+        let Asked { outcome, report, swap, rewrite } =
+            workloads::operations(plan).perform(&mut client, &order, context).await;
         let completed_micros = now();
         let is_unknown = matches!(outcome, Outcome::Unknown { .. });
         let mut seen = shared.seen();

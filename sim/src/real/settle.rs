@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use cluster::client::Client;
-use cluster::coordinator::{Failure, Level, Said};
+use cluster::coordinator::Level;
 use cluster::world::NodeId;
 use cluster::world::real::RealClusterWorld;
 use tokio::task::JoinSet;
@@ -20,21 +20,16 @@ use tokio::time::{Instant, sleep};
 
 use super::links::Links;
 use super::nodes::{ANSWER, LOOK, Nodes};
-use crate::check::cells::AGE_MICROS;
 use crate::check::convergence::{FinalRead, KeyAtRest};
-use crate::history::Outcome;
-use crate::run::sessions::{key_name, value_text};
-use crate::run::{carts, cells, documents, keyspace_of, settings};
-use crate::scenario::{Plan, Target};
+use crate::run::workloads::values::key_name;
+use crate::run::workloads::{self, Read, Versions};
+use crate::scenario::Plan;
 
 /// Within this time after the workload the cluster must serve every key at `all`.
 const REST: Duration = Duration::from_secs(60);
 
 /// The pause between rounds of reads, to allow background repair.
 const REPAIR: Duration = Duration::from_millis(500);
-
-/// The session that finds documents by the index of their keys.
-const BY_KEY: u32 = 1;
 
 /// The final state of the cluster.
 #[derive(Default)]
@@ -65,9 +60,9 @@ pub(super) async fn settle(nodes: &Arc<Nodes>, links: &Links, plan: &Arc<Plan>) 
     for node in nodes.all() {
         rest.refusals.extend(write_through(nodes, node, plan, deadline).await.map(|reason| (node, reason)));
     }
-    if plan.workload.target == Target::Cells {
-        // Wait for cells to age out, so that reads through all nodes agree on which have expired.
-        sleep(Duration::from_micros(AGE_MICROS)).await;
+    if let Some(expiry_micros) = workloads::of(plan).expiry_micros() {
+        // Values expire first, so that reads through all nodes agree.
+        sleep(Duration::from_micros(expiry_micros)).await;
     }
     let mut restless: BTreeSet<u32> = (0..plan.workload.key_count).collect();
     while !restless.is_empty() {
@@ -119,13 +114,10 @@ async fn wait_until_whole(nodes: &Nodes, node: NodeId, deadline: Instant) -> Opt
 
 /// Retries a write through a node until it succeeds. On timeout, returns the last error.
 async fn write_through(nodes: &Nodes, node: NodeId, plan: &Plan, deadline: Instant) -> Option<String> {
-    let mut client = nodes.operator(node).in_keyspace(keyspace_of(plan)).without_session();
-    let name = Bytes::from(format!("written at rest through {node}"));
-    let key = if plan.workload.target == Target::Cells { cells::address(name).key() } else { name };
-    // A document keyspace needs a valid document.
-    let value = if plan.workload.target == Target::Documents { &b"\"rest\""[..] } else { b"rest" };
+    let mut client = nodes.operator(node).in_keyspace(workloads::of(plan).keyspace()).without_session();
+    let (key, value) = workloads::of(plan).probe(Bytes::from(format!("written at rest through {node}")));
     loop {
-        match client.put(key.clone(), Bytes::from_static(value), Level::Quorum, ANSWER).await.result {
+        match client.put(key.clone(), value.clone(), Level::Quorum, ANSWER).await.result {
             Ok(_) => return None,
             Err(failure) if Instant::now() >= deadline => {
                 return Some(format!("accepts no writes after healing: {}", failure.reason));
@@ -146,10 +138,10 @@ async fn read_through_all(
     for node in nodes.all() {
         let (nodes, plan, keys) = (nodes.clone(), plan.clone(), keys.clone());
         readers.spawn(async move {
-            let mut client = nodes.operator(node).in_keyspace(keyspace_of(&plan)).without_session();
+            let mut client = nodes.operator(node).in_keyspace(workloads::of(&plan).keyspace()).without_session();
             let mut reads = Vec::new();
             for key in keys {
-                reads.push((key, read((&mut client, node), key, plan.workload.target, deadline).await));
+                reads.push((key, read((&mut client, node), key, &plan, deadline).await));
             }
             (node, reads)
         });
@@ -171,66 +163,21 @@ async fn read_through_all(
     found
 }
 
-/// The version reported by each replica.
-type Rows = BTreeMap<String, Option<String>>;
-
 /// Retries a read until it succeeds or the deadline passes.
 async fn read(
     (client, node): (&mut Client<RealClusterWorld>, NodeId),
     key: u32,
-    target: Target,
+    plan: &Plan,
     deadline: Instant,
-) -> (FinalRead, Rows) {
-    let of_value = |value: Option<String>| value.map_or(FinalRead::Absent, FinalRead::Value);
+) -> (FinalRead, Versions) {
+    let (name, began) = (key_name(key), Instant::now());
+    let now_micros = &|| began.elapsed().as_micros() as u64;
+    let read = Read { key: &name, way: key, level: Level::All, timeout: ANSWER, now_micros };
     loop {
-        let found = match target {
-            Target::Settings => read_setting((client, node), &key_name(key)).await,
-            Target::Cells => {
-                let began = Instant::now();
-                let now = || began.elapsed().as_micros() as u64;
-                let read = cells::read(client, (&key_name(key), key % 3), Level::All, ANSWER, &now).await;
-                // The client cannot see which replicas hold which cells.
-                read.map(|value| (value.clone(), Rows::from([(node.to_string(), value)])))
-            }
-            _ => read_rows(client, key, target).await,
-        };
-        match found {
-            Ok((value, rows)) => return (of_value(value), rows),
-            Err(failure) if Instant::now() >= deadline => return (FinalRead::Failed(failure.reason), Rows::new()),
+        match workloads::operations(plan).read_versions(client, node, read).await {
+            Ok((value, versions)) => return (value.map_or(FinalRead::Absent, FinalRead::Value), versions),
+            Err(failure) if Instant::now() >= deadline => return (FinalRead::Failed(failure.reason), Versions::new()),
             Err(_) => sleep(LOOK).await,
         }
     }
-}
-
-type Found = Result<(Option<String>, Rows), Failure>;
-
-/// Does the linearizable read first, which ensures that the node has applied all earlier changes.
-async fn read_setting((client, node): (&mut Client<RealClusterWorld>, NodeId), key: &str) -> Found {
-    let agreed = settings::read(client, key, ANSWER).await?;
-    Ok((agreed, Rows::from([(node.to_string(), settings::held_by(client, key, ANSWER).await?)])))
-}
-
-/// Reads a key of any other keyspace, and which version each replica has.
-async fn read_rows(client: &mut Client<RealClusterWorld>, key: u32, target: Target) -> Found {
-    let read = client.get_all(Bytes::from(key_name(key)), Level::All, ANSWER).await;
-    let values = read.result?;
-    let answers = read.report.into_iter().flat_map(|report| report.answers);
-    let rows = answers.filter_map(|(replica, answer)| match answer.said {
-        Said::Holds(version) => Some((replica.to_string(), version.map(|version| version.to_string()))),
-        // A linearizable read may have had to complete a pending write first.
-        Said::Applied => Some((replica.to_string(), Some("the value stored by the read".to_string()))),
-        _ => None,
-    });
-    let value = match target {
-        Target::Carts => carts::contents(&values),
-        _ => values.values.first().map(|value| value_text(value)),
-    };
-    if target == Target::Documents
-        && let Some(Outcome::Ok { value: by_index }) = documents::find(client, key, Level::All, ANSWER, BY_KEY).await
-        && by_index != value
-    {
-        let told = |value: Option<String>| value.unwrap_or_else(|| "nothing".to_string());
-        return Ok((Some(format!("{}, but an index query returned {}", told(value), told(by_index))), rows.collect()));
-    }
-    Ok((value, rows.collect()))
 }

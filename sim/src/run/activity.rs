@@ -14,7 +14,7 @@ use cluster::ring::Placement;
 use cluster::world::NodeId;
 
 use super::nodes::Cluster;
-use crate::scenario::{DataModel, KeyspaceKind, Plan, Target};
+use crate::scenario::{DataModel, KeyspaceKind, Plan};
 use crate::world::Laboratory;
 
 const SAMPLE_MICROS: u64 = 100_000;
@@ -163,15 +163,8 @@ pub(super) fn begin(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, zer
 /// The features that clients use throughout the workload.
 fn of_plan(plan: &Plan) -> Vec<Feature> {
     let extras = plan.extras();
-    let own = match plan.workload.target {
-        Target::Rows | Target::Keyspace | Target::Defaults => Some(Feature::LastWriteWins),
-        Target::Carts => Some(Feature::Siblings),
-        Target::Registers => Some(Feature::Linearizable),
-        Target::Documents => Some(Feature::Documents),
-        Target::Cells => Some(Feature::Cells),
-        Target::Settings => None,
-    };
-    let cold = extras.keyspaces.iter().map(|cold| match cold.kind {
+    let kinds = plan.workload.target.kind().into_iter().chain(extras.keyspaces.iter().map(|cold| cold.kind));
+    let keyspaces = kinds.map(|kind| match kind {
         KeyspaceKind::Lww => Feature::LastWriteWins,
         KeyspaceKind::Siblings => Feature::Siblings,
         KeyspaceKind::Linearizable => Feature::Linearizable,
@@ -183,7 +176,7 @@ fn of_plan(plan: &Plan) -> Vec<Feature> {
         DataModel::Documents => Feature::Documents,
         DataModel::Cells => Feature::Cells,
     });
-    own.into_iter().chain(cold).chain(models).collect()
+    keyspaces.chain(models).collect()
 }
 
 /// The features that are active now, or whose counter on some node has risen above that in `counts`.

@@ -10,8 +10,8 @@ use bytes::Bytes;
 use cluster::world::NodeId;
 use engine::world::Rng;
 
-use super::documents;
-use super::sessions::{key_name, stored_value, value_name};
+use super::workloads;
+use super::workloads::values::{key_name, value_name};
 use crate::history::{Invocation, OperationKind};
 use crate::scenario::{Coordinators, ListedOperation, Plan, Target, near_node};
 use crate::workload::keys::KeyChooser;
@@ -26,8 +26,7 @@ pub(crate) struct Order {
     /// The value's number and length; for writes.
     pub(crate) value: Option<(u64, usize)>,
     pub(crate) node: NodeId,
-    /// Whether the value is wrapped in a document.
-    is_document: bool,
+    pub(super) target: Target,
 }
 
 impl Order {
@@ -38,7 +37,7 @@ impl Order {
             key: operation.key,
             value: (operation.kind == OperationKind::Write).then_some((number, operation.value_bytes as usize)),
             node: operation.through.unwrap_or(near_node(operation.client, plan.cluster.node_count)),
-            is_document: plan.workload.target == Target::Documents,
+            target: plan.workload.target,
         }
     }
 
@@ -57,11 +56,7 @@ impl Order {
 
     /// What a write stores.
     pub(crate) fn stored(&self, compressible: bool) -> Option<Bytes> {
-        let (number, length) = self.value?;
-        Some(match self.is_document {
-            true => documents::document(self.key, number, length),
-            false => stored_value(number, length, compressible),
-        })
+        Some(workloads::of_target(self.target).stored(self.key, self.value?, compressible))
     }
 }
 
@@ -120,8 +115,7 @@ impl Arrivals {
             let lengths = u64::from(workload.value_bytes_least)..u64::from(workload.value_bytes_most) + 1;
             (self.values, self.rng.within(lengths) as usize)
         });
-        let is_document = self.plan.workload.target == Target::Documents;
-        Order { kind, key, value, node: self.coordinator(owners, session, key), is_document }
+        Order { kind, key, value, node: self.coordinator(owners, session, key), target: self.plan.workload.target }
     }
 
     fn coordinator(&mut self, owners: impl Fn(&str) -> Vec<NodeId>, session: u32, key: u32) -> NodeId {

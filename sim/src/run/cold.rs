@@ -9,16 +9,15 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use cluster::client::Client;
 use cluster::coordinator::{Failure, Level};
-use cluster::metadata::{Command, Conflict, Keyspace, Kind};
+use cluster::metadata::Command;
 use cluster::world::{ClientId, NodeId};
 use engine::world::TaskHandle as _;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use super::sessions::{outcome, stored_value, value_name, value_text};
-use super::{carts, cells, documents};
+use super::workloads::values::{stored_value, value_name};
+use super::workloads::{self, Read, cells, documents, outcome};
 use crate::check::lost_writes::FinalValues;
 use crate::history::{History, Operation, OperationKind, Outcome};
 use crate::scenario::{ColdKeyspace, KeyspaceKind, Plan};
@@ -64,19 +63,7 @@ pub(super) fn index_of(key: &[u8]) -> Option<usize> {
 
 pub(super) fn create_keyspaces(plan: &Plan) -> Vec<Command> {
     let create = |(index, ColdKeyspace { kind, replication }): (usize, ColdKeyspace)| {
-        let conflict = match kind {
-            KeyspaceKind::Lww | KeyspaceKind::Wide => Conflict::Lww,
-            KeyspaceKind::Siblings => Conflict::Siblings,
-            KeyspaceKind::Linearizable | KeyspaceKind::Document => Conflict::Linearizable,
-        };
-        let (name, keyspace) =
-            (name(index), Keyspace { replication: replication.into(), conflict, ..Keyspace::default() });
-        let kind = match kind {
-            KeyspaceKind::Document => Kind::Document,
-            KeyspaceKind::Wide => Kind::Wide(cells::layout(plan.cluster.partition_count)),
-            _ => return Command::CreateKeyspace { name, keyspace },
-        };
-        Command::CreateKeyspaceOfKind { name, keyspace, kind }
+        workloads::create_keyspace(plan, name(index), kind, replication.into())
     };
     plan.extras().keyspaces.into_iter().enumerate().map(create).collect()
 }
@@ -193,13 +180,8 @@ impl Written {
         client: &mut Client<ClientWorld>,
         key: &str,
     ) -> Result<Option<String>, Failure> {
-        if self.keyspace.kind == KeyspaceKind::Wide {
-            return cells::read(client, (key, 0), Level::All, TIMEOUT, &|| laboratory.now_micros()).await;
-        }
-        let read = client.get_all(Bytes::from(key.to_string()), Level::All, TIMEOUT).await.result?;
-        Ok(match self.keyspace.kind {
-            KeyspaceKind::Siblings => carts::contents(&read),
-            _ => read.values.first().map(|value| value_text(value)),
-        })
+        let now_micros = &|| laboratory.now_micros();
+        let read = Read { key, way: 0, level: Level::All, timeout: TIMEOUT, now_micros };
+        workloads::operations_in(self.keyspace.kind).read(client, read).await
     }
 }

@@ -15,9 +15,9 @@ use cluster::versioning::Stamp;
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use super::sessions::key_name;
-use super::setup::keyspace_of;
-use crate::scenario::{Plan, Target, damage};
+use super::workloads;
+use super::workloads::values::key_name;
+use crate::scenario::{KeyspaceKind, Plan, damage};
 use crate::world::Laboratory;
 
 /// The timeout for reading a replica's local row.
@@ -32,7 +32,7 @@ const AGAIN_MICROS: u64 = 1_000_000;
 /// Checks every move until `end` and returns the violations.
 pub(super) async fn watch(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan, end: u64) -> Vec<String> {
     let is_whole = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
-    let are_rows = !matches!(plan.workload.target, Target::Settings | Target::Cells);
+    let are_rows = plan.workload.target.kind().is_some_and(|kind| kind != KeyspaceKind::Wide);
     // A purged tombstone would look like missing data.
     let forgets = plan.workload.mix.delete > 0 && cluster.forgets_deletions();
     let mut missing = Vec::new();
@@ -78,7 +78,8 @@ struct Held {
 impl<'l> Before<'l> {
     /// Reads the sampled keys. The baseline is empty if the epoch changes meanwhile.
     async fn look(cluster: &'l Cluster, plan: &Plan) -> Self {
-        let mut before = Self { cluster, keyspace: keyspace_of(plan), epoch: cluster.epoch(), keys: BTreeMap::new() };
+        let mut before =
+            Self { cluster, keyspace: workloads::of(plan).keyspace(), epoch: cluster.epoch(), keys: BTreeMap::new() };
         for name in (0..plan.workload.key_count.min(KEYS_MAX)).map(key_name) {
             let replicas = cluster.explain(before.keyspace, &name).replicas;
             let mut stamps = Vec::new();

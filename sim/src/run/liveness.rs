@@ -20,9 +20,9 @@ use reports::facts::{ExpectationFact, Held};
 
 use super::activity::{Reach, Sample, Timeline};
 use super::nodes::Cluster;
-use super::{Observed, cells};
+use super::{Observed, workloads};
 use crate::history::{Operation, OperationKind, Outcome};
-use crate::scenario::{Injection, Member, MetadataFault, Plan, ReadBy, Target, time_text};
+use crate::scenario::{Injection, Member, MetadataFault, Plan, ReadBy, time_text};
 use crate::world::Laboratory;
 
 /// A violation takes this many failures in a row, over at least this time.
@@ -169,16 +169,11 @@ impl Judge<'_> {
 
     /// The partition and the level of an operation, as [`Self::is_due`] takes them.
     fn demand(&self, operation: &Operation) -> (Option<PartitionId>, Option<Level>) {
-        let (workload, placement) = (&self.plan.workload, &self.timeline.samples[0].placement);
-        let may_scan = workload.read_by != ReadBy::Get || matches!(workload.target, Target::Documents | Target::Cells);
-        let partition = match workload.target {
-            _ if may_scan && operation.kind == OperationKind::Read => None,
-            Target::Cells => Some(cells::explain(placement, &operation.key).partition),
-            _ => Some(placement.partition_of(operation.key.as_bytes())),
-        };
-        // A cart is read before it is written, and a keyspace's default levels change.
-        let is_as_stated = workload.target != Target::Defaults
-            && (workload.target != Target::Carts || workload.consistency.read == workload.consistency.write);
+        let (workload, placement) = (workloads::of(self.plan), &self.timeline.samples[0].placement);
+        let may_scan = self.plan.workload.read_by != ReadBy::Get || workload.may_scan();
+        let needs_all = may_scan && operation.kind == OperationKind::Read;
+        let partition = (!needs_all).then(|| workload.partition_of(placement, &operation.key));
+        let is_as_stated = workload.needs_only_recorded_level(self.plan);
         let level = operation.consistency.parse().ok().filter(|level| is_as_stated && *level != Level::LocalQuorum);
         (partition, level)
     }
@@ -237,7 +232,7 @@ pub(super) fn judge(plan: &Plan, observed: &Observed) -> Option<ExpectationFact>
         }
     }
     // Readiness concerns the default keyspace, which the samples describe only if the workload uses it.
-    let level = (plan.workload.target == Target::Rows).then_some(Level::Quorum);
+    let level = plan.workload.target.is_default_keyspace().then_some(Level::Quorum);
     for Probe { node, during, failure } in &observed.probes {
         let samples = judge.samples(during);
         let all_work =

@@ -33,10 +33,11 @@ use reports::facts::{ExpectationFact, Held};
 use serde_json::Value;
 
 use super::nodes::{Cluster, LOOK_MICROS};
-use super::sessions::key_name;
-use super::setup::{DATA, keyspace_of};
+use super::setup::DATA;
+use super::workloads;
+use super::workloads::values::key_name;
 use crate::check::soundness::NodeAtRest;
-use crate::scenario::{Injection, Member, Plan, ScheduledFault, Target};
+use crate::scenario::{Injection, KeyspaceKind, Member, Plan, ScheduledFault};
 use crate::world::{ClientWorld, DiskSettings, Fate, Laboratory, SimulatedTask, SoloMachine, SoloWorld, Survivor};
 
 const FIRST_CLIENT: u64 = 1 << 43;
@@ -241,7 +242,7 @@ impl Questioner {
     ) -> Option<T> {
         let (machine, from) = (self.cluster.member(node).machine.clone(), self.laboratory.now_micros());
         let (serves, starts) = (self.cluster.member(node).serving().is_some(), machine.starts());
-        let (laboratory, keyspace) = (&self.laboratory, keyspace_of(&self.plan));
+        let (laboratory, keyspace) = (&self.laboratory, workloads::of(&self.plan).keyspace());
         let client = self.clients.entry(node).or_insert_with(|| {
             let world = laboratory.client(ClientId(FIRST_CLIENT + u64::from(node.0)), Some(node));
             Client::new(world, node).in_keyspace(keyspace).without_session().with_patience(PATIENCE)
@@ -434,10 +435,10 @@ impl Questioner {
                 }
             }
         }
-        if !matches!(self.plan.workload.target, Target::Rows | Target::Keyspace | Target::Defaults) {
+        if self.plan.workload.target.kind() != Some(KeyspaceKind::Lww) {
             return;
         }
-        let keyspace = keyspace_of(&self.plan);
+        let keyspace = workloads::of(&self.plan).keyspace();
         for key in (0..self.plan.workload.key_count.min(KEYS_MOST)).map(key_name) {
             if !placement.explain(key.as_bytes()).replicas.contains(&node) {
                 continue;

@@ -20,11 +20,12 @@ use cluster::world::NodeId;
 
 pub(super) use super::machine::EngineWrites;
 use super::machine::{Beginning, Machine, address};
-use super::setup::{CELLS, config, create_keyspace, gc_grace, replication_of_others, set_up_network, settings};
-use super::{cells, cold, documents, models, operators};
+use super::setup::{config, gc_grace, replication_of_others, set_up_network, settings};
+use super::workloads::{self, cells};
+use super::{cold, models, operators};
 use crate::check::soundness::NodeAtRest;
 use crate::fault::Circumstances;
-use crate::scenario::{self, GC_GRACE_MICROS, Plan, Recoveries, Target};
+use crate::scenario::{self, GC_GRACE_MICROS, Plan, Recoveries};
 use crate::world::{Laboratory, Survival};
 
 /// How long the nodes of a new cluster may take to start.
@@ -44,7 +45,7 @@ pub(super) type HeldRow = (Row, Bytes);
 
 /// All machines. Cheap to clone.
 #[derive(Clone)]
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     laboratory: Laboratory,
     members: Arc<BTreeMap<NodeId, Machine>>,
     /// The initial placement, used until a metadata group publishes one.
@@ -107,7 +108,7 @@ impl Cluster {
         };
         let synced = Circumstances { is_volatile: false, loses_power: true, fills_disks: false };
         let others = [cold::create_keyspaces(plan), models::create_keyspaces(laboratory, plan)].concat();
-        let keyspaces: Vec<Command> = create_keyspace(plan).into_iter().chain(others).collect();
+        let keyspaces: Vec<Command> = workloads::of(plan).create_keyspace(plan).into_iter().chain(others).collect();
         let cluster = Self {
             laboratory: laboratory.clone(),
             members: Arc::new(members),
@@ -138,9 +139,7 @@ impl Cluster {
                 }
             }
         }
-        if plan.workload.target == Target::Documents {
-            documents::prepare(laboratory, &cluster, deadline).await;
-        }
+        workloads::of(plan).prepare(laboratory, &cluster, deadline).await;
         (cluster, failures)
     }
 
@@ -202,7 +201,7 @@ impl Cluster {
     /// as no row.
     pub(super) async fn row_on(&self, node: NodeId, keyspace: &str, key: &str) -> Result<Option<HeldRow>, String> {
         let serving = self.member(node).serving().ok_or("the node is not serving")?;
-        if keyspace == CELLS {
+        if keyspace == cells::KEYSPACE {
             return Ok(cells::held(serving.local_cells(keyspace, &cells::latest_of(key)).await?));
         }
         let stored = serving.local_bytes(keyspace, key.as_bytes()).await?;

@@ -17,10 +17,10 @@ use engine::world::{Rng, TaskHandle as _};
 
 use super::members::Operator;
 use super::nodes::{Cluster, LOOK_MICROS};
-use super::setup::keyspace_of;
+use super::workloads;
 use super::{handover, transfers};
 use crate::history::OperationKind;
-use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, Target, damage};
+use crate::scenario::{Action, FaultPlan, MetadataFault, Plan, damage};
 use crate::world::{Laboratory, SimulatedTask};
 
 /// Workloads with larger values get no operators.
@@ -61,7 +61,7 @@ fn chores(laboratory: &Laboratory, plan: &Plan) -> Vec<Chore> {
     }
     // The guarantees of `local_quorum` depend on the nodes' zones, and a restore needs the machines of its backup.
     let may_join = plan.workload.consistency.read != Level::LocalQuorum && plan.extras().operator.backups != Some(true);
-    let may_move = plan.workload.target != Target::Settings && plan.cluster.replication < plan.cluster.node_count;
+    let may_move = plan.workload.target.kind().is_some() && plan.cluster.replication < plan.cluster.node_count;
     let mut rng = laboratory.rng("operators");
     let possible = [
         (Chore::Data, may_move),
@@ -82,7 +82,7 @@ fn may_resize(plan: &Plan) -> bool {
         _ => false,
     };
     let is_undamaged = plan.faults.iter().all(|fault| damage(plan, &fault.action).is_none());
-    let has_own_levels = matches!(plan.workload.target, Target::Settings | Target::Defaults);
+    let has_own_levels = super::workloads::of(plan).has_own_levels();
     always_intersect && levels.delete == levels.write && is_undamaged && !has_own_levels
 }
 
@@ -222,7 +222,7 @@ impl Shift<'_> {
 
     /// Gives the clients' keyspace another replication factor.
     async fn resize(&mut self) {
-        let name = keyspace_of(self.plan);
+        let name = workloads::of(self.plan).keyspace();
         let id = match name {
             "" => Some(u64::from(self.cluster.placement().keyspace())),
             name => {

@@ -14,7 +14,7 @@ use cluster::client::Client;
 use cluster::world::NodeId;
 
 use super::nodes::{Cluster, HeldRow, LOOK_MICROS};
-use super::sessions::key_name;
+use super::workloads::values::key_name;
 use crate::world::{ClientWorld, Laboratory};
 
 /// Repair skips writes younger than this, because they may still be in flight.

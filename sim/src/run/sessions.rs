@@ -7,49 +7,34 @@
 //! ```
 //!
 //! Load never drops, in total or per node: an arrival that finds no idle session at its node opens a new one, even while the node is
-//! down. Explicitly listed operations go to the sessions that they name. Values are unique (`v17`), and are stored with their length
-//! (`v17:100`) and padded to it.
+//! down. Explicitly listed operations go to the sessions that they name.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bytes::Bytes;
-use cluster::client::{Client, Versioned};
-use cluster::coordinator::{ConsistencyReport, Failure, Level};
-use cluster::world::{ClientId, ClusterWorld, NodeId};
-use engine::world::{Rng, TaskHandle as _};
+use cluster::client::Client;
+use cluster::coordinator::ConsistencyReport;
+use cluster::world::{ClientId, NodeId};
+use engine::world::TaskHandle as _;
 use tokio::sync::mpsc;
 
-use super::Progress;
-pub(super) use super::arrivals::Order;
-use super::arrivals::{ARRIVALS, Arrivals};
+use super::arrivals::{ARRIVALS, Arrivals, Order};
 use super::detail::Reports;
 use super::nodes::Cluster;
-use super::setup::keyspace_of;
-use super::{carts, cells, defaults, documents, registers, replicas, settings};
+use super::workloads::{self, Asked, Context, WRONGLY};
+use super::{Progress, replicas};
 use crate::check::linearizable::Swap;
 use crate::check::refusals;
-use crate::check::removals::{Rewrite, Rewrites};
-use crate::history::{History, OperationId, OperationKind, Outcome, Recorder};
-use crate::scenario::{Plan, ReadBy, Target, near_node};
-use crate::world::{ClientWorld, Laboratory, SimulatedTask};
-
-/// The padding character, which never occurs in a value's name or length.
-const PADDING: char = '.';
-
-/// How many bytes of an unrecognized value are shown.
-const VALUE_NAME_BYTES_MAX: usize = 24;
+use crate::check::removals::Rewrites;
+use crate::history::{History, OperationId, Outcome, Recorder};
+use crate::scenario::{Plan, near_node};
+use crate::world::{ClientWorld, Laboratory};
 
 /// The network identity of a session.
 pub(crate) fn client_id(session: u32) -> ClientId {
     ClientId(u64::from(session))
-}
-
-/// The name of a key.
-pub(crate) fn key_name(key: u32) -> String {
-    format!("k{key}")
 }
 
 /// What sessions and arrivals share.
@@ -113,7 +98,7 @@ pub(super) async fn run_workload(
         let session = sessions.open(&shared, sessions.next());
         shared.rest(session);
     }
-    let changes = begin_changes(laboratory, cluster, plan, zero);
+    let changes = workloads::of(plan).begin_changes(laboratory, cluster, plan, zero);
     if plan.workload.operations.is_empty() {
         send_drawn(&shared, cluster, &mut sessions, progress).await;
     } else {
@@ -135,24 +120,6 @@ pub(super) async fn run_workload(
     Seen { history, replica_states, refused_early, swaps, rewrites, wrong }
 }
 
-/// Starts the concurrent keyspace changes of workloads that have them. The task returns the violations found.
-fn begin_changes(
-    laboratory: &Laboratory,
-    cluster: &Cluster,
-    plan: &Arc<Plan>,
-    zero: u64,
-) -> Option<SimulatedTask<Vec<String>>> {
-    let (shared, plan) = ((laboratory.clone(), cluster.clone()), plan.clone());
-    match plan.workload.target {
-        Target::Documents => Some(laboratory.spawn(documents::change_all(shared.0, shared.1, plan, zero))),
-        Target::Defaults => {
-            let end = zero + plan.workload.duration_micros;
-            Some(laboratory.spawn(defaults::change(shared.0, shared.1, plan, end)))
-        }
-        _ => None,
-    }
-}
-
 /// Sends randomly generated operations, each to an idle session or a new one.
 async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sessions, progress: &Progress) {
     let (laboratory, plan) = (&shared.laboratory, &shared.plan);
@@ -164,7 +131,7 @@ async fn send_drawn(shared: &Arc<Shared>, cluster: &Cluster, sessions: &mut Sess
         let place = arrivals.place(sessions.next.len());
         let idle = arrivals.take_idle(&mut lock(&shared.idle)[place]);
         let session = idle.unwrap_or_else(|| sessions.open(shared, sessions.next[place]));
-        let order = arrivals.order(|key| cluster.explain(keyspace_of(plan), key).replicas, session);
+        let order = arrivals.order(|key| cluster.explain(workloads::of(plan).keyspace(), key).replicas, session);
         // A session that was closed is never idle again, so its queue is never used again.
         let sent = sessions.orders[&session].send(order);
         assert!(sent.is_ok(), "session {session} is idle, so it is waiting for an operation");
@@ -237,16 +204,17 @@ async fn serve_session(
 ) {
     let timeout = Duration::from_micros(shared.plan.cluster.coordinator_timeout_micros);
     let client_timeout = Duration::from_micros(shared.plan.workload.client_timeout_micros);
-    let client = Client::new(world, NodeId(1)).in_keyspace(keyspace_of(&shared.plan));
+    let client = Client::new(world, NodeId(1)).in_keyspace(workloads::of(&shared.plan).keyspace());
     let client = if shared.plan.workload.remembers { client } else { client.without_session() };
     let mut client = client.with_patience(client_timeout.saturating_sub(timeout));
     let timeout = timeout.min(client_timeout);
+    let operations = workloads::operations(&shared.plan);
     while let Some(order) = orders.recv().await {
         client.ask_node(order.node);
         let id = shared.invoke(session, &order);
         let now = || shared.laboratory.now_micros();
-        let Asked { outcome, report, swap, rewrite } =
-            ask(&mut client, &order, (session, &shared.plan), timeout, now).await;
+        let context = Context { plan: &shared.plan, session, timeout, now_micros: &now };
+        let Asked { outcome, report, swap, rewrite } = operations.perform(&mut client, &order, context).await;
         lock(&shared.swaps).extend(swap.map(|swap| (id.0, swap)));
         lock(&shared.rewrites).extend(rewrite.map(|rewrite| (id.0, rewrite)));
         if let Some(report) = &report {
@@ -267,64 +235,6 @@ async fn serve_session(
     }
 }
 
-/// An operation's outcome, its consistency report, and its compare-and-set or cart details.
-pub(crate) struct Asked {
-    pub(crate) outcome: Outcome,
-    pub(crate) report: Option<ConsistencyReport>,
-    pub(crate) swap: Option<Swap>,
-    pub(crate) rewrite: Option<Rewrite>,
-}
-
-impl From<(Outcome, Option<ConsistencyReport>)> for Asked {
-    fn from((outcome, report): (Outcome, Option<ConsistencyReport>)) -> Self {
-        Self { outcome, report, swap: None, rewrite: None }
-    }
-}
-
-impl From<((Outcome, Option<ConsistencyReport>), Option<Swap>)> for Asked {
-    fn from(((outcome, report), swap): ((Outcome, Option<ConsistencyReport>), Option<Swap>)) -> Self {
-        Self { outcome, report, swap, rewrite: None }
-    }
-}
-
-/// Performs a session's operation, in a simulated or real cluster. `now_micros` may read any clock.
-pub(crate) async fn ask<W: ClusterWorld>(
-    client: &mut Client<W>,
-    order: &Order,
-    (session, plan): (u32, &Plan),
-    timeout: Duration,
-    now_micros: impl Fn() -> u64,
-) -> Asked {
-    let (level, compressible) = (plan.level(session, order.kind), plan.workload.compressible);
-    let levels = (plan.level(session, OperationKind::Read), level);
-    let is_left_out = plan.workload.target == Target::Defaults && level == plan.workload.consistency.of(order.kind);
-    let named = (!is_left_out).then_some(level);
-    match (plan.workload.target, plan.workload.read_by) {
-        (Target::Settings, _) => (settings::perform(client, order, timeout, compressible).await, None).into(),
-        (Target::Carts, _) => {
-            // A read would repair a replica that has forgotten its own unsynced siblings, before it creates the next one.
-            let adds_blindly = plan.cluster.durability != crate::scenario::Durability::Always;
-            carts::perform(client, order, levels, (timeout, adds_blindly), now_micros).await
-        }
-        (Target::Registers, _) => registers::perform(client, order, levels, timeout).await.into(),
-        (Target::Cells, _) => cells::perform(client, order, (session, level), timeout, &now_micros).await.into(),
-        // Boxed, so that this large future does not inflate the sessions of other workloads.
-        (Target::Documents, _) => Box::pin(documents::perform(client, order, levels, timeout, session)).await.into(),
-        (_, ReadBy::Scan) if order.kind == OperationKind::Read => {
-            let key = key_name(order.key);
-            // Some sessions use many small pages, others a few large ones.
-            let scan = if session.is_multiple_of(2) {
-                Scan { from: &key[..key.len() - 1], rows_a_page: 3 }
-            } else {
-                Scan { from: "k", rows_a_page: 1_000 }
-            };
-            let total = Duration::from_micros(plan.workload.client_timeout_micros);
-            (scan.find(client, &key, named, (timeout, total), now_micros).await, None).into()
-        }
-        _ => perform(client, order, named, timeout, compressible).await.into(),
-    }
-}
-
 /// Why an operation failed prematurely, if it did (see `check::refusals`).
 pub(crate) fn refused_early(
     plan: &Plan,
@@ -333,7 +243,7 @@ pub(crate) fn refused_early(
     timeout: Duration,
 ) -> Option<String> {
     if let Outcome::Fail { reason } = outcome
-        && reason.starts_with(registers::WRONGLY)
+        && reason.starts_with(WRONGLY)
     {
         return Some(reason.clone());
     }
@@ -341,118 +251,6 @@ pub(crate) fn refused_early(
     let failed =
         |report: &&ConsistencyReport| !outcome.is_ok() && report.answers.len() <= usize::from(plan.cluster.replication);
     report.filter(failed).and_then(|report| refusals::too_early(report, timeout.as_micros() as u64))
-}
-
-/// Sends one operation and returns its outcome and consistency report.
-pub(super) async fn perform<W: ClusterWorld>(
-    client: &mut Client<W>,
-    order: &Order,
-    level: impl Into<Option<Level>>,
-    timeout: Duration,
-    compressible: bool,
-) -> (Outcome, Option<ConsistencyReport>) {
-    let key = Bytes::from(key_name(order.key));
-    match (order.kind, order.stored(compressible)) {
-        (OperationKind::Read, _) => {
-            let read = client.get(key, level, timeout).await;
-            let value = |read: Versioned| Outcome::Ok { value: read.value.as_deref().map(value_text) };
-            (read.result.map_or_else(outcome, value), read.report)
-        }
-        (OperationKind::Write, Some(value)) => {
-            let written = client.put(key, value, level, timeout).await;
-            (written.result.map_or_else(outcome, |_| Outcome::acknowledged()), written.report)
-        }
-        (OperationKind::Write, None) => unreachable!("every write has a value"),
-        (OperationKind::Delete, _) => {
-            let deleted = client.delete(key, level, timeout).await;
-            (deleted.result.map_or_else(outcome, |_| Outcome::acknowledged()), deleted.report)
-        }
-    }
-}
-
-/// A scan that reads one key, page by page until it has passed it.
-struct Scan<'s> {
-    /// The start key, at or before the wanted key.
-    from: &'s str,
-    rows_a_page: usize,
-}
-
-impl Scan<'_> {
-    /// Each page is a request with its own `timeout`, and the whole scan ends after `total`. The scan has no end key, so a page must be
-    /// correct however far it extends.
-    async fn find<W: ClusterWorld>(
-        self,
-        client: &mut Client<W>,
-        key: &str,
-        level: Option<Level>,
-        (timeout, total): (Duration, Duration),
-        now_micros: impl Fn() -> u64,
-    ) -> Outcome {
-        let mut from = Bytes::copy_from_slice(self.from.as_bytes());
-        let deadline = now_micros() + total.as_micros() as u64;
-        loop {
-            let left = Duration::from_micros(deadline.saturating_sub(now_micros())).min(timeout);
-            if left.is_zero() {
-                return Outcome::Fail { reason: "the scan timed out before the next page".to_string() };
-            }
-            let page = match client.scan(from, Bytes::new(), self.rows_a_page, level, left).await.result {
-                Ok(page) => page,
-                Err(failure) => return outcome(failure),
-            };
-            let found = page.rows.iter().find(|(found, _)| found == key.as_bytes());
-            match (found, page.next) {
-                (Some((_, value)), _) => return Outcome::Ok { value: Some(value_text(value)) },
-                (None, Some(next)) if *next <= *key.as_bytes() => from = next,
-                (None, _) => return Outcome::Ok { value: None },
-            }
-        }
-    }
-}
-
-pub(crate) fn outcome(failure: Failure) -> Outcome {
-    if failure.unknown { Outcome::Unknown { reason: failure.reason } } else { Outcome::Fail { reason: failure.reason } }
-}
-
-pub(crate) fn value_name(number: u64) -> String {
-    format!("v{number}")
-}
-
-/// A value's bytes: its name, its length, and padding up to that length, so that truncation is detectable.
-pub(crate) fn stored_value(number: u64, length: usize, compressible: bool) -> Bytes {
-    let mut value = format!("{}:{length}", value_name(number)).into_bytes();
-    assert!(value.len() <= length, "validation makes every value large enough for its name and length");
-    let padding = length - value.len();
-    if compressible {
-        value.resize(length, PADDING as u8);
-    } else {
-        value.extend(noise(&value_name(number), padding));
-    }
-    Bytes::from(value)
-}
-
-/// Incompressible padding: one padding character, then random letters seeded by the value's name.
-fn noise(name: &str, length: usize) -> Vec<u8> {
-    let mut rng = Rng::from_seed(u64::from(crc32fast::hash(name.as_bytes())));
-    let letters = std::iter::repeat_with(|| rng.next_u64().to_le_bytes()).flatten().map(|byte| b'a' + byte % 26);
-    std::iter::once(PADDING as u8).chain(letters).take(length).collect()
-}
-
-/// The name of a stored value. Corrupt or truncated bytes yield a description instead, which matches no write.
-pub(crate) fn value_text(value: &[u8]) -> String {
-    if let Some(name) = value.starts_with(b"{").then(|| documents::name_in(value)).flatten() {
-        return name;
-    }
-    let (head, padding) = value.split_at(value.iter().position(|byte| *byte == PADDING as u8).unwrap_or(value.len()));
-    // No early exit, so that the compiler can vectorize the loop.
-    let is_blank = padding.iter().fold(true, |is_blank, byte| is_blank & (*byte == PADDING as u8));
-    let is_padded = |name: &str| is_blank || padding == noise(name, padding.len());
-    match std::str::from_utf8(head).ok().and_then(|text| text.rsplit_once(':')) {
-        Some((name, length)) if length.parse() == Ok(value.len()) && is_padded(name) => name.to_string(),
-        _ => {
-            let beginning = value[..value.len().min(VALUE_NAME_BYTES_MAX)].escape_ascii();
-            format!("{beginning}... ({} bytes, crc {:08x})", value.len(), crc32fast::hash(value))
-        }
-    }
 }
 
 impl Shared {
@@ -488,21 +286,4 @@ impl Shared {
 
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_value_is_its_name_only_while_it_is_whole() {
-        for compressible in [true, false] {
-            let value = stored_value(17, 100, compressible);
-            assert_eq!(value_text(&value), "v17");
-            let spoilt = [&value[..99], b"!"].concat();
-            for wrong in [&value[..99], &spoilt, &value[..3], b"", b"\xff\xfe", b"v17"] {
-                assert_ne!(value_text(wrong), "v17", "{} bytes were mistaken for the value", wrong.len());
-            }
-        }
-    }
 }

@@ -24,12 +24,12 @@ use cluster::coordinator::{FailureKind, Level};
 use cluster::world::{ClientId, NodeId};
 
 use super::nodes::Cluster;
-use super::sessions::{key_name, value_text};
-use super::setup::keyspace_of;
 use super::transfers::{self, Blocked};
-use super::{Refusal, carts, cells, defaults, documents, repair, settings};
+use super::workloads::values::key_name;
+use super::workloads::{self, AtRest, Operations, Read, Versions, Workload};
+use super::{Refusal, repair};
 use crate::check::convergence::{FinalRead, KeyAtRest};
-use crate::scenario::{Plan, Target};
+use crate::scenario::Plan;
 use crate::world::{ClientWorld, Laboratory};
 
 /// Within this much virtual time after the workload's end the cluster must serve every key at `all`.
@@ -85,14 +85,13 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     // A rebuild over a slow network may have used up much of the time.
     let deadline = deadline.max(laboratory.now_micros() + REST_MICROS / 2);
     let (laboratory, cluster) = (laboratory.clone(), cluster.clone());
-    let target = plan.workload.target;
-    let (keyspace, clients) = (keyspace_of(plan), BTreeMap::new());
-    let mut readers =
-        Readers { laboratory, cluster, target, keyspace, clients, deadline, reads_least: READS_LEAST_AT_FIRST };
+    let (workload, is_in_keyspace) = (workloads::operations(plan), plan.workload.target.kind().is_some());
+    let (clients, reads_least) = (BTreeMap::new(), READS_LEAST_AT_FIRST);
+    let mut readers = Readers { laboratory, cluster, workload, is_in_keyspace, clients, deadline, reads_least };
     for (number, node) in (FIRST_CLIENT..).zip(readers.cluster.nodes()) {
         if refusals.iter().all(|refusal| refusal.node != node) {
             let client = Client::new(readers.laboratory.client(ClientId(number), Some(node)), node);
-            let client = client.in_keyspace(readers.keyspace).without_session();
+            let client = client.in_keyspace(workload.keyspace()).without_session();
             readers.clients.insert(node, client);
         }
     }
@@ -100,19 +99,19 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
     if refusals.is_empty() {
         refusals.extend(readers.write_through_each().await);
     }
-    let rows_of = (readers.keyspace, plan.workload.key_count);
-    if readers.target == Target::Cells {
-        // Let cells expire first, so that none expires between the reads of two replicas.
-        readers.laboratory.sleep_micros(crate::check::cells::AGE_MICROS).await;
+    let rows_of = (workload.keyspace(), plan.workload.key_count);
+    if let Some(expiry_micros) = workload.expiry_micros() {
+        // Values expire first, so that none does between the reads of two replicas.
+        readers.laboratory.sleep_micros(expiry_micros).await;
     }
-    let repair::Compared { mut false_claims, unhealed } = match readers.target {
-        Target::Settings => repair::Compared::default(),
-        _ => repair::compare(&readers.laboratory, &readers.cluster, &mut readers.clients, rows_of).await,
+    let repair::Compared { mut false_claims, unhealed } = match is_in_keyspace {
+        false => repair::Compared::default(),
+        true => repair::compare(&readers.laboratory, &readers.cluster, &mut readers.clients, rows_of).await,
     };
     let mut keys = BTreeMap::new();
     let mut restless: Vec<u32> = (0..plan.workload.key_count).collect();
-    // Repair does not cover settings.
-    let mut must_be_read = readers.target == Target::Settings;
+    // Repair does not cover the metadata group.
+    let mut must_be_read = !is_in_keyspace;
     let mut lacks_quorum = false;
     while !restless.is_empty() {
         if must_be_read {
@@ -126,23 +125,14 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
         let late = readers.laboratory.now_micros() >= deadline;
         let mut still = Vec::new();
         for key in restless {
-            let (rows, unreadable) = match readers.target {
-                Target::Rows
-                | Target::Keyspace
-                | Target::Defaults
-                | Target::Carts
-                | Target::Registers
-                | Target::Documents
-                | Target::Cells => rows(&readers.cluster, readers.keyspace, key).await,
-                Target::Settings => settings_held(&readers.cluster, key).await,
-            };
+            let (rows, unreadable) = rows(&readers.cluster, workload, key).await;
             // Unless a disk was damaged, a block that was quarantined after a failed read must become readable again.
-            let may_refuse = readers.target != Target::Settings && readers.cluster.may_lose_disks;
+            let may_refuse = is_in_keyspace && readers.cluster.may_lose_disks;
             let all_answer = may_refuse || unreadable.is_empty();
             let rests = all_answer && rows.values().all(|row| Some(row) == rows.values().next());
             if rests || late {
                 // Consensus needs a majority of the replicas, whatever the level.
-                let needs_majority = matches!(readers.target, Target::Registers | Target::Documents);
+                let needs_majority = is_in_keyspace && plan.workload.target.uses_consensus();
                 let is_readable = rows.len() > if needs_majority { unreadable.len() } else { 0 };
                 lacks_quorum |= !is_readable;
                 let reads = if is_readable { readers.read_twice(key).await } else { BTreeMap::new() };
@@ -154,18 +144,9 @@ pub(super) async fn settle(laboratory: &Laboratory, cluster: &Cluster, plan: &Pl
         }
         restless = still;
     }
-    if readers.target == Target::Defaults && refusals.is_empty() {
-        false_claims.extend(defaults::at_rest(&readers.laboratory, &readers.cluster, plan).await);
-    }
-    if readers.target == Target::Documents {
-        false_claims.extend(documents::at_rest(&readers.laboratory, &readers.cluster).await);
-    }
-    // The error of the replica that breaks the quorum is a failure itself, unless its disk was damaged.
-    if readers.target == Target::Documents && !lacks_quorum {
-        let keys = plan.workload.key_count;
-        let wrong = documents::misshaped(&readers.laboratory, &readers.cluster, keys).await;
-        false_claims.extend(wrong.into_iter().map(|(node, fault)| format!("after a migration, {node}: {fault}")));
-    }
+    let (Readers { laboratory, cluster, .. }, is_healthy) = (&readers, refusals.is_empty());
+    let at_rest = AtRest { laboratory, cluster, plan, is_healthy, is_readable: !lacks_quorum };
+    false_claims.extend(workload.check_at_rest(at_rest).await);
     Rest { keys, failures: false_claims, unhealed, refusals: one_a_node(refusals) }
 }
 
@@ -188,9 +169,9 @@ fn one_a_node(refusals: Vec<Refusal>) -> Vec<Refusal> {
 struct Readers {
     laboratory: Laboratory,
     cluster: Cluster,
-    target: Target,
-    /// Empty for the default keyspace.
-    keyspace: &'static str,
+    workload: &'static dyn Operations<ClientWorld>,
+    /// False if its keys are in the metadata group, where levels do not apply.
+    is_in_keyspace: bool,
     clients: BTreeMap<NodeId, Client<ClientWorld>>,
     deadline: u64,
     reads_least: u32,
@@ -212,36 +193,23 @@ impl Readers {
         let (node, client) = self.clients.iter_mut().nth(place % count).expect("a cluster that serves has nodes");
         // A node that is not serving will never respond.
         let is_node_missing = count < self.cluster.nodes().count();
-        let mut level = if is_node_missing { answering(&self.cluster, self.keyspace, key).await } else { Level::All };
+        let mut level = if is_node_missing { answering(&self.cluster, self.workload, key).await } else { Level::All };
         let mut reads = 0;
         loop {
             reads += 1;
-            if level == Level::Number(0) && self.target != Target::Settings {
+            if level == Level::Number(0) && self.is_in_keyspace {
                 return (*node, FinalRead::Failed("every replica is unavailable".to_string()));
             }
-            let read = match self.target {
-                Target::Settings => settings::read(client, &key_name(key), READ_TIMEOUT).await,
-                Target::Cells => {
-                    let now = || self.laboratory.now_micros();
-                    // The level fits this key's replicas only, and a scan needs it in every partition.
-                    let way = if is_node_missing { 0 } else { key % 3 };
-                    cells::read(client, (&key_name(key), way), level, READ_TIMEOUT, &now).await
-                }
-                target => {
-                    let read = client.get_all(Bytes::from(key_name(key)), level, READ_TIMEOUT).await;
-                    read.result.map(|read| match target {
-                        Target::Carts => carts::contents(&read),
-                        _ => read.values.first().map(|value| value_text(value)),
-                    })
-                }
-            };
-            match read {
+            // The level fits this key's replicas only, and a scan needs it in every partition.
+            let (way, now_micros) = (if is_node_missing { 0 } else { key }, &|| self.laboratory.now_micros());
+            let read = Read { key: &key_name(key), way, level, timeout: READ_TIMEOUT, now_micros };
+            match self.workload.read(client, read).await {
                 Ok(value) => return (*node, value.map_or(FinalRead::Absent, FinalRead::Value)),
                 Err(failure) if reads >= self.reads_least && self.laboratory.now_micros() >= self.deadline => {
                     return (*node, FinalRead::Failed(failure.reason));
                 }
-                Err(failure) if failure.kind == FailureKind::Refused || self.target == Target::Cells => {
-                    level = answering(&self.cluster, self.keyspace, key).await;
+                Err(failure) if failure.kind == FailureKind::Refused || self.workload.expiry_micros().is_some() => {
+                    level = answering(&self.cluster, self.workload, key).await;
                 }
                 Err(_) => {}
             }
@@ -253,10 +221,7 @@ impl Readers {
     async fn write_through_each(&mut self) -> Vec<Refusal> {
         let mut silent = Vec::new();
         for (node, client) in &mut self.clients {
-            let key = Bytes::from(format!("written at rest through {node}"));
-            // A document keyspace needs valid JSON.
-            let value = if self.target == Target::Documents { &b"\"rest\""[..] } else { b"rest" };
-            let value = Bytes::from_static(value);
+            let (key, value) = self.workload.probe(Bytes::from(format!("written at rest through {node}")));
             let deadline = self.laboratory.now_micros() + WRITE_MICROS;
             loop {
                 let written = client.put(key.clone(), value.clone(), Level::Quorum, READ_TIMEOUT).await;
@@ -277,8 +242,7 @@ impl Readers {
 
     /// Reads a key through two different nodes, where there are two.
     ///
-    /// A delayed setting change may be applied between the two reads, or a cell may expire. For those workloads, the reads are repeated
-    /// until they agree.
+    /// If a value may change between them, the reads are repeated until they agree.
     async fn read_twice(&mut self, key: u32) -> BTreeMap<String, FinalRead> {
         loop {
             let mut reads = BTreeMap::new();
@@ -287,8 +251,7 @@ impl Readers {
                 reads.insert(node.to_string(), read);
             }
             let agree = reads.values().all(|read| Some(read) == reads.values().next());
-            let may_change = matches!(self.target, Target::Settings | Target::Cells);
-            if agree || !may_change || self.laboratory.now_micros() >= self.deadline {
+            if agree || !self.workload.may_change_at_rest() || self.laboratory.now_micros() >= self.deadline {
                 return reads;
             }
         }
@@ -296,36 +259,18 @@ impl Readers {
 }
 
 /// The level that matches the number of readable replicas of a key; `all` if every replica is readable.
-async fn answering(cluster: &Cluster, keyspace: &str, key: u32) -> Level {
-    let (rows, unreadable) = rows(cluster, keyspace, key).await;
+async fn answering(cluster: &Cluster, workload: &dyn Workload, key: u32) -> Level {
+    let (rows, unreadable) = rows(cluster, workload, key).await;
     if unreadable.is_empty() { Level::All } else { Level::Number(u8::try_from(rows.len()).unwrap_or(u8::MAX)) }
 }
 
-/// Every node's local value of a setting, and the errors of the nodes that cannot read it.
-async fn settings_held(cluster: &Cluster, key: u32) -> (BTreeMap<String, Option<String>>, Vec<Refusal>) {
-    let (mut held, mut unreadable) = (BTreeMap::new(), Vec::new());
-    for node in cluster.nodes() {
-        match settings::held(cluster, node, &key_name(key)).await {
-            Ok(value) => drop(held.insert(node.to_string(), value)),
-            Err(reason) => {
-                unreadable.push(Refusal { node, reason: format!("cannot read setting {}: {reason}", key_name(key)) })
-            }
-        }
-    }
-    (held, unreadable)
-}
-
-/// A fingerprint of each replica's local row, and the errors of the replicas that cannot read it.
-async fn rows(cluster: &Cluster, keyspace: &str, key: u32) -> (BTreeMap<String, Option<String>>, Vec<Refusal>) {
-    let name = key_name(key);
-    let (mut rows, mut unreadable) = (BTreeMap::new(), Vec::new());
-    for replica in &cluster.explain(keyspace, &name).replicas {
-        match cluster.row_on(*replica, keyspace, &name).await {
-            Ok(row) => {
-                let fingerprint = row.map(|(row, stored)| format!("{} {:08x}", row.stamp, crc32fast::hash(&stored)));
-                rows.insert(replica.to_string(), fingerprint);
-            }
-            Err(reason) => unreadable.push(Refusal { node: *replica, reason: format!("cannot read {name}: {reason}") }),
+/// A fingerprint of each replica's local value, and the errors of the replicas that cannot read it.
+async fn rows(cluster: &Cluster, workload: &dyn Workload, key: u32) -> (Versions, Vec<Refusal>) {
+    let (mut rows, mut unreadable) = (Versions::new(), Vec::new());
+    for (node, held) in workload.replicas(cluster, &key_name(key)).await {
+        match held {
+            Ok(value) => drop(rows.insert(node.to_string(), value)),
+            Err(reason) => unreadable.push(Refusal { node, reason }),
         }
     }
     (rows, unreadable)

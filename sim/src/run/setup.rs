@@ -1,4 +1,4 @@
-//! Translates a plan into simulator settings: links, disks, clocks, node configurations and the workload's keyspace.
+//! Translates a plan into simulator settings: links, disks, clocks and node configurations.
 //!
 //! `nodes.rs` starts and controls the machines that are set up like this.
 
@@ -7,15 +7,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use cluster::config::NodeConfig;
-use cluster::metadata;
 use cluster::world::{NodeId, Peer};
 use engine::compaction::{LazyLeveled, Leveled, Strategy, Tiered};
 
 use stormglass_harness::inject::{latency, peer};
 
 use super::machine::address;
-use super::{cells, defaults, documents};
-use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Plan, SHORT_GC_GRACE_MICROS, Target};
+use super::workloads;
+use crate::scenario::{self, Compaction, GC_GRACE_MICROS, Plan, SHORT_GC_GRACE_MICROS};
 use crate::world::{DiskSettings, Laboratory, Latency, LinkSettings, NodeSettings};
 
 pub(super) fn set_up_network(laboratory: &Laboratory, plan: &Plan) {
@@ -82,47 +81,11 @@ fn compaction(plan: &Plan, node: NodeId) -> Strategy {
     }
 }
 
-/// The name of the wide keyspace.
-pub(super) const CELLS: &str = "cells";
-
-/// The name of the workload's keyspace; empty for the default keyspace.
-pub(crate) fn keyspace_of(plan: &Plan) -> &'static str {
-    match plan.workload.target {
-        Target::Keyspace => "users",
-        Target::Defaults => defaults::KEYSPACE,
-        Target::Carts => "carts",
-        Target::Cells => CELLS,
-        Target::Registers => "registers",
-        Target::Documents => documents::KEYSPACE,
-        Target::Rows | Target::Settings => "",
-    }
-}
-
-/// The command that creates the workload's keyspace; `None` for the default keyspace.
-pub(crate) fn create_keyspace(plan: &Plan) -> Option<metadata::Command> {
-    let name = keyspace_of(plan).to_string();
-    let conflict = match plan.workload.target {
-        Target::Carts => metadata::Conflict::Siblings,
-        Target::Registers | Target::Documents => metadata::Conflict::Linearizable,
-        _ => metadata::Conflict::Lww,
-    };
-    let keyspace = match plan.workload.target {
-        Target::Defaults => defaults::keyspace(plan),
-        _ => metadata::Keyspace { replication: usize::from(plan.cluster.replication), conflict, ..Default::default() },
-    };
-    let kind = match plan.workload.target {
-        Target::Cells => metadata::Kind::Wide(cells::layout(plan.cluster.partition_count)),
-        Target::Documents => metadata::Kind::Document,
-        _ => return (!name.is_empty()).then_some(metadata::Command::CreateKeyspace { name, keyspace }),
-    };
-    Some(metadata::Command::CreateKeyspaceOfKind { name, keyspace, kind })
-}
-
 /// The replication factor of the default keyspace. In half of the buggified runs that use a named keyspace it is random, so that
 /// rebalancing handles two different factors.
 pub(super) fn replication_of_others(laboratory: &Laboratory, plan: &Plan) -> usize {
     let mut rng = laboratory.rng("replication of others");
-    let may_differ = plan.cluster.buggify && plan.cluster.metadata && !keyspace_of(plan).is_empty();
+    let may_differ = plan.cluster.buggify && plan.cluster.metadata && !workloads::of(plan).keyspace().is_empty();
     match may_differ && rng.chance(1, 2) {
         true => 1 + rng.below(u64::from(plan.cluster.node_count)) as usize,
         false => usize::from(plan.cluster.replication),

@@ -23,17 +23,17 @@ use reports::facts::{ExpectationFact, Held, Verdict};
 use super::memory::Memory;
 use super::nodes::EngineWrites;
 use super::setup::DATA;
-use super::{Observed, Refusal, backups, budget, ledger, monitoring, whole};
+use super::{Observed, Refusal, backups, budget, ledger, monitoring, whole, workloads};
 use crate::check::convergence::FinalRead;
 use crate::check::linearizable::DEFAULT_STEPS_PER_KEY;
 use crate::check::lost_writes::FinalValues;
 use crate::check::soundness::NodeAtRest;
 use crate::check::{
-    Anomaly, AnomalyKind, Findings, Index, carts, causality, cells, convergence, linearizable, lost_writes, refusals,
-    replaced, resurrection, sessions, soundness, stale_reads,
+    Anomaly, AnomalyKind, Findings, Index, causality, convergence, linearizable, lost_writes, refusals, replaced,
+    resurrection, sessions, soundness, stale_reads,
 };
 use crate::history::{History, Operation, OperationKind};
-use crate::scenario::{Comparison, Expectation, Plan, ReadBy, Selection, Target, share_text, time_text};
+use crate::scenario::{Comparison, Expectation, KeyspaceKind, Plan, ReadBy, Selection, share_text, time_text};
 
 /// The results of checking a run.
 pub(super) struct Judged {
@@ -98,11 +98,7 @@ pub(super) fn verdict(held: impl Iterator<Item = Held> + Clone) -> Verdict {
 fn examine(plan: &Plan, observed: &Observed) -> Found {
     // Keys that are sets have checks of their own.
     let (no_history, last) = (History::default(), final_values(observed));
-    let sets = match plan.workload.target {
-        Target::Carts => Some(carts::check(&observed.history, &observed.rewrites, &last, observed.settled_micros)),
-        Target::Cells => Some(cells::check(&observed.history, &last, observed.settled_micros)),
-        _ => None,
-    };
+    let sets = workloads::of(plan).check_sets(&observed.history, &observed.rewrites, &last, observed.settled_micros);
     let are_sets = sets.is_some();
     let history = linearizable::with_what_swaps_saw(&observed.history, &observed.swaps);
     let index = Index::of(if are_sets { &no_history } else { &history });
@@ -151,7 +147,7 @@ fn examine(plan: &Plan, observed: &Observed) -> Found {
 
 /// Whether clients send session tokens with the versions they have seen. Scan pages carry none.
 fn remember_versions(plan: &Plan) -> bool {
-    let are_versions = matches!(plan.workload.target, Target::Rows | Target::Keyspace | Target::Defaults);
+    let are_versions = plan.workload.target.kind() == Some(KeyspaceKind::Lww);
     plan.workload.remembers && plan.workload.read_by == ReadBy::Get && are_versions
 }
 

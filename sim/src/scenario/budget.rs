@@ -26,8 +26,8 @@ use cluster::coordinator::Level;
 use cluster::ring::Placement;
 use cluster::world::NodeId;
 
+use super::extras::KeyspaceKind;
 use super::plan::{Durability, Plan};
-use super::workload::Target;
 use crate::fault::{Action, Circumstances, Damage, NodeChoice, Times, Victims};
 use crate::history::OperationKind;
 
@@ -181,7 +181,7 @@ impl Plan {
 
     /// Whether conflict resolution is independent of clocks: siblings are kept, or writes go through consensus.
     pub(crate) fn needs_no_clocks(&self) -> bool {
-        matches!(self.workload.target, Target::Settings | Target::Carts | Target::Registers | Target::Documents)
+        self.workload.target.uses_consensus() || self.workload.target.kind() == Some(KeyspaceKind::Siblings)
     }
 }
 

@@ -3,7 +3,7 @@
 //! Operations arrive at a fixed total rate, split among nodes in proportion to their initial clients. An arrival that finds no idle
 //! session at its node opens a new one, so slow operations and down nodes do not reduce the load (no coordinated omission). A session
 //! is closed after an `unknown` outcome. A scenario may instead list its operations explicitly, as the output of `storm shrink` does.
-//! This file holds only the parameters; the clients are in `run::sessions`.
+//! This file holds only the parameters; the clients are in `run::sessions`, and their operations in `run::workloads`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,6 +11,7 @@ use std::fmt;
 use cluster::coordinator::Level;
 use cluster::world::NodeId;
 
+use super::extras::KeyspaceKind;
 use crate::history::OperationKind;
 use crate::yaml::time_text;
 
@@ -152,6 +153,45 @@ pub enum Target {
     Documents,
     /// Settings in the metadata Raft group. Every operation goes through consensus.
     Settings,
+}
+
+impl Target {
+    /// With their names in scenario files.
+    pub(crate) const ALL: [(&'static str, Self); 8] = [
+        ("rows", Self::Rows),
+        ("keyspace", Self::Keyspace),
+        ("defaults", Self::Defaults),
+        ("carts", Self::Carts),
+        ("cells", Self::Cells),
+        ("registers", Self::Registers),
+        ("documents", Self::Documents),
+        ("settings", Self::Settings),
+    ];
+
+    pub(crate) fn name(self) -> &'static str {
+        Self::ALL.iter().find(|(_, target)| *target == self).expect("every target has a name").0
+    }
+
+    /// The kind of keyspace that holds its keys, which decides their guarantees; `None` for the metadata group.
+    pub(crate) fn kind(self) -> Option<KeyspaceKind> {
+        match self {
+            Self::Rows | Self::Keyspace | Self::Defaults => Some(KeyspaceKind::Lww),
+            Self::Carts => Some(KeyspaceKind::Siblings),
+            Self::Cells => Some(KeyspaceKind::Wide),
+            Self::Registers => Some(KeyspaceKind::Linearizable),
+            Self::Documents => Some(KeyspaceKind::Document),
+            Self::Settings => None,
+        }
+    }
+
+    /// Whether its operations need a majority, whatever their level.
+    pub(crate) fn uses_consensus(self) -> bool {
+        matches!(self.kind(), None | Some(KeyspaceKind::Linearizable | KeyspaceKind::Document))
+    }
+
+    pub(crate) fn is_default_keyspace(self) -> bool {
+        self == Self::Rows
+    }
 }
 
 /// How a client reads a key. Both methods give the same guarantees, so every check applies to both.

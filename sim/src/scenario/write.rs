@@ -21,7 +21,7 @@ use cluster::world::NodeId;
 use super::expectation::{Comparison, Expectation, Operator, Selection, Unit};
 use super::extras::{ColdKeyspace, Extras, OperatorPlan};
 use super::plan::{ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, NetworkPlan, Plan, Recoveries, Survival};
-use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, Target, WorkloadPlan};
+use super::workload::{Coordinators, KeyDistribution, ListedOperation, PerKind, ReadBy, WorkloadPlan};
 use crate::fault::fault_text;
 use crate::history::OperationKind;
 use crate::yaml::{
@@ -304,15 +304,8 @@ fn workload(workload: &WorkloadPlan) -> String {
         field("timeout", time_text(*client_timeout_micros)),
         field("consistency", map(levels.map(|(kind, level)| field(kind, level)))),
     ];
-    match target {
-        Target::Rows => {}
-        Target::Keyspace => fields.push(field("target", "keyspace")),
-        Target::Defaults => fields.push(field("target", "defaults")),
-        Target::Carts => fields.push(field("target", "carts")),
-        Target::Cells => fields.push(field("target", "cells")),
-        Target::Registers => fields.push(field("target", "registers")),
-        Target::Documents => fields.push(field("target", "documents")),
-        Target::Settings => fields.push(field("target", "settings")),
+    if !target.is_default_keyspace() {
+        fields.push(field("target", target.name()));
     }
     if *read_by == ReadBy::Scan {
         fields.push(field("read_by", "scan"));

@@ -19,7 +19,8 @@ use cluster::coordinator::Level;
 use super::agreement::is_recognisably_old_copy;
 use crate::history::OperationKind;
 use crate::scenario::{
-    Action, Budget, Comparison, Coordinators, Durability, Expectation, Operator, Plan, ReadBy, Target, Unit, near_node,
+    Action, Budget, Comparison, Coordinators, Durability, Expectation, KeyspaceKind, Operator, Plan, ReadBy, Unit,
+    near_node,
 };
 
 const NONE: Comparison = Comparison { operator: Operator::Equal, bound: 0, unit: Unit::Count };
@@ -55,18 +56,19 @@ pub(super) fn keeps_models(plan: &Plan) -> bool {
 
 /// A plan's expectations, in scenario file order.
 pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
-    if plan.workload.target == Target::Settings {
+    let kind = plan.workload.target.kind();
+    if kind.is_none() {
         // Each setting goes through Raft, so levels and clocks do not matter.
         let strict = [Expectation::LostWrites(NONE), Expectation::StaleReads(NONE), Expectation::Linearizable(true)];
         let converged = (plan.cluster.node_count > 1).then_some(Expectation::Converged);
         return strict.into_iter().chain(converged).collect();
     }
     // These reads return sets, not single values.
-    let are_sets = matches!(plan.workload.target, Target::Carts | Target::Cells);
+    let are_sets = matches!(kind, Some(KeyspaceKind::Siblings | KeyspaceKind::Wide));
     // Acceptors sync their votes at every durability setting.
     let mut synced = plan.clone();
     synced.cluster.durability = Durability::Always;
-    let budget = budget(if plan.workload.target == Target::Registers { &synced } else { plan });
+    let budget = budget(if kind == Some(KeyspaceKind::Linearizable) { &synced } else { plan });
     let in_step = plan.keeps_true_time() || plan.needs_no_clocks();
     let (keeps, fresh) = (budget.keeps() && in_step, budget.is_fresh() && budget.keeps());
     let locally_fresh = keeps && budget.forgetful == 0 && local_quorums_intersect(plan);
@@ -75,7 +77,7 @@ pub(super) fn of(plan: &Plan) -> Vec<Expectation> {
     let deletes = plan.workload.mix.delete > 0;
     // Scan pages carry no session token.
     let remembers = plan.workload.remembers && plan.workload.read_by == ReadBy::Get;
-    let are_cells = plan.workload.target == Target::Cells;
+    let are_cells = kind == Some(KeyspaceKind::Wide);
     let demands = [
         (keeps, Expectation::LostWrites(NONE)),
         ((fresh && in_step) || locally_fresh, Expectation::StaleReads(NONE)),

@@ -17,10 +17,11 @@ use super::{Keeper, Made, TIMEOUT};
 use crate::check::lost_writes::FinalValues;
 use crate::run::machine::{Beginning, Machine};
 use crate::run::nodes::LOOK_MICROS;
-use crate::run::sessions::{key_name, value_text};
-use crate::run::setup::{config, keyspace_of};
-use crate::run::{Injected, Observed, carts, cells, cold, settings};
-use crate::scenario::{Action, Target};
+use crate::run::setup::config;
+use crate::run::workloads;
+use crate::run::workloads::values::key_name;
+use crate::run::{Injected, Observed, cold};
+use crate::scenario::Action;
 use crate::world::{NodeWorld, SimulatedTask, Survival};
 
 /// The backup directory, with one subdirectory per node.
@@ -272,28 +273,17 @@ impl Keeper {
 
     /// Reads a key through random nodes, retrying until the deadline.
     async fn read(&mut self, key: u32, deadline: u64) -> Result<Option<String>, String> {
-        let (target, keyspace) = (self.plan.workload.target, keyspace_of(&self.plan));
+        let workload = workloads::operations(&self.plan);
         let (laboratory, count) = (self.laboratory.clone(), self.clients.len());
         loop {
             let place = self.rng.below(count as u64) as usize;
             let near = *self.clients.keys().nth(place).expect("there is a client for each node");
             let client = self.clients.remove(&near).expect("it was just found");
-            let mut client = client.in_keyspace(keyspace);
-            let name = key_name(key);
-            let read = match target {
-                Target::Settings => settings::read(&mut client, &name, TIMEOUT).await,
-                Target::Cells => {
-                    let now = || laboratory.now_micros();
-                    cells::read(&mut client, (&name, key % 3), Level::All, TIMEOUT, &now).await
-                }
-                _ => {
-                    let read = client.get_all(Bytes::from(name), Level::All, TIMEOUT).await.result;
-                    read.map(|read| match target {
-                        Target::Carts => carts::contents(&read),
-                        _ => read.values.first().map(|value| value_text(value)),
-                    })
-                }
-            };
+            let mut client = client.in_keyspace(workload.keyspace());
+            let now_micros = &|| laboratory.now_micros();
+            let read =
+                workloads::Read { key: &key_name(key), way: key, level: Level::All, timeout: TIMEOUT, now_micros };
+            let read = workload.read(&mut client, read).await;
             self.clients.insert(near, client);
             match read {
                 Ok(value) => return Ok(value),

@@ -6,11 +6,11 @@ use cluster::coordinator::Level;
 use reports::facts::{ExpectationFact, Held};
 
 use super::{Made, Restored};
-use crate::check::{AnomalyKind, Index, carts as sets, cells as columns, lost_writes};
+use crate::check::{AnomalyKind, Index, lost_writes};
 use crate::history::{History, Operation, Outcome};
-use crate::run::setup::keyspace_of;
+use crate::run::workloads;
 use crate::run::{Observed, budget};
-use crate::scenario::{Budget, Plan, Target};
+use crate::scenario::{Budget, Plan};
 
 /// The reason given to operations that overlap the backup, which may or may not contain them.
 const LATER: &str = "it completed after the backup started";
@@ -66,21 +66,15 @@ pub(in crate::run) fn judge(plan: &Plan, observed: &Observed) -> Option<Expectat
     }
     let numbers = numbers.iter().map(|(node, number)| format!("{node}: {number}")).collect::<Vec<_>>().join(", ");
     let history = as_backed_up(&observed.history, made);
-    let (lost, phantom) = match plan.workload.target {
-        Target::Carts => {
-            let found = sets::check(&history, &observed.rewrites, values, *read_micros);
-            (found.lost, found.phantom)
-        }
-        Target::Cells => {
-            let found = columns::check(&history, values, *read_micros);
-            (found.lost, found.phantom)
-        }
-        _ => (lost_writes::check(&Index::of(&history), values, *read_micros), Default::default()),
+    let (lost, phantom) = match workloads::of(plan).check_sets(&history, &observed.rewrites, values, *read_micros) {
+        Some(sets) => (sets.lost, sets.phantom),
+        None => (lost_writes::check(&Index::of(&history), values, *read_micros), Default::default()),
     };
     // With skewed clocks, the last write may not win.
     let in_step = plan.clocks_in_step() || plan.needs_no_clocks();
     let levels = plan.workload.consistency;
-    let is_covered = [levels.write, levels.delete].into_iter().all(|level| made.covers(keyspace_of(plan), level));
+    let is_covered =
+        [levels.write, levels.delete].into_iter().all(|level| made.covers(workloads::of(plan).keyspace(), level));
     let keeps = Budget::of_damage(plan, &budget::damaged(observed)).keeps() && in_step && is_covered;
     // A cell that outlives its deletion is reported as a stale read: that is a lost delete.
     let is_wrong = |kind: AnomalyKind| keeps || !matches!(kind, AnomalyKind::LostWrite | AnomalyKind::StaleRead);

@@ -19,23 +19,18 @@ use reports::facts::{ExpectationFact, Held};
 use self::record::Snapshot;
 pub(super) use self::record::{Evidence, Recorder};
 use self::rows::{Reader, Rows};
-use super::{Observed, cells};
+use super::Observed;
+use super::workloads::cells;
 use crate::check::ledger::{Balance, Cause, KeyState, Ledger, Model};
 use crate::check::lost_writes::FinalValues;
-use crate::scenario::{KeyspaceKind, Plan, Target};
+use crate::scenario::{KeyspaceKind, Plan};
 
 /// The name of the row in the verdict.
 pub(super) const NAME: &str = "durability";
 
 /// Runs the ledger over the workload's keyspace and the cold ones; `None` if the run stores no rows.
 pub(super) fn check(plan: &Plan, observed: &Observed, evidence: &Evidence, last: &FinalValues) -> Option<Balance> {
-    let model = match plan.workload.target {
-        Target::Rows | Target::Keyspace | Target::Defaults => Some(Model::LastWriteWins),
-        Target::Registers | Target::Documents => Some(Model::Linearizable),
-        Target::Carts => Some(Model::Siblings),
-        Target::Cells => Some(Model::Cells),
-        Target::Settings => None,
-    };
+    let model = plan.workload.target.kind().map(model_of);
     let own = model.map(|model| (model, None, &observed.history, last));
     let cold = observed.cold.iter().map(|cold| {
         (model_of(cold.keyspace.kind), Some(usize::from(cold.keyspace.replication)), &cold.history, &cold.last)

@@ -18,8 +18,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::check::ledger::{Model, Stored};
 use crate::run::cold;
-use crate::run::sessions::value_text;
 use crate::run::setup::{DATA, config};
+use crate::run::workloads::values::value_text;
 use crate::scenario::{Durability, Plan};
 use crate::world::{DiskImage, DiskSettings, Fate, SoloMachine, SoloWorld};
 

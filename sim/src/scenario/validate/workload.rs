@@ -76,19 +76,8 @@ impl Validator {
     }
 
     fn target(&mut self, raw: &Option<Text>) -> Target {
-        let words = [
-            ("rows", Target::Rows),
-            ("keyspace", Target::Keyspace),
-            ("defaults", Target::Defaults),
-            ("carts", Target::Carts),
-            ("cells", Target::Cells),
-            ("registers", Target::Registers),
-            ("documents", Target::Documents),
-            ("settings", Target::Settings),
-        ];
-        let target = self.value(raw, Target::Rows, |text| word(text, &words));
-        let needs_group = !matches!(target, Target::Rows);
-        if let (Some(text), true, false) = (raw, needs_group, self.has_metadata) {
+        let target = self.value(raw, Target::Rows, |text| word(text, &Target::ALL));
+        if let (Some(text), true, false) = (raw, !target.is_default_keyspace(), self.has_metadata) {
             self.refuse(text.path.clone(), Contradiction::NoMetadataGroup);
         }
         target

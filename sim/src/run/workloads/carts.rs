@@ -15,22 +15,61 @@ use cluster::client::{Client, Values};
 use cluster::coordinator::Level;
 use cluster::world::ClusterWorld;
 
-use super::sessions::{Asked, Order, key_name, outcome};
-use crate::check::removals::Rewrite;
-use crate::history::{OperationKind, Outcome};
+use super::values::key_name;
+use super::{Asked, Boxed, Context, Operations, SetFindings, Workload, outcome};
+use crate::check::lost_writes::FinalValues;
+use crate::check::removals::{Rewrite, Rewrites};
+use crate::history::{History, OperationKind, Outcome};
+use crate::run::arrivals::Order;
+use crate::scenario::{Durability, Plan};
 
 /// One delete in this many clears the cart; the others remove one item.
 const CLEARED_ONE_IN: u64 = 4;
 
+pub(super) struct Carts;
+
+impl Workload for Carts {
+    fn keyspace(&self) -> &'static str {
+        "carts"
+    }
+
+    fn contents(&self, read: &Values) -> Option<String> {
+        contents(read)
+    }
+
+    /// A cart is read before it is written.
+    fn needs_only_recorded_level(&self, plan: &Plan) -> bool {
+        plan.workload.consistency.read == plan.workload.consistency.write
+    }
+
+    fn check_sets(
+        &self,
+        history: &History,
+        rewrites: &Rewrites,
+        last: &FinalValues,
+        micros: u64,
+    ) -> Option<SetFindings> {
+        Some(crate::check::carts::check(history, rewrites, last, micros))
+    }
+}
+
+impl<W: ClusterWorld> Operations<W> for Carts {
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+        // A read would repair a replica that has forgotten its own unsynced siblings, before it creates the next one.
+        let adds_blindly = context.plan.cluster.durability != Durability::Always;
+        Box::pin(perform(client, order, context.levels(order), (context.timeout, adds_blindly), context.now_micros))
+    }
+}
+
 /// The sorted union of a cart's siblings; `None` if it is empty.
-pub(crate) fn contents(values: &Values) -> Option<String> {
+fn contents(values: &Values) -> Option<String> {
     let texts: Vec<String> = values.values.iter().map(|value| String::from_utf8_lossy(value).into_owned()).collect();
     let items: BTreeSet<&str> = texts.iter().flat_map(|text| text.split(' ')).filter(|item| !item.is_empty()).collect();
     (!items.is_empty()).then(|| items.into_iter().collect::<Vec<_>>().join(" "))
 }
 
 /// Reads a cart, adds an item or removes items. If `adds_blindly`, some items are added without a read.
-pub(super) async fn perform<W: ClusterWorld>(
+async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     (read, write): (Level, Level),

@@ -20,8 +20,8 @@ use cluster::world::{ClientId, NodeId};
 use engine::world::{Rng, TaskHandle as _};
 use serde_json::{Value, json};
 
-use super::documents::KEYSPACE;
-use super::nodes::Cluster;
+use super::KEYSPACE;
+use crate::run::nodes::Cluster;
 use crate::world::{ClientWorld, Laboratory};
 
 const FIRST_CLIENT: u64 = 1 << 47;

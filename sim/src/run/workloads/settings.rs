@@ -9,12 +9,61 @@ use cluster::coordinator::Failure;
 use cluster::metadata::{Answer, Command, Request};
 use cluster::world::{ClusterWorld, NodeId};
 
-use super::nodes::Cluster;
-use super::sessions::{Order, key_name, outcome, stored_value, value_text};
+use super::values::{key_name, stored_value, value_text};
+use super::{Asked, Boxed, Context, Found, Held, Operations, Read, Versions, Workload, outcome};
 use crate::history::{OperationKind, Outcome};
+use crate::run::arrivals::Order;
+use crate::run::nodes::Cluster;
+
+pub(super) struct Settings;
+
+impl Workload for Settings {
+    fn keyspace(&self) -> &'static str {
+        ""
+    }
+
+    fn has_own_levels(&self) -> bool {
+        true
+    }
+
+    /// A delayed change may still be applied.
+    fn may_change_at_rest(&self) -> bool {
+        true
+    }
+
+    fn replicas<'a>(&self, cluster: &'a Cluster, key: &'a str) -> Boxed<'a, Vec<(NodeId, Held)>> {
+        Box::pin(async move {
+            let mut values = Vec::new();
+            for node in cluster.nodes() {
+                let value = held(cluster, node, key).await;
+                values.push((node, value.map_err(|reason| format!("cannot read setting {key}: {reason}"))));
+            }
+            values
+        })
+    }
+}
+
+impl<W: ClusterWorld> Operations<W> for Settings {
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+        let compressible = context.plan.workload.compressible;
+        Box::pin(async move { (perform(client, order, context.timeout, compressible).await, None).into() })
+    }
+
+    fn read<'a>(&'a self, client: &'a mut Client<W>, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
+        Box::pin(read(client, of.key, of.timeout, false))
+    }
+
+    /// The linearizable read comes first, and ensures that the node has applied all earlier changes.
+    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, node: NodeId, of: Read<'a>) -> Boxed<'a, Found> {
+        Box::pin(async move {
+            let agreed = read(client, of.key, of.timeout, false).await?;
+            Ok((agreed, Versions::from([(node.to_string(), read(client, of.key, of.timeout, true).await?)])))
+        })
+    }
+}
 
 /// Sends one operation; returns how it ended.
-pub(super) async fn perform<W: ClusterWorld>(
+async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     timeout: Duration,
@@ -22,7 +71,7 @@ pub(super) async fn perform<W: ClusterWorld>(
 ) -> Outcome {
     let name = key_name(order.key);
     if order.kind == OperationKind::Read {
-        let read = read(client, &name, timeout).await;
+        let read = read(client, &name, timeout, false).await;
         return read.map_or_else(outcome, |value| Outcome::Ok { value });
     }
     let value = order.value.map(|(number, length)| stored_value(number, length, compressible));
@@ -31,26 +80,8 @@ pub(super) async fn perform<W: ClusterWorld>(
     client.metadata(&request, timeout).await.map_or_else(outcome, |_| Outcome::acknowledged())
 }
 
-/// A linearizable read of a setting. Returns the name of its value.
-pub(crate) async fn read<W: ClusterWorld>(
-    client: &mut Client<W>,
-    name: &str,
-    timeout: Duration,
-) -> Result<Option<String>, Failure> {
-    ask(client, name, timeout, false).await
-}
-
-/// A possibly stale read of a setting from the contacted node.
-#[cfg(feature = "tools")]
-pub(crate) async fn held_by<W: ClusterWorld>(
-    client: &mut Client<W>,
-    name: &str,
-    timeout: Duration,
-) -> Result<Option<String>, Failure> {
-    ask(client, name, timeout, true).await
-}
-
-async fn ask<W: ClusterWorld>(
+/// Returns the name of a setting's value. A `stale` read takes it from the contacted node.
+async fn read<W: ClusterWorld>(
     client: &mut Client<W>,
     name: &str,
     timeout: Duration,
@@ -61,7 +92,7 @@ async fn ask<W: ClusterWorld>(
 }
 
 /// A possibly stale read of a setting, directly from one simulated node.
-pub(super) async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<String>, String> {
+async fn held(cluster: &Cluster, node: NodeId, name: &str) -> Result<Option<String>, String> {
     let serving = cluster.member(node).serving().ok_or("the node is not serving")?;
     let group = serving.group().ok_or("the node has no metadata group")?;
     let request = Request::Read { prefix: format!("setting/{name}"), after: String::new(), stale: true };

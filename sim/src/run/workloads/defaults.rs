@@ -17,15 +17,17 @@ use cluster::client::Client;
 use cluster::coordinator::{Failure, FailureKind, Level};
 use cluster::metadata::{Answer, Command, Keyspace, Request};
 use cluster::outcome::ErrorCode;
-use cluster::world::{ClientId, NodeId};
+use cluster::world::{ClientId, ClusterWorld, NodeId};
 use engine::world::Rng;
 
-use super::members;
-use super::nodes::{Cluster, LOOK_MICROS};
+use super::{Asked, AtRest, Boxed, Context, Operations, Workload, rows};
+use crate::run::arrivals::Order;
+use crate::run::members;
+use crate::run::nodes::{Cluster, LOOK_MICROS};
 use crate::scenario::Plan;
-use crate::world::{ClientWorld, Laboratory};
+use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 
-pub(super) const KEYSPACE: &str = "defaults";
+const KEYSPACE: &str = "defaults";
 
 /// The first client id for the temporary keyspaces.
 const FIRST_CLIENT: u64 = 1 << 42;
@@ -38,8 +40,55 @@ const REST_KEY: &[u8] = b"used at rest";
 /// Within this much virtual time after the faults every node must follow the latest settings.
 const REST_MICROS: u64 = 30_000_000;
 
+pub(super) struct Defaults;
+
+impl Workload for Defaults {
+    fn keyspace(&self) -> &'static str {
+        KEYSPACE
+    }
+
+    fn create_keyspace(&self, plan: &Plan) -> Option<Command> {
+        Some(Command::CreateKeyspace { name: KEYSPACE.to_string(), keyspace: keyspace(plan) })
+    }
+
+    fn has_own_levels(&self) -> bool {
+        true
+    }
+
+    fn needs_only_recorded_level(&self, _: &Plan) -> bool {
+        false
+    }
+
+    fn begin_changes(
+        &self,
+        laboratory: &Laboratory,
+        cluster: &Cluster,
+        plan: &Arc<Plan>,
+        zero: u64,
+    ) -> Option<SimulatedTask<Vec<String>>> {
+        let end = zero + plan.workload.duration_micros;
+        Some(laboratory.spawn(change(laboratory.clone(), cluster.clone(), plan.clone(), end)))
+    }
+
+    fn check_at_rest<'a>(
+        &self,
+        AtRest { laboratory, cluster, plan, is_healthy, .. }: AtRest<'a>,
+    ) -> Boxed<'a, Vec<String>> {
+        Box::pin(async move { if is_healthy { at_rest(laboratory, cluster, plan).await } else { Vec::new() } })
+    }
+}
+
+impl<W: ClusterWorld> Operations<W> for Defaults {
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+        // Some sessions read at `all`, whatever the default.
+        let level = Some(context.level(order.kind));
+        let named = level.filter(|level| *level != context.plan.workload.consistency.of(order.kind));
+        Box::pin(rows::perform_at(client, order, named, context))
+    }
+}
+
 /// The initial keyspace settings, with the scenario's levels.
-pub(super) fn keyspace(plan: &Plan) -> Keyspace {
+fn keyspace(plan: &Plan) -> Keyspace {
     let (replication, levels) = (usize::from(plan.cluster.replication), plan.workload.consistency);
     // Deletes use the default write level.
     let asked = |level: &Level| level.required(replication).unwrap_or(replication);
@@ -63,7 +112,7 @@ fn at_least(level: &str, replication: usize, rng: &mut Rng) -> String {
 }
 
 /// Alters, creates and drops keyspaces until the workload ends. Returns the violations found.
-pub(super) async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Plan>, end: u64) -> Vec<String> {
+async fn change(laboratory: Laboratory, cluster: Cluster, plan: Arc<Plan>, end: u64) -> Vec<String> {
     let mut guests = Guests::new(&laboratory, &cluster, &plan, end);
     tokio::join!(
         alter(&laboratory, &cluster, &plan, end),
@@ -194,7 +243,7 @@ fn is_refused(failure: &Failure) -> bool {
 }
 
 /// After quiescence, checks that every node learns of an altered keyspace and then of a new one. Returns the violations.
-pub(super) async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Vec<String> {
+async fn at_rest(laboratory: &Laboratory, cluster: &Cluster, plan: &Plan) -> Vec<String> {
     let end = laboratory.now_micros() + REST_MICROS;
     let mut guests = Guests { clients: 1 << 20, ..Guests::new(laboratory, cluster, plan, end) };
     let mut rng = laboratory.rng("levels at rest");

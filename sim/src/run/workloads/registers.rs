@@ -11,15 +11,28 @@ use cluster::client::{Changed, Client, Condition, Versioned};
 use cluster::coordinator::{Completed, ConsistencyReport, Level};
 use cluster::world::ClusterWorld;
 
-use super::sessions::{self, Order, key_name, outcome, value_text};
+use super::values::{key_name, value_text};
+use super::{Asked, Boxed, Context, Operations, WRONGLY, Workload, outcome, rows};
 use crate::check::linearizable::Swap;
 use crate::history::{OperationKind, Outcome};
-
-/// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
-pub(super) const WRONGLY: &str = "rejected although ";
+use crate::run::arrivals::Order;
 
 /// An operation's outcome and the coordinator's consistency report.
 type Done = (Outcome, Option<ConsistencyReport>);
+
+pub(super) struct Registers;
+
+impl Workload for Registers {
+    fn keyspace(&self) -> &'static str {
+        "registers"
+    }
+}
+
+impl<W: ClusterWorld> Operations<W> for Registers {
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+        Box::pin(async move { perform(client, order, context.levels(order), context.timeout).await.into() })
+    }
+}
 
 /// Performs one operation. For a compare-and-set, also returns the expected value.
 pub(super) async fn perform<W: ClusterWorld>(
@@ -31,7 +44,7 @@ pub(super) async fn perform<W: ClusterWorld>(
     // Deletes have no value number, so the key decides: odd keys are deleted conditionally.
     let way = order.value.map_or(u64::from(order.key), |(number, _)| number) % 8;
     if order.kind == OperationKind::Read || way.is_multiple_of(2) {
-        return (sessions::perform(client, order, write, timeout, true).await, None);
+        return (rows::perform(client, order, write, timeout, true).await, None);
     }
     let key = Bytes::from(key_name(order.key));
     let there = if way == 7 {

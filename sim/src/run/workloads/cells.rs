@@ -19,21 +19,74 @@ use cluster::coordinator::{ConsistencyReport, Failure, FailureKind, Level};
 use cluster::outcome::ErrorCode;
 use cluster::ring::{KeyPlacement, PartitionId, Placement};
 use cluster::versioning::{Row, Stamp};
-use cluster::world::ClusterWorld;
+use cluster::world::{ClusterWorld, NodeId};
 
-use super::nodes::HeldRow;
-use super::registers;
-use super::sessions::{Order, key_name, outcome, stored_value, value_text};
+use super::values::{key_name, stored_value, value_text};
+use super::{Asked, Boxed, Context, Found, Operations, Read, SetFindings, Versions, WRONGLY, Workload, outcome};
 use crate::check::cells::{AGE_MICROS, LATEST, is_aged};
-use crate::history::{OperationKind, Outcome};
+use crate::check::lost_writes::FinalValues;
+use crate::check::removals::Rewrites;
+use crate::history::{History, OperationKind, Outcome};
+use crate::run::arrivals::Order;
+use crate::run::nodes::HeldRow;
+
+pub(in crate::run) const KEYSPACE: &str = "cells";
 
 const QUALIFIER: &[u8] = b"value";
 
 /// The value of a cell that is deleted immediately.
 const FLEETING: &[u8] = b"fleeting";
 
+pub(super) struct Cells;
+
+impl Workload for Cells {
+    fn keyspace(&self) -> &'static str {
+        KEYSPACE
+    }
+
+    fn probe(&self, name: Bytes) -> (Bytes, Bytes) {
+        (address(name).key(), Bytes::from_static(b"rest"))
+    }
+
+    fn partition_of(&self, placement: &Placement, key: &str) -> PartitionId {
+        explain(placement, key).partition
+    }
+
+    fn may_scan(&self) -> bool {
+        true
+    }
+
+    fn expiry_micros(&self) -> Option<u64> {
+        Some(AGE_MICROS)
+    }
+
+    fn check_sets(&self, history: &History, _: &Rewrites, last: &FinalValues, micros: u64) -> Option<SetFindings> {
+        Some(crate::check::cells::check(history, last, micros))
+    }
+}
+
+impl<W: ClusterWorld> Operations<W> for Cells {
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+        let Context { session, timeout, now_micros, .. } = context;
+        let level = context.level(order.kind);
+        Box::pin(async move { perform(client, order, (session, level), timeout, &now_micros).await.into() })
+    }
+
+    fn read<'a>(&'a self, client: &'a mut Client<W>, of: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
+        Box::pin(async move { read(client, (of.key, of.way % 3), of.level, of.timeout, &of.now_micros).await })
+    }
+
+    /// A client cannot see which replicas hold which cells.
+    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, node: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
+        Box::pin(async move {
+            let value = self.read(client, read).await?;
+            Ok((value.clone(), Versions::from([(node.to_string(), value)])))
+        })
+    }
+}
+
 /// The keyspace's column families and split points for a given partition count.
-pub(super) fn layout(partitions: u32) -> Layout {
+pub(in crate::run) fn layout(partitions: u32) -> Layout {
     let kept = Family { versions: Some(LATEST), age_micros: None };
     let aged = Family { versions: None, age_micros: Some(AGE_MICROS) };
     let splits: &[&str] = if matches!(partitions, 16 | 64) { &["k1", "k3"] } else { &[] };
@@ -46,19 +99,19 @@ fn family(key: &str) -> String {
 }
 
 /// The latest cells of a key's row.
-pub(super) fn latest_of(key: &str) -> Selection {
+pub(in crate::run) fn latest_of(key: &str) -> Selection {
     let rows = Rows::One(Bytes::from(key.to_string()));
     let column = Column { family: family(key), qualifier: Some(Bytes::from_static(QUALIFIER)) };
     Selection { latest: LATEST, ..Selection::of(&rows, &[column]) }
 }
 
 /// The placement of a key's row.
-pub(super) fn explain(placement: &Placement, key: &str) -> KeyPlacement {
+pub(in crate::run) fn explain(placement: &Placement, key: &str) -> KeyPlacement {
     explain_in(placement, &layout(placement.partitions()), key)
 }
 
 /// Likewise, in any wide keyspace.
-pub(super) fn explain_in(placement: &Placement, Layout { splits, .. }: &Layout, key: &str) -> KeyPlacement {
+pub(in crate::run) fn explain_in(placement: &Placement, Layout { splits, .. }: &Layout, key: &str) -> KeyPlacement {
     let hashed = placement.explain(&Selection::of(&Rows::One(Bytes::from(key.to_string())), &[]).from);
     let partitions = placement.partitions();
     if splits.is_empty() {
@@ -71,7 +124,7 @@ pub(super) fn explain_in(placement: &Placement, Layout { splits, .. }: &Layout, 
 }
 
 /// A cell of a row that no client uses.
-pub(crate) fn address(row: Bytes) -> Address {
+pub(in crate::run) fn address(row: Bytes) -> Address {
     Address { row, family: "kept".to_string(), qualifier: Bytes::from_static(QUALIFIER), timestamp: 0 }
 }
 
@@ -82,14 +135,14 @@ fn contents<'v>(values: impl Iterator<Item = &'v [u8]>) -> Option<String> {
 }
 
 /// A replica's cells of a row, combined into one comparable value.
-pub(super) fn held(cells: Vec<(Bytes, Row)>) -> Option<HeldRow> {
+pub(in crate::run) fn held(cells: Vec<(Bytes, Row)>) -> Option<HeldRow> {
     let stamp = cells.iter().map(|(_, row)| row.stamp).max()?;
     let bytes = cells.iter().map(|(key, row)| [&key[..], &row.encode()].concat()).collect::<Vec<_>>().concat();
     Some((Row { stamp, value: Some(Bytes::new()) }, bytes.into()))
 }
 
 /// Reads the latest cells of a key's row; `way` selects a row read or a kind of scan. `now_micros` may read any clock.
-pub(crate) async fn read<W: ClusterWorld>(
+async fn read<W: ClusterWorld>(
     client: &mut Client<W>,
     (key, way): (&str, u32),
     level: Level,
@@ -136,15 +189,13 @@ pub(crate) async fn read<W: ClusterWorld>(
 /// The outcome of a failed read. A reverse read must page through a row of any size.
 fn refusal(failure: Failure) -> Outcome {
     if failure.code() == ErrorCode::RowTooLarge {
-        return Outcome::Fail {
-            reason: format!("{}a page may end within a row: {}", registers::WRONGLY, failure.reason),
-        };
+        return Outcome::Fail { reason: format!("{}a page may end within a row: {}", WRONGLY, failure.reason) };
     }
     outcome(failure)
 }
 
 /// Performs one operation.
-pub(super) async fn perform<W: ClusterWorld>(
+async fn perform<W: ClusterWorld>(
     client: &mut Client<W>,
     order: &Order,
     (session, level): (u32, Level),

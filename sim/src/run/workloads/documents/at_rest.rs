@@ -1,0 +1,206 @@
+//! The checks of the document workload after convergence.
+//!
+//! Every replica's indexes match its rows, every node rejects documents that violate the schema, and the backfill has reached every document.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use cluster::client::{Client, Wanted};
+use cluster::coordinator::Level;
+use cluster::metadata::{Command, MigrationStep};
+use cluster::outcome::ErrorCode;
+use cluster::wire::MigrationState;
+use cluster::world::ClientId;
+use serde_json::{Value, json};
+
+use super::changes::{ask, compare, set_schema};
+use super::{BY_GROUP, BY_ITEM, KEYSPACE, PAGE, patches};
+use crate::run::nodes::{Cluster, LOOK_MICROS};
+use crate::run::workloads::AtRest;
+use crate::run::workloads::values::key_name;
+use crate::world::{ClientWorld, Laboratory};
+
+/// The timeout for index builds after quiescence.
+const BUILD_MICROS: u64 = 30_000_000;
+
+/// The timeout for the backfill after quiescence. Earlier requests may store old-format documents for another minute.
+const RESHAPE_MICROS: u64 = 120_000_000;
+
+/// The timeout for all nodes to learn of the schema after quiescence.
+const SCHEMA_MICROS: u64 = 30_000_000;
+
+/// The first client id for the final checks.
+const CLIENT_AT_REST: u64 = 1 << 45;
+
+/// Attempts at the final pagination check.
+const TRIES: u32 = 3;
+
+/// Returns the violations.
+pub(super) async fn check(AtRest { laboratory, cluster, plan, is_readable, .. }: AtRest<'_>) -> Vec<String> {
+    let mut wrong = indexes_and_schema(laboratory, cluster).await;
+    // The error of the replica that breaks a quorum is a failure itself, unless its disk was damaged.
+    if is_readable {
+        let found = misshaped(laboratory, cluster, plan.workload.key_count).await;
+        wrong.extend(found.into_iter().map(|(node, fault)| format!("after a migration, {node}: {fault}")));
+    }
+    wrong
+}
+
+/// Waits for index builds, then checks every node's indexes and schema enforcement. Returns the violations.
+async fn indexes_and_schema(laboratory: &Laboratory, cluster: &Cluster) -> Vec<String> {
+    let (deadline, mut wrong) = (laboratory.now_micros() + BUILD_MICROS, Vec::new());
+    for node in cluster.nodes() {
+        loop {
+            match compare(cluster, node, Duration::from_secs(5)).await {
+                Some(Ok(Some((_, faults)))) => {
+                    wrong.extend(faults.first().map(|fault| format!("the indexes of {node}: {fault}")));
+                    break;
+                }
+                Some(Ok(None)) if laboratory.now_micros() < deadline => laboratory.sleep_micros(LOOK_MICROS).await,
+                Some(Ok(None)) => {
+                    wrong.push(format!("the indexes of {node}: the build did not finish"));
+                    break;
+                }
+                // Other checks cover unreadable nodes.
+                Some(Err(_)) | None => break,
+            }
+        }
+    }
+    let deadline = laboratory.now_micros() + SCHEMA_MICROS;
+    while laboratory.now_micros() < deadline && !ask(cluster, set_schema()).await {
+        laboratory.sleep_micros(LOOK_MICROS).await;
+    }
+    for node in cluster.nodes().filter(|node| cluster.member(*node).serving().is_some()) {
+        let world = laboratory.client(ClientId(CLIENT_AT_REST + u64::from(node.0)), Some(node));
+        let mut client = Client::new(world, node).in_keyspace(KEYSPACE).without_session();
+        let mut found_wrong = misfound(&mut client).await;
+        for _ in 1..TRIES {
+            if found_wrong.is_some() {
+                // A write that timed out long ago may have landed between two pages.
+                found_wrong = misfound(&mut client).await;
+            }
+        }
+        wrong.extend(found_wrong.map(|fault| format!("through {node} {fault}")));
+        if takes_misfits(&mut client, laboratory, deadline).await {
+            wrong.push(format!("{node} accepts documents that do not match the schema"));
+        }
+    }
+    wrong
+}
+
+/// Checks that paged queries and a paged scan return the same documents on an idle cluster. `None` if they do, or if a request fails.
+async fn misfound(client: &mut Client<ClientWorld>) -> Option<String> {
+    let (level, timeout) = (Level::Quorum, Duration::from_secs(2));
+    let (mut all, mut next) = (Vec::new(), Some(Bytes::from_static(b"k")));
+    while let Some(from) = next {
+        let page = client.scan(from, Bytes::from_static(b"l"), PAGE, level, timeout).await.result.ok()?;
+        all.extend(page.rows.into_iter().map(|(key, _)| key));
+        next = page.next;
+    }
+    for on in [BY_GROUP, BY_ITEM] {
+        let wanted = Wanted { on: on.to_string(), from: Some("0".to_string()), ..Wanted::default() };
+        let (mut found, mut next) = (Vec::new(), Some(Bytes::new()));
+        while let Some(from) = next {
+            let page = client.query(&wanted, from, PAGE, level, timeout).await.result.ok()?;
+            found.extend(page.documents.into_iter().map(|(key, _)| key));
+            next = page.next;
+        }
+        found.sort_unstable();
+        if found != all {
+            return Some(format!("{on} finds {found:?}, but a scan finds {all:?}"));
+        }
+    }
+    None
+}
+
+/// Whether a node still accepts schema violations at the deadline.
+async fn takes_misfits(client: &mut Client<ClientWorld>, laboratory: &Laboratory, deadline: u64) -> bool {
+    let misfit = Bytes::from(json!({ patches::NOTE: 1 }).to_string());
+    loop {
+        let put =
+            client.put(Bytes::from_static(b"misfit"), misfit.clone(), Level::Quorum, Duration::from_secs(1)).await;
+        let is_late = laboratory.now_micros() >= deadline;
+        match put.result {
+            Err(failure) if failure.code() == ErrorCode::SchemaViolation => return false,
+            // Other checks cover nodes that do not respond.
+            result if is_late => return result.is_ok(),
+            _ => laboratory.sleep_micros(LOOK_MICROS).await,
+        }
+    }
+}
+
+/// Nodes that hold a document in the wrong schema version after the backfill. Some runs first roll the finished migration back.
+async fn misshaped(laboratory: &Laboratory, cluster: &Cluster, keys: u32) -> BTreeMap<String, String> {
+    let turns_round = laboratory.rng("undone late").chance(1, 4);
+    let mut state = rewritten(laboratory, cluster, turns_round, |_| true).await;
+    if turns_round && matches!(&state, Ok(Some(done)) if !done.is_undone) {
+        let undo = Command::Migrate { keyspace: KEYSPACE.to_string(), step: MigrationStep::Undo };
+        let deadline = laboratory.now_micros() + RESHAPE_MICROS;
+        while !ask(cluster, undo.clone()).await && laboratory.now_micros() < deadline {
+            laboratory.sleep_micros(LOOK_MICROS).await;
+        }
+        state = rewritten(laboratory, cluster, false, |state| state.is_undone).await;
+    }
+    let wanted = match state {
+        Ok(Some(done)) => {
+            if done.is_undone {
+                "value"
+            } else {
+                "inner"
+            }
+        }
+        // The workload ended before the migration began.
+        Ok(None) => return BTreeMap::new(),
+        Err(told) => return [("the cluster".to_string(), told)].into(),
+    };
+    let mut wrong = BTreeMap::new();
+    for key in (0..keys).map(key_name) {
+        let replicas = cluster.placement().explain(key.as_bytes()).replicas;
+        let (majority, mut of_key) = (replicas.len() / 2 + 1, Vec::new());
+        for replica in replicas {
+            let Ok(Some((row, _))) = cluster.row_on(replica, KEYSPACE, &key).await else { continue };
+            let document: Option<Value> = row.value.and_then(|value| serde_json::from_slice(&value).ok());
+            if document.is_some_and(|document| document.get(wanted).is_none()) {
+                of_key.push((replica.to_string(), format!("{key} has no `{wanted}`")));
+            }
+        }
+        // A minority may have missed the last rewrite; anti-entropy repair delivers it later.
+        if of_key.len() >= majority {
+            wrong.extend(of_key);
+        }
+    }
+    wrong
+}
+
+/// Waits for the backfill to finish, using only node states that satisfy `counts`; `None` if no migration is open.
+async fn rewritten(
+    laboratory: &Laboratory,
+    cluster: &Cluster,
+    until_done: bool,
+    counts: impl Fn(&MigrationState) -> bool,
+) -> Result<Option<MigrationState>, String> {
+    // There are no more writes, so a document that two further passes miss will never be rewritten.
+    let (deadline, mut enough) = (laboratory.now_micros() + RESHAPE_MICROS, None);
+    loop {
+        let mut states = Vec::new();
+        for serving in cluster.nodes().filter_map(|node| cluster.member(node).serving()) {
+            let mut client = Client::within(&serving);
+            let state =
+                cluster.unless_it_dies(client.migration(KEYSPACE, Duration::from_secs(1)), Duration::from_secs(1));
+            states.extend(state.await.and_then(Result::ok).flatten().filter(&counts));
+        }
+        let passes: u64 = states.iter().map(|state| state.passes).sum();
+        let is_enough = !until_done && !states.is_empty() && passes >= *enough.get_or_insert(passes + 2);
+        if let Some(done) = states.iter().find(|state| state.is_done || is_enough) {
+            return Ok(Some(done.clone()));
+        }
+        match () {
+            () if states.is_empty() => return Ok(None),
+            () if laboratory.now_micros() >= deadline => {
+                return Err(format!("the backfill did not finish: {states:?}"));
+            }
+            () => laboratory.sleep_micros(20 * LOOK_MICROS).await,
+        }
+    }
+}

@@ -1,0 +1,316 @@
+//! The workloads, one for each `target:` of a scenario. Each is one file or folder, with one type that implements two traits.
+//!
+//! ```text
+//!   Workload     its keyspace, what happens beside the clients, and its own checks
+//!   Operations   what a client sends, in the simulator or to real nodes
+//! ```
+//!
+//! The provided methods describe a keyspace with one value per key. Whatever follows from the kind of keyspace, such as the model of the
+//! durability ledger, is derived from `Target::kind`.
+
+mod carts;
+pub(super) mod cells;
+mod defaults;
+pub(super) mod documents;
+mod registers;
+mod rows;
+mod settings;
+pub(crate) mod values;
+
+use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use cluster::client::{Client, Values};
+use cluster::coordinator::{ConsistencyReport, Failure, Level, Said};
+use cluster::metadata::{Command, Conflict, Keyspace, Kind};
+use cluster::ring::{PartitionId, Placement};
+use cluster::world::{ClusterWorld, NodeId};
+use engine::world::Rng;
+
+use self::values::{stored_value, value_text};
+use super::arrivals::Order;
+use super::nodes::Cluster;
+use crate::check::carts::Carts as SetFindings;
+use crate::check::linearizable::Swap;
+use crate::check::lost_writes::FinalValues;
+use crate::check::removals::{Rewrite, Rewrites};
+use crate::history::{History, OperationKind, Outcome};
+use crate::scenario::{KeyspaceKind, Plan, Target};
+use crate::world::{ClientWorld, Laboratory, SimulatedTask};
+
+/// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
+pub(super) const WRONGLY: &str = "rejected although ";
+
+pub(crate) type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// The version of a key on each replica.
+pub(crate) type Versions = BTreeMap<String, Option<String>>;
+
+/// A plan's workload.
+pub(crate) fn of(plan: &Plan) -> &'static dyn Workload {
+    of_target(plan.workload.target)
+}
+
+pub(super) fn of_target(target: Target) -> &'static dyn Workload {
+    operations_of::<ClientWorld>(target)
+}
+
+/// A plan's workload, for the clients of a world.
+pub(crate) fn operations<W: ClusterWorld>(plan: &Plan) -> &'static dyn Operations<W> {
+    operations_of(plan.workload.target)
+}
+
+fn operations_of<W: ClusterWorld>(target: Target) -> &'static dyn Operations<W> {
+    match target {
+        Target::Rows => &rows::Rows(""),
+        Target::Keyspace => &rows::Rows("users"),
+        Target::Defaults => &defaults::Defaults,
+        Target::Carts => &carts::Carts,
+        Target::Cells => &cells::Cells,
+        Target::Registers => &registers::Registers,
+        Target::Documents => &documents::Documents,
+        Target::Settings => &settings::Settings,
+    }
+}
+
+/// The workload that knows how to read a kind of keyspace.
+pub(super) fn operations_in<W: ClusterWorld>(kind: KeyspaceKind) -> &'static dyn Operations<W> {
+    let mut targets = Target::ALL.into_iter().map(|(_, target)| target);
+    operations_of(targets.find(|target| target.kind() == Some(kind)).expect("every kind has a workload"))
+}
+
+/// The parts of a workload that need no client.
+pub(crate) trait Workload: Sync {
+    /// The name of its keyspace; empty for the default one.
+    fn keyspace(&self) -> &'static str;
+
+    /// The command that creates its keyspace, unless that is the default one.
+    fn create_keyspace(&self, plan: &Plan) -> Option<Command> {
+        let kind = plan.workload.target.kind().filter(|_| !self.keyspace().is_empty())?;
+        Some(create_keyspace(plan, self.keyspace().to_string(), kind, plan.cluster.replication.into()))
+    }
+
+    /// What the write of a value with this number and length stores.
+    fn stored(&self, _key: u32, (number, length): (u64, usize), compressible: bool) -> Bytes {
+        stored_value(number, length, compressible)
+    }
+
+    /// The result of a read, as the history records it.
+    fn contents(&self, read: &Values) -> Option<String> {
+        read.values.first().map(|value| value_text(value))
+    }
+
+    /// A key and a value that its keyspace accepts, and that no check reads.
+    fn probe(&self, name: Bytes) -> (Bytes, Bytes) {
+        (name, Bytes::from_static(b"rest"))
+    }
+
+    fn partition_of(&self, placement: &Placement, key: &str) -> PartitionId {
+        placement.partition_of(key.as_bytes())
+    }
+
+    /// Whether a read may need every partition, even with `read_by: get`.
+    fn may_scan(&self) -> bool {
+        false
+    }
+
+    /// Whether its consistency levels are not those of the scenario.
+    fn has_own_levels(&self) -> bool {
+        false
+    }
+
+    /// Whether each operation needs only the replicas of the level that the history records for it.
+    fn needs_only_recorded_level(&self, _plan: &Plan) -> bool {
+        true
+    }
+
+    /// How long after its write a value may expire.
+    fn expiry_micros(&self) -> Option<u64> {
+        None
+    }
+
+    /// Whether two reads may differ although no client writes.
+    fn may_change_at_rest(&self) -> bool {
+        self.expiry_micros().is_some()
+    }
+
+    /// Runs before the simulated clients start.
+    fn prepare<'a>(&self, _laboratory: &'a Laboratory, _cluster: &'a Cluster, _deadline: u64) -> Boxed<'a, ()> {
+        Box::pin(async {})
+    }
+
+    /// Starts the changes that run beside the simulated clients. The task returns the violations that it finds.
+    fn begin_changes(
+        &self,
+        _laboratory: &Laboratory,
+        _cluster: &Cluster,
+        _plan: &Arc<Plan>,
+        _zero: u64,
+    ) -> Option<SimulatedTask<Vec<String>>> {
+        None
+    }
+
+    /// For real nodes, in place of `prepare`.
+    fn first_commands(&self) -> Vec<Command> {
+        Vec::new()
+    }
+
+    /// For real nodes, in place of `begin_changes`: commands, each with its time.
+    fn timed_commands(&self, _plan: &Plan, _rng: &Rng) -> Vec<(u64, Command)> {
+        Vec::new()
+    }
+
+    /// What each replica holds for a key, as a fingerprint, or why it cannot read it.
+    fn replicas<'a>(&self, cluster: &'a Cluster, key: &'a str) -> Boxed<'a, Vec<(NodeId, Held)>> {
+        let keyspace = self.keyspace();
+        Box::pin(async move {
+            let mut held = Vec::new();
+            for replica in cluster.explain(keyspace, key).replicas {
+                let row = cluster.row_on(replica, keyspace, key).await;
+                let row = row.map_err(|reason| format!("cannot read {key}: {reason}"));
+                let fingerprint =
+                    |(row, stored): super::nodes::HeldRow| format!("{} {:08x}", row.stamp, crc32fast::hash(&stored));
+                held.push((replica, row.map(|row| row.map(fingerprint))));
+            }
+            held
+        })
+    }
+
+    /// Its own checks, once the replicas have converged. Returns the violations.
+    fn check_at_rest<'a>(&self, _rest: AtRest<'a>) -> Boxed<'a, Vec<String>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    /// If its keys are sets, their checks, which replace those of registers. `last` was read at `micros`.
+    fn check_sets(&self, _: &History, _: &Rewrites, _last: &FinalValues, _micros: u64) -> Option<SetFindings> {
+        None
+    }
+}
+
+/// The requests of a workload.
+pub(crate) trait Operations<W: ClusterWorld>: Workload {
+    /// Performs one operation of a session.
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked>;
+
+    /// Reads a key after the workload.
+    fn read<'a>(&'a self, client: &'a mut Client<W>, read: Read<'a>) -> Boxed<'a, Result<Option<String>, Failure>> {
+        Box::pin(async move {
+            let found = client.get_all(Bytes::from(read.key.to_string()), read.level, read.timeout).await;
+            found.result.map(|values| self.contents(&values))
+        })
+    }
+
+    /// The same through `node` of a real cluster, with what a client can learn of the replicas.
+    fn read_versions<'a>(&'a self, client: &'a mut Client<W>, _node: NodeId, read: Read<'a>) -> Boxed<'a, Found> {
+        Box::pin(read_versions(client, read, |values| self.contents(values)))
+    }
+}
+
+/// A replica's value, or its error.
+pub(crate) type Held = Result<Option<String>, String>;
+
+/// A key's value, and its version on each replica.
+pub(crate) type Found = Result<(Option<String>, Versions), Failure>;
+
+/// The circumstances of an operation.
+#[derive(Clone, Copy)]
+pub(crate) struct Context<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) session: u32,
+    pub(crate) timeout: Duration,
+    /// Reads any clock.
+    pub(crate) now_micros: &'a (dyn Fn() -> u64 + Sync),
+}
+
+impl Context<'_> {
+    fn level(&self, kind: OperationKind) -> Level {
+        self.plan.level(self.session, kind)
+    }
+
+    /// The level of the read that may precede an operation, and its own.
+    fn levels(&self, order: &Order) -> (Level, Level) {
+        (self.level(OperationKind::Read), self.level(order.kind))
+    }
+}
+
+/// A read after the workload.
+#[derive(Clone, Copy)]
+pub(crate) struct Read<'a> {
+    pub(crate) key: &'a str,
+    /// Chooses among a workload's ways to read. Way 0 needs only the key's own replicas.
+    pub(crate) way: u32,
+    pub(crate) level: Level,
+    pub(crate) timeout: Duration,
+    pub(crate) now_micros: &'a (dyn Fn() -> u64 + Sync),
+}
+
+/// A cluster whose replicas have converged.
+pub(crate) struct AtRest<'a> {
+    pub(super) laboratory: &'a Laboratory,
+    pub(super) cluster: &'a Cluster,
+    pub(super) plan: &'a Plan,
+    /// Whether no node returns errors.
+    pub(super) is_healthy: bool,
+    /// Whether every key has enough readable replicas.
+    pub(super) is_readable: bool,
+}
+
+/// An operation's outcome, its consistency report, and its compare-and-set or cart details.
+pub(crate) struct Asked {
+    pub(crate) outcome: Outcome,
+    pub(crate) report: Option<ConsistencyReport>,
+    pub(crate) swap: Option<Swap>,
+    pub(crate) rewrite: Option<Rewrite>,
+}
+
+impl From<(Outcome, Option<ConsistencyReport>)> for Asked {
+    fn from((outcome, report): (Outcome, Option<ConsistencyReport>)) -> Self {
+        Self { outcome, report, swap: None, rewrite: None }
+    }
+}
+
+impl From<((Outcome, Option<ConsistencyReport>), Option<Swap>)> for Asked {
+    fn from(((outcome, report), swap): ((Outcome, Option<ConsistencyReport>), Option<Swap>)) -> Self {
+        Self { outcome, report, swap, rewrite: None }
+    }
+}
+
+pub(crate) fn outcome(failure: Failure) -> Outcome {
+    if failure.unknown { Outcome::Unknown { reason: failure.reason } } else { Outcome::Fail { reason: failure.reason } }
+}
+
+/// The command that creates a keyspace of any kind.
+pub(super) fn create_keyspace(plan: &Plan, name: String, kind: KeyspaceKind, replication: usize) -> Command {
+    let conflict = match kind {
+        KeyspaceKind::Lww | KeyspaceKind::Wide => Conflict::Lww,
+        KeyspaceKind::Siblings => Conflict::Siblings,
+        KeyspaceKind::Linearizable | KeyspaceKind::Document => Conflict::Linearizable,
+    };
+    let keyspace = Keyspace { replication, conflict, ..Keyspace::default() };
+    let kind = match kind {
+        KeyspaceKind::Document => Kind::Document,
+        KeyspaceKind::Wide => Kind::Wide(cells::layout(plan.cluster.partition_count)),
+        _ => return Command::CreateKeyspace { name, keyspace },
+    };
+    Command::CreateKeyspaceOfKind { name, keyspace, kind }
+}
+
+/// Reads a key, and takes the replicas' versions from the consistency report.
+async fn read_versions<W: ClusterWorld>(
+    client: &mut Client<W>,
+    Read { key, level, timeout, .. }: Read<'_>,
+    contents: impl Fn(&Values) -> Option<String>,
+) -> Found {
+    let read = client.get_all(Bytes::from(key.to_string()), level, timeout).await;
+    let answers = read.report.into_iter().flat_map(|report| report.answers);
+    let versions = answers.filter_map(|(replica, answer)| match answer.said {
+        Said::Holds(version) => Some((replica.to_string(), version.map(|version| version.to_string()))),
+        // A linearizable read may have had to complete a pending write first.
+        Said::Applied => Some((replica.to_string(), Some("the value stored by the read".to_string()))),
+        _ => None,
+    });
+    Ok((contents(&read.result?), versions.collect()))
+}

@@ -1,0 +1,118 @@
+//! The last-write-wins workloads: clients put, delete and read rows, in the default keyspace or in a new one.
+//!
+//! With `read_by: scan`, a read is a paged scan that starts before its key.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use cluster::client::{Client, Versioned};
+use cluster::coordinator::{ConsistencyReport, Level};
+use cluster::world::ClusterWorld;
+
+use super::values::{key_name, value_text};
+use super::{Asked, Boxed, Context, Operations, Workload, outcome};
+use crate::history::{OperationKind, Outcome};
+use crate::run::arrivals::Order;
+use crate::scenario::ReadBy;
+
+/// Rows of the keyspace with this name.
+pub(super) struct Rows(pub(super) &'static str);
+
+impl Workload for Rows {
+    fn keyspace(&self) -> &'static str {
+        self.0
+    }
+}
+
+impl<W: ClusterWorld> Operations<W> for Rows {
+    fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked> {
+        Box::pin(perform_at(client, order, Some(context.level(order.kind)), context))
+    }
+}
+
+/// Performs an operation at a level, or at the keyspace's default.
+pub(super) async fn perform_at<W: ClusterWorld>(
+    client: &mut Client<W>,
+    order: &Order,
+    level: Option<Level>,
+    Context { plan, session, timeout, now_micros }: Context<'_>,
+) -> Asked {
+    if plan.workload.read_by == ReadBy::Get || order.kind != OperationKind::Read {
+        return perform(client, order, level, timeout, plan.workload.compressible).await.into();
+    }
+    let key = key_name(order.key);
+    // Some sessions use many small pages, others a few large ones.
+    let scan = if session.is_multiple_of(2) {
+        Scan { from: &key[..key.len() - 1], rows_a_page: 3 }
+    } else {
+        Scan { from: "k", rows_a_page: 1_000 }
+    };
+    let total = Duration::from_micros(plan.workload.client_timeout_micros);
+    (scan.find(client, &key, level, (timeout, total), now_micros).await, None).into()
+}
+
+/// Sends one operation and returns its outcome and consistency report.
+pub(super) async fn perform<W: ClusterWorld>(
+    client: &mut Client<W>,
+    order: &Order,
+    level: impl Into<Option<Level>>,
+    timeout: Duration,
+    compressible: bool,
+) -> (Outcome, Option<ConsistencyReport>) {
+    let key = Bytes::from(key_name(order.key));
+    match (order.kind, order.stored(compressible)) {
+        (OperationKind::Read, _) => {
+            let read = client.get(key, level, timeout).await;
+            let value = |read: Versioned| Outcome::Ok { value: read.value.as_deref().map(value_text) };
+            (read.result.map_or_else(outcome, value), read.report)
+        }
+        (OperationKind::Write, Some(value)) => {
+            let written = client.put(key, value, level, timeout).await;
+            (written.result.map_or_else(outcome, |_| Outcome::acknowledged()), written.report)
+        }
+        (OperationKind::Write, None) => unreachable!("every write has a value"),
+        (OperationKind::Delete, _) => {
+            let deleted = client.delete(key, level, timeout).await;
+            (deleted.result.map_or_else(outcome, |_| Outcome::acknowledged()), deleted.report)
+        }
+    }
+}
+
+/// A scan that reads one key, page by page until it has passed it.
+struct Scan<'s> {
+    /// The start key, at or before the wanted key.
+    from: &'s str,
+    rows_a_page: usize,
+}
+
+impl Scan<'_> {
+    /// Each page is a request with its own `timeout`, and the whole scan ends after `total`. The scan has no end key, so a page must be
+    /// correct however far it extends.
+    async fn find<W: ClusterWorld>(
+        self,
+        client: &mut Client<W>,
+        key: &str,
+        level: Option<Level>,
+        (timeout, total): (Duration, Duration),
+        now_micros: impl Fn() -> u64,
+    ) -> Outcome {
+        let mut from = Bytes::copy_from_slice(self.from.as_bytes());
+        let deadline = now_micros() + total.as_micros() as u64;
+        loop {
+            let left = Duration::from_micros(deadline.saturating_sub(now_micros())).min(timeout);
+            if left.is_zero() {
+                return Outcome::Fail { reason: "the scan timed out before the next page".to_string() };
+            }
+            let page = match client.scan(from, Bytes::new(), self.rows_a_page, level, left).await.result {
+                Ok(page) => page,
+                Err(failure) => return outcome(failure),
+            };
+            let found = page.rows.iter().find(|(found, _)| found == key.as_bytes());
+            match (found, page.next) {
+                (Some((_, value)), _) => return Outcome::Ok { value: Some(value_text(value)) },
+                (None, Some(next)) if *next <= *key.as_bytes() => from = next,
+                (None, _) => return Outcome::Ok { value: None },
+            }
+        }
+    }
+}
