@@ -54,7 +54,7 @@ fn scenarios_can_list_every_site_and_no_other() {
     let mut in_sources = sites();
     // The only site in the simulator itself.
     in_sources.insert("a node is of a newer build, and adds to its messages".to_string());
-    assert_eq!(Vec::from_iter(in_sources), sim::world::BUGGIFY_SITES, "update sim/src/world/sites.rs");
+    assert_eq!(Vec::from_iter(in_sources), sim::world::BUGGIFY_SITES, "update sim/runner/src/world/sites.rs");
 }
 
 /// The names of all sites.

@@ -1,7 +1,7 @@
 //! A scenario and seed give the same run within a process and across processes, and another seed gives a different run.
 //!
 //! This test covers every third library scenario; `.ci/night` covers all, and compares debug and optimised builds.
-//! `sim/src/world/tests/determinism.rs` shows that nondeterminism (an address, a static counter, real time) is
+//! `sim/runner/src/world/tests/determinism.rs` shows that nondeterminism (an address, a static counter, real time) is
 //! detected.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a panic fails the test")]
 

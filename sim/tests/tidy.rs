@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use tidy_rules::source::Source;
 use tidy_rules::{Violation, files, layers, words};
 
-const CRATES: [&str; 13] = [
+const CRATES: [&str; 14] = [
     "engine",
     "engine/world",
     "cluster",
@@ -20,6 +20,7 @@ const CRATES: [&str; 13] = [
     "cluster/cli",
     "cluster/text",
     "sim",
+    "sim/runner",
     "sim/runtime",
     "sim/check",
     "sim/harness",

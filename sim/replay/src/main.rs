@@ -1,7 +1,7 @@
 //! `cargo replay NAME --seed N`: one scenario, one seed, one verdict, as `storm run` gives it.
 //!
 //! ```text
-//!   cargo replay   this program and only the modules of `sim` that a run needs: builds much faster
+//!   cargo replay   this program and only `stormglass-runner`: builds much faster
 //!   cargo storm    the full simulator
 //! ```
 //!
@@ -14,7 +14,7 @@ use std::process::ExitCode;
 use clap::Parser;
 use reports::Style;
 use reports::facts::Verdict;
-use sim::{run, scenario, swarm};
+use stormglass_runner::{run, scenario, swarm};
 
 /// A run makes a million allocations per virtual minute.
 #[global_allocator]

@@ -218,7 +218,7 @@ mod tests {
                 (3, "n1", Err(None), 3_050, 4_050, false),
                 (2, "n2", Err(Some("v2")), 5_905, 5_909, true),
             ]),
-            &CELL.plan(&Settings::default(), 0).unwrap(),
+            &CELL.plan(&SETTINGS, 0).unwrap(),
         );
         assert_eq!((run.reads, run.writes), (vec![(0, 1), (0, 0), (2, 2)], vec![(1, 1), (0, 0), (0, 0)]));
         assert_eq!((run.examined, run.stale, run.examined_whole, run.stale_whole), (2, 1, 3, 1));

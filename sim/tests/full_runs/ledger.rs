@@ -1,6 +1,6 @@
 //! The durability ledger reads the disks of real runs.
 //!
-//! Its rules are tested on hand-written snapshots, in `sim/src/check/ledger`.
+//! Its rules are tested on hand-written snapshots, in `sim/runner/src/check/ledger`.
 
 #[test]
 fn a_wipe_excuses_writes_only_where_it_takes_their_last_copy() {

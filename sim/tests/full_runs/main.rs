@@ -7,6 +7,7 @@
 //!   soundness      a disk image is verified, and a flipped bit is located
 //!   ledger         writes of every keyspace kind are found on disk, and excused when their only disk is wiped
 //!   expiry         expired values are purged from the disk
+//!   system         the database passes under the general harness
 //!   shrinking      a plan with its random choices made explicit gives the same run
 //!   amplification  the model's write and space amplification match the engine's
 //!   cap            the runs of the CAP report do not depend on the number of jobs
@@ -24,4 +25,5 @@ mod ledger;
 mod predictions;
 mod shrinking;
 mod soundness;
+mod system;
 mod transactions;

@@ -26,6 +26,7 @@ fn forbidden(package: &str) -> &'static [&'static str] {
         "engine/world" | "cluster/text" | "sim/runtime" | "sim/check" | "sim/harness" | "sim/syscalls" => {
             &["engine", "cluster", "stormglass_node", "stormglass_server", "stormglass_cli", "sim"]
         }
+        "sim/runner" => &["sim"],
         _ => &[],
     }
 }

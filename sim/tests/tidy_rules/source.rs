@@ -53,6 +53,7 @@ pub(crate) fn package_of(path: &str) -> &str {
         "cluster/server",
         "cluster/cli",
         "cluster/text",
+        "sim/runner",
         "sim/runtime",
         "sim/check",
         "sim/harness",

@@ -16,7 +16,7 @@ use super::clients::{Clients, RECOVERY_MICROS};
 use super::locked;
 use super::nodes::Nodes;
 use super::record::Record;
-use crate::fault::Power;
+use crate::fault::{Injection, Power};
 use crate::host::{self, Setting, Violation};
 use crate::inject::{Injector, LinkChanges, Machines as _, latency};
 use crate::panics::PanicSlot;
@@ -139,6 +139,14 @@ async fn inject<S: System>(
     if fault.injection.is_of_the_network() {
         injector.laboratory.mark(Mark::Heal);
     }
-    let fact = &mut locked(&record).faults[place].1;
+    let mut record = locked(&record);
+    // Clients are not on the network, so the injector does not see what these faults do to them.
+    let slowed = match fault.injection {
+        Injection::Pause { node } | Injection::Freeze { node } | Injection::SlowNode { node, .. } => Some(node),
+        _ => None,
+    };
+    let calls = record.calls.iter().rev().take_while(|call| call.invoked_micros >= at_micros);
+    let met = met + calls.filter(|call| Some(call.node) == slowed).count() as u64;
+    let fact = &mut record.faults[place].1;
     (fact.met, fact.until_micros) = (met, until_micros.map(|_| injector.now()));
 }

@@ -12,7 +12,7 @@ const ORIGIN_REPAIR: u32 = 2;
 /// What a newer build appends to every envelope: a higher version (the last occurrence wins) and an unknown field.
 const NEWER: [u8; 6] = [1 << 3, 2, 0xc2, 0x3e, 1, b'?'];
 
-pub(super) fn protocol() -> Protocol {
+pub(crate) fn protocol() -> Protocol {
     let mut protocol = Protocol::default();
     (protocol.kind, protocol.newer_suffix) = (kind_of, &NEWER);
     protocol.name = |frame| wire::decode(frame.clone()).map_or("not a message", |message| name(&message.body));

@@ -33,7 +33,7 @@ use crate::scenario::{Plan, near_node};
 use crate::world::{ClientWorld, Laboratory};
 
 /// The network identity of a session.
-pub(crate) fn client_id(session: u32) -> ClientId {
+pub fn client_id(session: u32) -> ClientId {
     ClientId(u64::from(session))
 }
 
@@ -236,7 +236,7 @@ async fn serve_session(
 }
 
 /// Why an operation failed prematurely, if it did (see `check::refusals`).
-pub(crate) fn refused_early(
+pub fn refused_early(
     plan: &Plan,
     outcome: &Outcome,
     report: Option<&ConsistencyReport>,

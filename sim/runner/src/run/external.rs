@@ -34,29 +34,29 @@ const INSIDE: [&str; 7] =
 
 /// Observations of real clients and processes. Times are microseconds of the workload.
 #[derive(Debug, Default)]
-pub(crate) struct SeenOutside {
-    pub(crate) history: History,
+pub struct SeenOutside {
+    pub history: History,
     /// Coordinators' consistency reports, by operation.
-    pub(crate) reports: BTreeMap<u32, ConsistencyReport>,
+    pub reports: BTreeMap<u32, ConsistencyReport>,
     /// Operations that failed prematurely, with the reason.
-    pub(crate) refused_early: BTreeMap<u32, String>,
+    pub refused_early: BTreeMap<u32, String>,
     /// The expected value of each compare-and-set.
-    pub(crate) swaps: BTreeMap<u32, Swap>,
+    pub swaps: BTreeMap<u32, Swap>,
     /// The cart contents that each cart update read.
-    pub(crate) rewrites: Rewrites,
+    pub rewrites: Rewrites,
     /// The injected faults, with their start and end times.
-    pub(crate) faults: Vec<(ScheduledFault, u64, u64)>,
-    pub(crate) at_rest: BTreeMap<String, KeyAtRest>,
+    pub faults: Vec<(ScheduledFault, u64, u64)>,
+    pub at_rest: BTreeMap<String, KeyAtRest>,
     /// When the final reads were done.
-    pub(crate) settled_micros: u64,
+    pub settled_micros: u64,
     /// Why the cluster did not converge.
-    pub(crate) unsettled: Vec<String>,
+    pub unsettled: Vec<String>,
     /// Errors that individual nodes still return at the end.
-    pub(crate) refusals: Vec<(NodeId, String)>,
+    pub refusals: Vec<(NodeId, String)>,
 }
 
 /// Whether an expectation can be examined from outside the nodes.
-pub(crate) fn is_examined_outside(expectation: &Expectation) -> bool {
+pub fn is_examined_outside(expectation: &Expectation) -> bool {
     !matches!(
         expectation,
         Expectation::WritesHeldBack(_)
@@ -67,13 +67,7 @@ pub(crate) fn is_examined_outside(expectation: &Expectation) -> bool {
 }
 
 /// Checks a run of real processes. `left_out` names the parts of the scenario that were not executed.
-pub(crate) fn judged(
-    plan: &Plan,
-    seed: u64,
-    started: Instant,
-    seen: SeenOutside,
-    left_out: &[String],
-) -> (Run, RunDetail) {
+pub fn judged(plan: &Plan, seed: u64, started: Instant, seen: SeenOutside, left_out: &[String]) -> (Run, RunDetail) {
     let mut injected: Vec<Injected> =
         seen.faults.iter().map(|(fault, from, until)| injected(plan, &seen.history, fault, *from, *until)).collect();
     injected.sort_by_key(|fault| (fault.at_micros, fault.fault));

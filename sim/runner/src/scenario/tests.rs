@@ -18,7 +18,7 @@ use cluster::coordinator::Level;
 use super::*;
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios")
 }
 
 fn library_texts() -> Vec<(String, String)> {

@@ -2,7 +2,7 @@
 //!
 //! Its tests are here too, because they compare it with the production I/O layer.
 
-mod protocol;
+pub(crate) mod protocol;
 mod sites;
 
 #[cfg(test)]

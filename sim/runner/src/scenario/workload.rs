@@ -156,7 +156,7 @@ pub enum Target {
 }
 
 impl Target {
-    /// With their names in scenario files.
+    /// With their names in scenario files, in the order of their declaration.
     pub(crate) const ALL: [(&'static str, Self); 8] = [
         ("rows", Self::Rows),
         ("keyspace", Self::Keyspace),
@@ -185,7 +185,7 @@ impl Target {
     }
 
     /// Whether its operations need a majority, whatever their level.
-    pub(crate) fn uses_consensus(self) -> bool {
+    pub fn uses_consensus(self) -> bool {
         matches!(self.kind(), None | Some(KeyspaceKind::Linearizable | KeyspaceKind::Document))
     }
 

@@ -21,7 +21,8 @@ const SAMPLE_MICROS: u64 = 100_000;
 
 /// What a cluster can be doing when a fault hits it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Feature {
+#[doc(hidden)]
+pub enum Feature {
     LastWriteWins,
     Siblings,
     Linearizable,
@@ -41,7 +42,7 @@ pub(crate) enum Feature {
 
 impl Feature {
     /// With their names in reports.
-    pub(crate) const ALL: [(&'static str, Self); 15] = [
+    pub const ALL: [(&'static str, Self); 15] = [
         ("lww", Self::LastWriteWins),
         ("siblings", Self::Siblings),
         ("CAS", Self::Linearizable),
@@ -60,7 +61,7 @@ impl Feature {
     ];
 
     /// Whether it exists only in a cluster with a metadata group.
-    pub(crate) fn needs_group(self) -> bool {
+    pub fn needs_group(self) -> bool {
         use Feature::{Backup, Compaction, Hints, LastWriteWins, Repair, TombstoneGc};
         !matches!(self, LastWriteWins | Backup | Hints | Repair | TombstoneGc | Compaction)
     }
@@ -105,7 +106,8 @@ pub(super) struct Timeline {
 }
 
 /// The pairs of a fault's key and a feature that were active at the same time.
-pub(crate) type Overlaps = BTreeSet<(&'static str, Feature)>;
+#[doc(hidden)]
+pub type Overlaps = BTreeSet<(&'static str, Feature)>;
 
 impl Timeline {
     pub(super) fn overlaps(&self) -> Overlaps {

@@ -12,14 +12,15 @@ mod access;
 mod activity;
 mod addresses;
 mod agreement;
-pub(crate) mod arrivals;
+#[doc(hidden)]
+pub mod arrivals;
 mod backups;
 mod budget;
 mod cold;
 mod credentials;
 mod detail;
-#[cfg(feature = "tools")]
-pub(crate) mod external;
+#[doc(hidden)]
+pub mod external;
 mod facts;
 mod handover;
 mod inject;
@@ -36,12 +37,15 @@ mod phases;
 mod reopening;
 mod repair;
 mod replicas;
-pub(crate) mod sessions;
+#[doc(hidden)]
+pub mod sessions;
 mod settle;
 mod setup;
+pub mod system;
 mod transfers;
 mod verdict;
-pub(crate) mod workloads;
+#[doc(hidden)]
+pub mod workloads;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -53,8 +57,10 @@ use cluster::world::NodeId;
 use engine::world::TaskHandle as _;
 use reports::{RunDetail, RunFacts};
 
-pub(crate) use self::activity::{Feature, Overlaps};
-pub(crate) use self::addresses::{CLONE, SWAP};
+#[doc(hidden)]
+pub use self::activity::{Feature, Overlaps};
+#[doc(hidden)]
+pub use self::addresses::{CLONE, SWAP};
 use self::agreement::Agreement;
 use self::backups::Restored;
 use self::detail::Reports;
@@ -182,7 +188,8 @@ pub fn run(plan: &Plan, seed: u64) -> Run {
 }
 
 /// Like [`run`], and also returns the faults and features that were active at the same time.
-pub(crate) fn run_with_overlaps(plan: &Plan, seed: u64) -> (Run, Overlaps) {
+#[doc(hidden)]
+pub fn run_with_overlaps(plan: &Plan, seed: u64) -> (Run, Overlaps) {
     let (watch, sealed) = (StopWatch::start(), sealed(plan, seed, &Progress::default(), Recording::last(0), None));
     let overlaps = sealed.value.timeline.overlaps();
     (judged(plan, seed, watch, sealed), overlaps)
@@ -303,7 +310,8 @@ pub fn engine_options(plan: &Plan, node: NodeId) -> engine::Options {
 }
 
 /// The label of the fault schedule's random stream.
-pub(crate) const FAULTS: &str = "faults";
+#[doc(hidden)]
+pub const FAULTS: &str = "faults";
 
 async fn observe(laboratory: Laboratory, plan: Plan, progress: Progress, reports: Option<Reports>) -> Observed {
     let plan = Arc::new(plan);

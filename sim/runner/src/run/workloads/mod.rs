@@ -15,7 +15,7 @@ pub(super) mod documents;
 mod registers;
 mod rows;
 mod settings;
-pub(crate) mod values;
+pub mod values;
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -44,13 +44,13 @@ use crate::world::{ClientWorld, Laboratory, SimulatedTask};
 /// The reason prefix for an operation that was wrongly rejected, such as a compare-and-set whose condition held.
 pub(super) const WRONGLY: &str = "rejected although ";
 
-pub(crate) type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// The version of a key on each replica.
-pub(crate) type Versions = BTreeMap<String, Option<String>>;
+pub type Versions = BTreeMap<String, Option<String>>;
 
 /// A plan's workload.
-pub(crate) fn of(plan: &Plan) -> &'static dyn Workload {
+pub fn of(plan: &Plan) -> &'static dyn Workload {
     of_target(plan.workload.target)
 }
 
@@ -59,7 +59,7 @@ pub(super) fn of_target(target: Target) -> &'static dyn Workload {
 }
 
 /// A plan's workload, for the clients of a world.
-pub(crate) fn operations<W: ClusterWorld>(plan: &Plan) -> &'static dyn Operations<W> {
+pub fn operations<W: ClusterWorld>(plan: &Plan) -> &'static dyn Operations<W> {
     operations_of(plan.workload.target)
 }
 
@@ -83,7 +83,7 @@ pub(super) fn operations_in<W: ClusterWorld>(kind: KeyspaceKind) -> &'static dyn
 }
 
 /// The parts of a workload that need no client.
-pub(crate) trait Workload: Sync {
+pub trait Workload: Sync {
     /// The name of its keyspace; empty for the default one.
     fn keyspace(&self) -> &'static str;
 
@@ -191,7 +191,7 @@ pub(crate) trait Workload: Sync {
 }
 
 /// The requests of a workload.
-pub(crate) trait Operations<W: ClusterWorld>: Workload {
+pub trait Operations<W: ClusterWorld>: Workload {
     /// Performs one operation of a session.
     fn perform<'a>(&self, client: &'a mut Client<W>, order: &'a Order, context: Context<'a>) -> Boxed<'a, Asked>;
 
@@ -210,19 +210,19 @@ pub(crate) trait Operations<W: ClusterWorld>: Workload {
 }
 
 /// A replica's value, or its error.
-pub(crate) type Held = Result<Option<String>, String>;
+pub type Held = Result<Option<String>, String>;
 
 /// A key's value, and its version on each replica.
-pub(crate) type Found = Result<(Option<String>, Versions), Failure>;
+pub type Found = Result<(Option<String>, Versions), Failure>;
 
 /// The circumstances of an operation.
 #[derive(Clone, Copy)]
-pub(crate) struct Context<'a> {
-    pub(crate) plan: &'a Plan,
-    pub(crate) session: u32,
-    pub(crate) timeout: Duration,
+pub struct Context<'a> {
+    pub plan: &'a Plan,
+    pub session: u32,
+    pub timeout: Duration,
     /// Reads any clock.
-    pub(crate) now_micros: &'a (dyn Fn() -> u64 + Sync),
+    pub now_micros: &'a (dyn Fn() -> u64 + Sync),
 }
 
 impl Context<'_> {
@@ -238,17 +238,17 @@ impl Context<'_> {
 
 /// A read after the workload.
 #[derive(Clone, Copy)]
-pub(crate) struct Read<'a> {
-    pub(crate) key: &'a str,
+pub struct Read<'a> {
+    pub key: &'a str,
     /// Chooses among a workload's ways to read. Way 0 needs only the key's own replicas.
-    pub(crate) way: u32,
-    pub(crate) level: Level,
-    pub(crate) timeout: Duration,
-    pub(crate) now_micros: &'a (dyn Fn() -> u64 + Sync),
+    pub way: u32,
+    pub level: Level,
+    pub timeout: Duration,
+    pub now_micros: &'a (dyn Fn() -> u64 + Sync),
 }
 
 /// A cluster whose replicas have converged.
-pub(crate) struct AtRest<'a> {
+pub struct AtRest<'a> {
     pub(super) laboratory: &'a Laboratory,
     pub(super) cluster: &'a Cluster,
     pub(super) plan: &'a Plan,
@@ -259,11 +259,11 @@ pub(crate) struct AtRest<'a> {
 }
 
 /// An operation's outcome, its consistency report, and its compare-and-set or cart details.
-pub(crate) struct Asked {
-    pub(crate) outcome: Outcome,
-    pub(crate) report: Option<ConsistencyReport>,
-    pub(crate) swap: Option<Swap>,
-    pub(crate) rewrite: Option<Rewrite>,
+pub struct Asked {
+    pub outcome: Outcome,
+    pub report: Option<ConsistencyReport>,
+    pub swap: Option<Swap>,
+    pub rewrite: Option<Rewrite>,
 }
 
 impl From<(Outcome, Option<ConsistencyReport>)> for Asked {
@@ -278,7 +278,7 @@ impl From<((Outcome, Option<ConsistencyReport>), Option<Swap>)> for Asked {
     }
 }
 
-pub(crate) fn outcome(failure: Failure) -> Outcome {
+pub fn outcome(failure: Failure) -> Outcome {
     if failure.unknown { Outcome::Unknown { reason: failure.reason } } else { Outcome::Fail { reason: failure.reason } }
 }
 

@@ -17,21 +17,21 @@ use crate::scenario::{Coordinators, ListedOperation, Plan, Target, near_node};
 use crate::workload::keys::KeyChooser;
 
 /// The label of the arrivals' random stream.
-pub(crate) const ARRIVALS: &str = "arrivals";
+pub const ARRIVALS: &str = "arrivals";
 
 /// An operation for a session to perform.
-pub(crate) struct Order {
-    pub(crate) kind: OperationKind,
-    pub(crate) key: u32,
+pub struct Order {
+    pub kind: OperationKind,
+    pub key: u32,
     /// The value's number and length; for writes.
-    pub(crate) value: Option<(u64, usize)>,
-    pub(crate) node: NodeId,
+    pub value: Option<(u64, usize)>,
+    pub node: NodeId,
     pub(super) target: Target,
 }
 
 impl Order {
     /// The order for a listed operation; `number` is its position, from 1.
-    pub(crate) fn listed(plan: &Plan, operation: &ListedOperation, number: u64) -> Self {
+    pub fn listed(plan: &Plan, operation: &ListedOperation, number: u64) -> Self {
         Self {
             kind: operation.kind,
             key: operation.key,
@@ -42,7 +42,7 @@ impl Order {
     }
 
     /// The history entry for invoking this operation.
-    pub(crate) fn invocation(&self, plan: &Plan, session: u32, invoked_micros: u64) -> Invocation {
+    pub fn invocation(&self, plan: &Plan, session: u32, invoked_micros: u64) -> Invocation {
         Invocation {
             session,
             coordinator: self.node.to_string(),
@@ -55,13 +55,13 @@ impl Order {
     }
 
     /// What a write stores.
-    pub(crate) fn stored(&self, compressible: bool) -> Option<Bytes> {
+    pub fn stored(&self, compressible: bool) -> Option<Bytes> {
         Some(workloads::of_target(self.target).stored(self.key, self.value?, compressible))
     }
 }
 
 /// The generator of arrival times and operations.
-pub(crate) struct Arrivals {
+pub struct Arrivals {
     plan: Arc<Plan>,
     rng: Rng,
     chooser: KeyChooser,
@@ -71,7 +71,7 @@ pub(crate) struct Arrivals {
 
 impl Arrivals {
     /// `rng` should be the run's [`ARRIVALS`] stream.
-    pub(crate) fn new(rng: Rng, plan: &Arc<Plan>) -> Self {
+    pub fn new(rng: Rng, plan: &Arc<Plan>) -> Self {
         let chooser = KeyChooser::new(plan.workload.key_count, plan.workload.distribution);
         Self { plan: plan.clone(), rng, chooser, at_micros: 0, values: 0 }
     }
@@ -79,24 +79,24 @@ impl Arrivals {
     /// The next arrival time, in microseconds of the workload; `None` once the workload is over.
     ///
     /// Gaps are uniform between zero and twice the mean, which produces bursts without needing a logarithm.
-    pub(crate) fn next_micros(&mut self) -> Option<u64> {
+    pub fn next_micros(&mut self) -> Option<u64> {
         let mean = 1_000_000 / self.plan.workload.operations_per_second.clamp(1, 1_000_000);
         self.at_micros += self.rng.below(2 * mean + 1);
         (self.at_micros < self.plan.workload.duration_micros).then_some(self.at_micros)
     }
 
     /// The index of the node for the next operation. Load is proportional to each node's initial clients.
-    pub(crate) fn place(&mut self, node_count: usize) -> usize {
+    pub fn place(&mut self, node_count: usize) -> usize {
         self.rng.below(u64::from(self.plan.workload.client_count)) as usize % node_count
     }
 
     /// Takes a random idle session.
-    pub(crate) fn take_idle(&mut self, idle: &mut Vec<u32>) -> Option<u32> {
+    pub fn take_idle(&mut self, idle: &mut Vec<u32>) -> Option<u32> {
         if idle.is_empty() { None } else { Some(idle.swap_remove(self.rng.below(idle.len() as u64) as usize)) }
     }
 
     /// Generates a session's next operation. `owners` returns the replicas of a key.
-    pub(crate) fn order(&mut self, owners: impl Fn(&str) -> Vec<NodeId>, session: u32) -> Order {
+    pub fn order(&mut self, owners: impl Fn(&str) -> Vec<NodeId>, session: u32) -> Order {
         let mix = self.plan.workload.mix;
         let weights = OperationKind::ALL.map(|kind| u64::from(mix.of(kind)));
         let mut drawn = self.rng.below(weights.iter().sum());

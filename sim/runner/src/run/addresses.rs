@@ -17,8 +17,10 @@ use crate::scenario::Plan;
 use crate::world::{Laboratory, SimulatedTask};
 
 /// Their keys under `operator`, which are also their names in a campaign's matrix.
-pub(crate) const CLONE: &str = "clone";
-pub(crate) const SWAP: &str = "swap_addresses";
+#[doc(hidden)]
+pub const CLONE: &str = "clone";
+#[doc(hidden)]
+pub const SWAP: &str = "swap_addresses";
 
 /// How long the others may take to find two nodes that have moved at once.
 const SEARCH_MICROS: u64 = 8_000_000;

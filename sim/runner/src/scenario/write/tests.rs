@@ -378,7 +378,7 @@ proptest! {
 
 #[test]
 fn every_scenario_of_the_library_loads_to_an_equal_plan_when_it_is_written() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
     let entries = library(&folder).expect("the directory exists");
     assert!(entries.len() > 20);
     for entry in entries {

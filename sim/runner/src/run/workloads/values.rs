@@ -14,7 +14,7 @@ const PADDING: char = '.';
 const VALUE_NAME_BYTES_MAX: usize = 24;
 
 /// The name of a key.
-pub(crate) fn key_name(key: u32) -> String {
+pub fn key_name(key: u32) -> String {
     format!("k{key}")
 }
 

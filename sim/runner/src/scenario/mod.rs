@@ -35,9 +35,9 @@ use stormglass_harness::file;
 pub use budget::Budget;
 pub(crate) use budget::{damage, note};
 pub use expectation::{Comparison, Expectation, Operator, Selection, Unit};
-pub(crate) use extras::{ColdKeyspace, DataModel, GC_GRACE_MICROS, KeyspaceKind, SHORT_GC_GRACE_MICROS};
-#[cfg(feature = "tools")]
-pub(crate) use extras::{Extras, OperatorPlan};
+pub(crate) use extras::{ColdKeyspace, DataModel, KeyspaceKind, SHORT_GC_GRACE_MICROS};
+#[doc(hidden)]
+pub use extras::{Extras, GC_GRACE_MICROS, OperatorPlan};
 pub use library::{LibraryEntry, find, library, library_at_hand};
 pub use plan::{
     ClockPlan, ClusterPlan, Compaction, DiskPlan, Durability, LinkPlan, NetworkPlan, Plan, Recoveries, Survival,

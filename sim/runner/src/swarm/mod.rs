@@ -70,7 +70,8 @@ pub fn is_generated(plan: &Plan) -> bool {
 }
 
 /// Why no generated run combines a fault with a feature; `None` if some do.
-pub(crate) fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
+#[doc(hidden)]
+pub fn why_never(fault: &str, feature: Feature) -> Option<&'static str> {
     let loses_acknowledged_writes = ["misdirected_write", "lost_write", "stale_block"].contains(&fault);
     (loses_acknowledged_writes && feature.needs_group()).then_some(
         "the feature needs a metadata group, and Raft does not tolerate a disk that silently loses synced writes",

@@ -16,25 +16,27 @@ pub(super) const SEPARATOR: &str = "\n\u{1e}extras: ";
 pub(crate) const SHORT_GC_GRACE_MICROS: u64 = 4_000_000;
 
 /// The production GC grace period.
-pub(crate) const GC_GRACE_MICROS: u64 = 3_600_000_000;
+pub const GC_GRACE_MICROS: u64 = 3_600_000_000;
 
 /// The keys stored in the trailer. `None` leaves a choice to the seed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Extras {
-    pub(crate) gc_grace_micros: Option<u64>,
-    pub(crate) buggify_sites: Option<BTreeSet<String>>,
-    pub(crate) keyspaces: Vec<ColdKeyspace>,
-    pub(crate) operator: OperatorPlan,
+#[doc(hidden)]
+pub struct Extras {
+    pub gc_grace_micros: Option<u64>,
+    pub buggify_sites: Option<BTreeSet<String>>,
+    pub keyspaces: Vec<ColdKeyspace>,
+    pub operator: OperatorPlan,
     #[serde(default)]
-    pub(crate) models: BTreeSet<DataModel>,
+    pub models: BTreeSet<DataModel>,
     /// The expectation `recovers_within`.
     #[serde(default)]
-    pub(crate) recovers_within_micros: Option<u64>,
+    pub recovers_within_micros: Option<u64>,
 }
 
 /// A keyspace whose shapes and requests are drawn from the seed, and whose replies are compared with a reference model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum DataModel {
+#[doc(hidden)]
+pub enum DataModel {
     Keys,
     Documents,
     Cells,
@@ -42,23 +44,25 @@ pub(crate) enum DataModel {
 
 impl DataModel {
     /// With their names in scenario files.
-    pub(crate) const ALL: [(&'static str, Self); 3] =
+    pub const ALL: [(&'static str, Self); 3] =
         [("keys", Self::Keys), ("documents", Self::Documents), ("cells", Self::Cells)];
 
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         Self::ALL[self as usize].0
     }
 }
 
 /// A keyspace in addition to the workload's, in which each key is written once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ColdKeyspace {
-    pub(crate) kind: KeyspaceKind,
-    pub(crate) replication: u16,
+#[doc(hidden)]
+pub struct ColdKeyspace {
+    pub kind: KeyspaceKind,
+    pub replication: u16,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum KeyspaceKind {
+#[doc(hidden)]
+pub enum KeyspaceKind {
     Lww,
     Siblings,
     Linearizable,
@@ -68,7 +72,7 @@ pub(crate) enum KeyspaceKind {
 
 impl KeyspaceKind {
     /// With their names in scenario files.
-    pub(crate) const ALL: [(&'static str, Self); 5] = [
+    pub const ALL: [(&'static str, Self); 5] = [
         ("lww", Self::Lww),
         ("siblings", Self::Siblings),
         ("linearizable", Self::Linearizable),
@@ -76,37 +80,38 @@ impl KeyspaceKind {
         ("wide", Self::Wide),
     ];
 
-    pub(crate) fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         Self::ALL.iter().find(|(_, kind)| *kind == self).expect("every kind has a name").0
     }
 }
 
 /// What an operator does while the workload runs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct OperatorPlan {
+#[doc(hidden)]
+pub struct OperatorPlan {
     /// Whether the cluster is backed up every few seconds, and restored at the end.
-    pub(crate) backups: Option<bool>,
+    pub backups: Option<bool>,
     /// Whether some backups find a node of another cluster at the address of a member.
-    pub(crate) foreign_node: bool,
+    pub foreign_node: bool,
     /// Whether `accept-loss` is run when a rebuild asks for it.
-    pub(crate) accepts_loss: bool,
+    pub accepts_loss: bool,
     /// Whether nodes probe their disks, and reopen their data after a disk failure.
     #[serde(default)]
-    pub(crate) reopens: bool,
+    pub reopens: bool,
     /// Whether a snapshot of a running node is started at another address.
     #[serde(default)]
-    pub(crate) clone: bool,
+    pub clone: bool,
     /// Whether two nodes are restarted at each other's addresses.
     #[serde(default)]
-    pub(crate) swaps_addresses: bool,
+    pub swaps_addresses: bool,
     /// Whether nodes enforce access control, while a principal's grants and tokens keep changing.
     #[serde(default)]
-    pub(crate) access: bool,
+    pub access: bool,
 }
 
 impl OperatorPlan {
     /// Whether frames are routed by address instead of by identity.
-    pub(crate) fn uses_addresses(self) -> bool {
+    pub fn uses_addresses(self) -> bool {
         self.clone || self.swaps_addresses
     }
 }
@@ -122,11 +127,13 @@ impl Plan {
         self.cluster.node_count.min(3)
     }
 
-    pub(crate) fn extras(&self) -> Extras {
+    #[doc(hidden)]
+    pub fn extras(&self) -> Extras {
         self.about.split_once(SEPARATOR).and_then(|(_, json)| serde_json::from_str(json).ok()).unwrap_or_default()
     }
 
-    pub(crate) fn change_extras(&mut self, change: impl FnOnce(&mut Extras)) {
+    #[doc(hidden)]
+    pub fn change_extras(&mut self, change: impl FnOnce(&mut Extras)) {
         let mut extras = self.extras();
         change(&mut extras);
         self.about.truncate(self.description().len());

@@ -57,7 +57,7 @@ fn the_example_of_every_fault_is_scheduled_and_described() {
     for declared in all() {
         let scheduled = schedule(&example(declared), &Rng::from_seed(1));
         let [fault] = &scheduled[..] else {
-            panic!("`{}` is never scheduled: resolve its action in sim/src/scenario/schedule.rs", declared.key)
+            panic!("`{}` is never scheduled: resolve its action in sim/harness/src/schedule.rs", declared.key)
         };
         let (name, targets) = fault.injection.told();
         assert!(
@@ -81,7 +81,7 @@ fn every_key_and_every_field_is_declared_once() {
 
 #[test]
 fn every_fault_is_shown_by_a_scenario() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
     let entries = library(&folder).expect("the directory exists");
     let shown: BTreeSet<&str> = entries
         .into_iter()

@@ -45,7 +45,7 @@ pub(super) type HeldRow = (Row, Bytes);
 
 /// All machines. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Cluster {
+pub struct Cluster {
     laboratory: Laboratory,
     members: Arc<BTreeMap<NodeId, Machine>>,
     /// The initial placement, used until a metadata group publishes one.

@@ -85,6 +85,17 @@ pub(super) enum Beginning {
     Joins,
 }
 
+impl Beginning {
+    /// Starts a node in the process of `world`.
+    pub(super) async fn start(self, world: NodeWorld, config: NodeConfig) -> Result<Node<NodeWorld>, StartError> {
+        match self {
+            Self::Fixed => Node::start(world, config).await,
+            Self::Founds(zones) => Node::start_in_zones(world, config, zones).await,
+            Self::Joins => Node::start_in_group(world, config, None).await,
+        }
+    }
+}
+
 /// One machine of the cluster.
 #[derive(Clone)]
 pub(super) struct Machine {
@@ -125,12 +136,7 @@ impl Machine {
         let gc_grace = self.gc_grace;
         drop(self.machine.start(move |world| async move {
             let own = world.clone();
-            let started = match beginning {
-                Beginning::Fixed => Node::start(world, config).await,
-                Beginning::Founds(zones) => Node::start_in_zones(world, config, zones).await,
-                Beginning::Joins => Node::start_in_group(world, config, None).await,
-            };
-            match started {
+            match beginning.start(world, config).await {
                 Ok(node) => {
                     node.keep_deletions_for(gc_grace);
                     if is_secured {
