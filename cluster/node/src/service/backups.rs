@@ -245,6 +245,8 @@ impl<W: ClusterWorld> Backups<W> {
         let folder = self.own_backups();
         let listed = match backup::list(&self.context.world, &folder, false).await {
             Err(Error::Disk(disk)) if disk.kind == DiskErrorKind::NotFound => Vec::new(),
+            // An operator created it, or the first backup crashed before it wrote the marker. A backup refuses it if it has other files.
+            Err(Error::NotThis { .. }) => Vec::new(),
             listed => listed?,
         };
         let last = listed.last().map_or(0, |listed| listed.number);
