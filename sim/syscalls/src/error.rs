@@ -31,7 +31,7 @@ pub enum Error {
     Workload {
         /// How it ended.
         outcome: String,
-        /// The end of its error output.
+        /// The end of its output and error output.
         log: String,
     },
     /// The check rejects a state that no crash has affected.

@@ -95,6 +95,9 @@ fn timeline(crash: &Crash<'_>, affected: &[OperationId]) -> Vec<Event> {
         });
     }
     for (time, bytes) in history.outputs().take_while(|(time, _)| *time < point) {
+        if bytes.trim_ascii().is_empty() {
+            continue;
+        }
         let text: String = String::from_utf8_lossy(bytes).trim_end().chars().take(OUTPUT_CHARS).collect();
         events.push((time, format!("the output \"{}\"", printable(&text)), Fate::Printed));
     }

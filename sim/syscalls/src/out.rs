@@ -8,7 +8,8 @@
 //!
 //! A directory is reused only if it is empty or has the marker of an earlier test. Only the names above are ever removed.
 
-use std::fs::{self, Permissions};
+use std::fs::{self, File, Permissions};
+use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
@@ -94,19 +95,31 @@ impl Out {
     /// Saves the trace and the reports, if the directory exists.
     pub(crate) fn finish(&self, report: &Report, trace: &Path) -> Result<(), Error> {
         let Some(path) = &self.path else { return Ok(()) };
-        fs::copy(trace, path.join("trace.txt")).map_err(Error::io(trace))?;
+        let copy = path.join("trace.txt");
+        copy_readably(trace, &copy).map_err(Error::io(&copy))?;
         write(&path.join("report.json"), report.json().as_bytes())?;
         write(&path.join("junit.xml"), report.junit().as_bytes())?;
         write(&path.join("report.html"), report.page().as_bytes())
     }
 }
 
+fn copy_readably(trace: &Path, copy: &Path) -> io::Result<()> {
+    let mut copy = BufWriter::new(File::create(copy)?);
+    for line in BufReader::new(File::open(trace)?).lines() {
+        writeln!(copy, "{}", crate::trace::readable(&line?))?;
+    }
+    copy.flush()
+}
+
 /// A new private directory in the system's temporary directory.
 pub(crate) fn temporary(prefix: &str) -> Result<tempfile::TempDir, Error> {
     let parent = std::env::temp_dir();
-    let parent = parent.canonicalize().map_err(Error::io(&parent))?;
+    let unusable = |error: io::Error| {
+        Error::io(&parent)(io::Error::new(error.kind(), format!("{error}; set TMPDIR to a usable directory")))
+    };
+    let canonical = parent.canonicalize().map_err(unusable)?;
     let private = Permissions::from_mode(0o700);
-    tempfile::Builder::new().prefix(prefix).permissions(private).tempdir_in(&parent).map_err(Error::io(&parent))
+    tempfile::Builder::new().prefix(prefix).permissions(private).tempdir_in(canonical).map_err(unusable)
 }
 
 fn write(path: &Path, bytes: &[u8]) -> Result<(), Error> {

@@ -39,7 +39,10 @@ pub(crate) fn record(options: &Options, first: &Tree, scratch: &Path, cancel: &A
     command.stdin(Stdio::null()).stdout(append(&output)?).stderr(append(&errors)?);
     let bounds = Bounds { time: options.time, files: &[(&trace, limits::TRACE_BYTES)], cancel };
     let outcome = process::run(&mut command, &bounds)?;
-    let failed = |outcome: String| Error::Workload { outcome, log: process::quoted_tail(&errors) };
+    let failed = |outcome: String| Error::Workload {
+        outcome,
+        log: process::quoted_tail(&output) + &process::quoted_tail(&errors),
+    };
     let text = match outcome {
         Outcome::Exited(_) => fs::read_to_string(&trace).unwrap_or_default(),
         Outcome::TimedOut => {

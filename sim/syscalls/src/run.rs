@@ -65,7 +65,8 @@ impl Test<'_> {
         let is_trusted = note_mappings(options, &recording, &mut report.notes)?;
         if history.operations.is_empty() {
             report.verdict = Verdict::Vacuous;
-            report.notes.push("The workload changed nothing in its directory. Does it use relative paths?".into());
+            let hint = "The workload changed nothing in its directory. Does it use relative paths?";
+            report.notes.extend(recording.mapped.is_empty().then(|| hint.into()));
         } else {
             if output.is_empty() || self.checker.check(0, first, &output)? == Outcome::PASSED {
                 let reason = if output.is_empty() {

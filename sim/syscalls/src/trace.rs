@@ -163,6 +163,21 @@ pub fn annotation(text: &str) -> Option<PathBuf> {
     Some(unescaped(target).map_or_else(|| target.into(), |bytes| OsString::from_vec(bytes).into()))
 }
 
+/// A line of a trace for people: printable ASCII is not escaped.
+pub(crate) fn readable(line: &str) -> String {
+    let mut parts = line.split("\\x");
+    let mut text = parts.next().unwrap_or_default().to_string();
+    for part in parts {
+        match part.split_at_checked(2).and_then(|(digits, rest)| Some((u8::from_str_radix(digits, 16).ok()?, rest))) {
+            Some((byte @ b' '..=b'~', rest)) if !b"\"\\".contains(&byte) => {
+                text.extend([char::from(byte)].into_iter().chain(rest.chars()))
+            }
+            _ => text.extend(["\\x", part]),
+        }
+    }
+    text
+}
+
 /// Decodes `\x41\x42` to `AB`.
 fn unescaped(text: &str) -> Option<Vec<u8>> {
     let digit = |byte: u8| char::from(byte).to_digit(16);

@@ -1,11 +1,13 @@
 //! Chooses the power losses to try at one crash point: all combinations if there are few, otherwise a sample.
 //!
 //! ```text
-//!   nothing lost │ everything lost │ then in turn:
+//!   nothing lost │ everything lost │ for the files changed last: the last change, and all changes │ then in turn:
 //!     one operation lost │ one write damaged │ a random subset │ a group: all data, all names, one file, a suffix
 //! ```
 //!
 //! A write can be split in too many ways to try them all, so each gets a few: cut short, zero-filled, with holes, or torn.
+
+use std::collections::BTreeSet;
 
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand::{RngExt, SeedableRng};
@@ -99,12 +101,24 @@ impl<'a> Sample<'a> {
         groups.shuffle(rng);
         groups.extend([Recipe::Metadata, Recipe::Data]);
         let mut recipes = vec![Recipe::Exactly(Losses::default()), Recipe::From(0)];
+        recipes.extend(self.latest().take((most / 2).saturating_sub(2)));
         while recipes.len() < most {
             let random = Some(Recipe::Random(rng.random()));
             recipes.extend([partial.pop(), whole.pop(), random, whole.pop(), groups.pop()].into_iter().flatten());
         }
         recipes.truncate(most);
         recipes
+    }
+
+    /// Losses confined to one file or name, the one changed last first. Many writes to an unrelated file must not crowd them out.
+    fn latest(&self) -> impl Iterator<Item = Recipe> {
+        let mut files = BTreeSet::new();
+        self.pending.iter().rev().flat_map(move |&id| {
+            let file = self.change(id).file();
+            let is_last = file.is_none_or(|file| files.insert(file));
+            let only = is_last.then(|| Recipe::Exactly(Losses([(id, Loss::Whole)].into())));
+            only.into_iter().chain(file.filter(|_| is_last).map(Recipe::File))
+        })
     }
 
     fn losses(&self, recipe: &Recipe) -> Losses {

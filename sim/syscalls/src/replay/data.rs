@@ -155,6 +155,10 @@ pub(super) fn fallocate(step: &mut Step<'_>) -> Result<(), Error> {
 pub(super) fn sync(step: &mut Step<'_>) -> Result<(), Error> {
     // A `syncfs` of any descriptor counts: the file system may be the same where the program really runs.
     if matches!(step.call.name.as_str(), "sync" | "syncfs") {
+        if step.call.name == "syncfs" && step.resolver().node(0)?.is_none() {
+            let note = "A syncfs of a file outside the directory counts as a sync of it. That holds only if both are on one file system.";
+            step.history.notes.insert(note.into());
+        }
         step.sync(Scope::Everything);
         return Ok(());
     }

@@ -188,9 +188,9 @@ impl Report {
         let causes =
             counted(self.findings.len(), if self.verdict == Verdict::Fails { "cause" } else { "unconfirmed cause" });
         match self.failing_states {
-            _ if self.operations == 0 => "the workload made no change to test".into(),
+            _ if self.operations == 0 => "the workload made no change that can be traced".into(),
             0 if self.verdict == Verdict::Holds => format!("the check passed on {states}"),
-            0 => format!("the check failed on none of {states}"),
+            0 => format!("no failure in {states}, but the test is incomplete"),
             failing => format!("the check failed on {failing} of {states}, from {causes}"),
         }
     }
@@ -200,13 +200,14 @@ impl Report {
         let (calls, operations) =
             (counted(self.system_calls, "system call"), counted(self.operations, "file operation"));
         let points = counted(self.crash_points, "crash point");
+        let sampled = match self.sampled_points {
+            0 => String::new(),
+            at => format!("; at {at}, only a sample of the states (--seed {}; --survivors tries more)", self.seed),
+        };
         [
             ("model", self.model.to_string()),
             ("recorded", format!("{calls}, {operations}")),
-            (
-                "searched",
-                format!("{points} ({} sampled, seed {}) in {:.1} s", self.sampled_points, self.seed, self.seconds),
-            ),
+            ("searched", format!("{points} in {:.1} s{sampled}", self.seconds)),
         ]
     }
 }

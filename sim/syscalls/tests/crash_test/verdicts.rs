@@ -203,3 +203,25 @@ fn reports_escape_the_users_text_and_the_saved_state_replays() {
         assert_eq!(replay.status.code(), Some(7));
     }
 }
+
+#[test]
+fn many_unsynced_writes_to_another_file_do_not_hide_a_wrong_order() {
+    if has_tools(&[]) {
+        let workload =
+            "for n in $(seq 60); do echo $n >>cache; done; printf D 1<>data; printf H 1<>head; sync data head";
+        let case =
+            Case::new("printf 0 >data; printf 0 >head; touch cache", workload, "! grep -q H head || grep -q D data");
+        let report = case.with(|options| options.survivors = 12).run().unwrap();
+        assert!(report.findings.iter().any(|finding| finding.cause.contains("`data`")), "{}", report.text());
+    }
+}
+
+#[test]
+fn a_syncfs_outside_the_directory_is_named_and_the_saved_trace_is_readable() {
+    if has_tools(&[]) {
+        let case = Case::new("", "echo a >config; sync -f /", "true");
+        assert!(case.run().unwrap().notes.iter().any(|note| note.contains("syncfs")));
+        let trace = std::fs::read_to_string(case.base.join("out/trace.txt")).unwrap();
+        assert!(trace.contains("\"config\"") && trace.contains(r#""a\x0a""#), "{trace}");
+    }
+}
