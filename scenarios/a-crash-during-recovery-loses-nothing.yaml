@@ -9,7 +9,7 @@ network: { latency: { median: 1ms, p99: 10ms } }
 disk: { latency: { median: 8ms, p99: 30ms }, survival: random }
 workload:
   clients: 6
-  duration: 25s
+  duration: 50s
   rate: 200/s
   keys: { count: 32, distribution: uniform }
   mix: { read: 35, write: 60, delete: 5 }
@@ -17,7 +17,7 @@ workload:
   consistency: { read: quorum, write: quorum }
 faults:
   - every: 2500ms..4s
-    until: 24s
+    until: 49s
     crash: { node: all, power: lost, down: 50ms..300ms, again: { after: 100us..150ms, times: 3 } }
 expect:
   lost_writes: 0
