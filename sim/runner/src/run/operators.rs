@@ -334,11 +334,19 @@ impl Shift<'_> {
             None => Command::AddNode { node, address },
         };
         member.lock().is_outside = false;
-        // Rejected if an earlier attempt succeeded and its response was lost, or if the leader's disk is full.
-        while !self.operator.ask(add.clone(), self.end + LATE_MICROS).await && self.is_removed(node).await {
-            self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+        let mut deadline = self.end;
+        // The group may be down for all of the first period: a node that failed to start is restarted only after all faults have ended.
+        for _ in 0..2 {
+            deadline += LATE_MICROS;
+            // Rejected if an earlier attempt succeeded and its response was lost, or if the leader's disk is full.
+            while !self.operator.ask(add.clone(), deadline).await && self.is_absent(node, deadline).await {
+                self.laboratory.sleep_micros(10 * LOOK_MICROS).await;
+            }
+            if self.laboratory.now_micros() < deadline {
+                break;
+            }
         }
-        self.operator.ask(EVENLY, self.end + LATE_MICROS).await;
+        self.operator.ask(EVENLY, deadline).await;
     }
 
     /// Drains and removes a member. Returns `false` if it stays in the cluster.
@@ -370,7 +378,11 @@ impl Shift<'_> {
 
     /// Whether the metadata group confirms that a node is not a member.
     async fn is_removed(&self, node: NodeId) -> bool {
-        let members = self.operator.read("member/", self.end + LATE_MICROS).await;
+        self.is_absent(node, self.end + LATE_MICROS).await
+    }
+
+    async fn is_absent(&self, node: NodeId, deadline: u64) -> bool {
+        let members = self.operator.read("member/", deadline).await;
         !members.is_empty() && !members.contains_key(&format!("member/{node}"))
     }
 

@@ -3,6 +3,7 @@
 //! ```text
 //!   a rebuild asks for it                       `accept-loss`, but only in a run that has lost or damaged a disk
 //!   a corrupt block and a new disk block it     `scrub --accept-loss`: each of the two needs the other as a source
+//!   the only replica has a corrupt block        the same
 //!   a corrupt node that does not start blocks   its data directory is moved away, and it is rebuilt
 //! ```
 
@@ -98,13 +99,14 @@ async fn await_confirmations(laboratory: &Laboratory, cluster: &Cluster) {
     }
 }
 
-/// Runs `scrub --accept-loss` on the damaged nodes if another node has lost its disk. Returns whether that removed a corrupt block.
+/// Runs `scrub --accept-loss` on the damaged nodes if no other node can heal them: there is one replica, or another node has lost its
+/// disk. Returns whether that removed a corrupt block.
 async fn give_up_corrupt_blocks(cluster: &Cluster) -> bool {
     let placement = cluster.placement();
     let is_rebuilding = |node: NodeId| status(cluster, node).is_some_and(|it| placement.is_filling(node, it.disk));
     let mut has_removed = false;
     for node in cluster.ledger.damaged_nodes() {
-        if cluster.nodes().any(|other| other != node && is_rebuilding(other))
+        if (placement.replication() == 1 || cluster.nodes().any(|other| other != node && is_rebuilding(other)))
             && let Some(serving) = cluster.member(node).serving()
         {
             let mut client = Client::within(&serving);
