@@ -399,3 +399,31 @@ fn a_node_of_another_cluster_at_the_address_of_a_member_is_not_backed_up() {
     let top = cluster.ask(1, "top --once").out;
     assert!(!top.contains("stored on 3 nodes") && top.contains("n3 of cluster"), "{top}");
 }
+
+#[test]
+fn a_backup_uses_a_directory_that_is_empty_or_that_an_interrupted_first_backup_left() {
+    let cluster = Cluster::new();
+    [1, 2].into_iter().for_each(|node| std::fs::create_dir(cluster.backups(node)).unwrap());
+    std::fs::write(cluster.backups(2).join("LOCK"), "").unwrap();
+    std::fs::create_dir(cluster.backups(3)).unwrap();
+    std::fs::write(cluster.backups(3).join("notes.txt"), "mine").unwrap();
+    let refused = cluster.ask(1, "cluster backup");
+    assert!(refused.code != 0 && format!("{refused:?}").contains("notes.txt"), "{refused:?}");
+    std::fs::remove_file(cluster.backups(3).join("notes.txt")).unwrap();
+    cluster.does(1, "cluster backup");
+}
+
+#[test]
+fn the_acknowledged_writes_of_a_benchmark_are_verified_in_every_kind_of_keyspace() {
+    let cluster = Cluster::new();
+    let kinds = ["--conflict siblings", "--conflict linearizable", "--kind document", "--kind wide --family f"];
+    for (number, kind) in kinds.into_iter().enumerate() {
+        let (name, ledger) = (format!("k{number}"), cluster.files.folder.join(format!("acked-{number}")));
+        cluster.does(1, &format!("keyspace create {name} {kind}"));
+        cluster.does(1, &format!("bench --keyspace {name} --operations 50 --timeout 10s --acked {}", text(&ledger)));
+        let verified = cluster.does(1, &format!("bench --keyspace {name} --verify {}", text(&ledger)));
+        assert!(verified.starts_with("50 keys sent, 50 acknowledged, 50 found by scanning"), "{kind}: {verified}");
+        assert_eq!(cluster.ask(1, &format!("bench --verify {}", text(&ledger))).code, 1, "{kind}: another keyspace");
+    }
+    assert!(cluster.ask(1, "bench --keyspace missing").err.contains("does not exist"));
+}

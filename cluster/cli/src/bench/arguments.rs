@@ -15,7 +15,8 @@ use crate::arguments::engine::{EngineArguments, parse_bytes};
 #[command(after_help = "Examples against nodes:\n  \
     stormglass bench --node 127.0.0.1:7101 --operations 10000 --acked acked.tsv\n  \
     stormglass bench --node 127.0.0.1:7101 --verify acked.tsv\n  \
-    stormglass bench --time 30s --keys 1000 --reads 90\n\n\
+    stormglass bench --time 30s --keys 1000 --reads 90\n  \
+    stormglass bench --keyspace people --time 30s\n\n\
     On a directory, without a server:\n  \
     stormglass bench --data ./b --workload fill-random --keys 1000000\n  \
     stormglass bench --data ./b --workload read-random --keys 1000000 --time 10s --threads 2\n  \
@@ -28,6 +29,10 @@ pub(crate) struct Bench {
     /// A node to connect to; repeat to spread the clients over several nodes [env: STORMGLASS_NODE] [default: 127.0.0.1:7101].
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) node: Vec<String>,
+    /// The keyspace, of any kind. A document is {"value": TEXT}; a cell is the column `bench` of the first family [default: the default
+    /// keyspace].
+    #[arg(long, value_name = "NAME", conflicts_with = "data")]
+    pub(crate) keyspace: Option<String>,
     /// Total number of operations; 10,000 unless --time is given.
     #[arg(long, value_name = "N")]
     pub(crate) operations: Option<u64>,

@@ -13,6 +13,7 @@ mod embedded;
 mod ledger;
 mod recorder;
 mod report;
+mod store;
 mod verify;
 mod workload;
 pub(crate) use workload::Workload;
@@ -22,7 +23,6 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use bytes::Bytes;
 use engine::world::{Clock, Instant, World};
 use hdrhistogram::Histogram;
 use recorder::{Event, Kind, Recorder};
@@ -32,10 +32,10 @@ use stormglass_node::world::real::RealClusterWorld;
 
 use self::arguments::Bench;
 use crate::arguments::usual_node;
-use crate::connection::connect;
 use crate::error::Failed;
 use crate::output::print;
 use ledger::Ledger;
+use store::Store;
 
 /// The default operation count against nodes.
 const OPERATIONS: u64 = 10_000;
@@ -60,8 +60,7 @@ struct BenchPlan {
     keys: u64,
     reads_percent: u64,
     value_bytes: usize,
-    level: stormglass_node::coordinator::Level,
-    timeout: std::time::Duration,
+    store: Store,
 }
 
 /// One client's results.
@@ -94,6 +93,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
     for number in 0..bench.clients {
         clients.push(crate::connection::dial(&nodes[number as usize % nodes.len()]).await?);
     }
+    let store = Store::look_up(bench, &nodes[0]).await?;
     let clock = *clients[0].0.clock();
     let operations = match (bench.operations, bench.time) {
         (Some(operations), _) => operations,
@@ -108,8 +108,7 @@ pub(crate) async fn bench(bench: &Bench, json: bool) -> Result<ExitCode, Failed>
             keys: bench.keys,
             reads_percent: u64::from(bench.reads),
             value_bytes: bench.value_bytes,
-            level: bench.consistency,
-            timeout: bench.timeout,
+            store,
         },
         next: AtomicU64::new(0),
         ledger: bench.acked.as_deref().map(Ledger::create).transpose()?,
@@ -144,7 +143,7 @@ async fn run_client(
     let plan = &shared.arguments;
     let mut random = world.rng("bench").fork(&format!("client {session}"));
     let clock = *world.clock();
-    let mut client = Client::new(world, node);
+    let mut client = Client::new(world, node).in_keyspace(&plan.store.keyspace);
     let mut tally = Tally::new();
     // A Jepsen process is closed after an unknown outcome: the next operation belongs to a new one.
     let mut process = session;
@@ -163,22 +162,18 @@ async fn run_client(
         if let (Some(ledger), Some(value)) = (&shared.ledger, &value) {
             ledger.sent(&key, value);
         }
-        let event = Event { process, kind, key: key.clone(), node, level: plan.level };
+        let event = Event { process, kind, key: key.clone(), node, level: plan.store.level };
         let begun = clock.now();
         if let Some(recorder) = &shared.recorder {
             recorder.invoked(&event, value.as_deref(), begun.saturating_since(started));
         }
-        let key_bytes = Bytes::from(key.clone());
         let (result, seen) = match &value {
-            None => {
-                let read = client.get(key_bytes, plan.level, plan.timeout).await.result;
-                let seen = read.as_ref().ok().and_then(|read| read.value.clone());
-                (read.map(|_| ()), seen.map(|value| stormglass_server::render::readable(&value)))
-            }
-            Some(value) => {
-                let written = client.put(key_bytes, Bytes::from(value.clone()), plan.level, plan.timeout).await;
-                (written.result.map(|_| ()), None)
-            }
+            None => plan
+                .store
+                .get(&mut client, &key)
+                .await
+                .map_or_else(|failure| (Err(failure), None), |seen| (Ok(()), seen)),
+            Some(value) => (plan.store.put(&mut client, &key, value).await, None),
         };
         let ended = clock.now();
         if let Some(recorder) = &shared.recorder {
@@ -272,9 +267,4 @@ impl Tally {
 /// The nodes that the clients are spread over.
 fn nodes(bench: &Bench) -> Vec<String> {
     if bench.node.is_empty() { vec![usual_node()] } else { bench.node.clone() }
-}
-
-/// Used by `verify`, which needs only one client.
-async fn single(bench: &Bench) -> Result<Client<RealClusterWorld>, Failed> {
-    connect(&nodes(bench)[0]).await
 }
