@@ -190,7 +190,7 @@ fn the_largest_number_is_a_failure_of_the_system_and_not_of_the_harness() {
 fn a_pause_or_slowdown_of_the_only_node_hits_its_clients() {
     type Correct = Simulation<Lists<CORRECT>, As<0>>;
     let faults =
-        "faults: [{ at: 1s, for: 1s, pause: { node: n1 } }, { at: 3s, for: 1s, slow_node: { node: n1, factor: 5 } }]";
+        "faults: [{ at: 1s, for: 1s, pause: { node: n1 } }, { at: 3s, for: 1s, slow_node: { node: n1, by: 5 } }]";
     let run = Correct::run(&Correct::parse(&format!("workload: {{ duration: 5s }}\n{faults}")).unwrap());
     assert_eq!(Vec::from_iter(run.facts().faults.iter().map(|fault| fault.met > 0)), [true, true]);
 }
