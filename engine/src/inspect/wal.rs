@@ -165,9 +165,7 @@ pub async fn wal<D: Disk>(
         }
         Err(error) => return Err(error.into()),
     };
-    let mut numbers: Vec<u32> = entries.iter().filter_map(|entry| segment_number(&entry.name)).collect();
-    let abandoned = crate::wal::abandoned(&entries, &numbers);
-    numbers.retain(|number| Some(*number) != abandoned);
+    let numbers: Vec<u32> = entries.iter().filter_map(|entry| segment_number(&entry.name)).collect();
     let (chain, needed) = beginning(disk, path).await?;
     let mut dump = Dump::new(&mut sink, name_key, chain);
     let is_missing = |needed: &LogStart| !numbers.contains(&needed.number);

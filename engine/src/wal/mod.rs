@@ -26,7 +26,7 @@ mod walk;
 mod writer;
 
 pub(crate) use classify::{ADVICE, Damage, Ending};
-pub(crate) use names::{abandoned, segment_name, segment_number};
+pub(crate) use names::{segment_name, segment_number};
 pub(crate) use reader::{Reader, Record, Step};
 pub(crate) use recovery::{Log, LogStart, Repaired, read_log, repair, replace_last};
 pub use recovery::{Recovery, TornTail};

@@ -13,7 +13,6 @@
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-use crate::format::segment::BEGINNING_BYTES;
 use crate::world::DirectoryEntry;
 
 const TEMPORARY: &str = ".tmp";
@@ -60,14 +59,6 @@ pub(crate) fn is_ours(name: &str) -> bool {
 /// Whether `name` is a file that was being copied when the process ended.
 pub(crate) fn is_temporary(name: &str) -> bool {
     is_ours(name) && name.ends_with(TEMPORARY)
-}
-
-/// The last of the segments `numbers`, if a recovery began it and was interrupted before it replaced the one before with its copy.
-pub(crate) fn abandoned(entries: &[DirectoryEntry], numbers: &[u32]) -> Option<u32> {
-    let [.., before, last] = *numbers else { return None };
-    let find = |name: String| entries.iter().find(|entry| entry.name == name);
-    let has_no_writes = find(segment_name(last))?.length_bytes <= BEGINNING_BYTES;
-    (has_no_writes && find(copy_name(before)).is_some()).then_some(last)
 }
 
 /// One more than the highest number of any WAL file; `None` on overflow.

@@ -17,9 +17,8 @@
 //! the kernel serves bytes that never reached the disk and marks them clean, so no later sync writes them (Rebello et al., ATC 2020).
 //! Only the last segment can be affected, because no segment is created after a failed sync. The copy replaces the segment only once
 //! the next segment records its length. Damage to the copy is then detected as corruption; in a last segment it could pass for a torn
-//! tail and discard durable writes. Until the replacement, the next segment proves nothing about this one and has no writes, so a
-//! repeated recovery discards it. If a full disk leaves no space for the copy, the segment stays as it is and the caller must flush its
-//! contents to a table first.
+//! tail and discard durable writes. If a full disk leaves no space for the copy, the segment stays as it is and the caller must flush
+//! its contents to a table first.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -28,8 +27,7 @@ use bytes::Bytes;
 
 use super::classify::{ADVICE, Damage, Ending};
 use super::names::{
-    abandoned, copied_number, copy_name, is_temporary, next_number, segment_name, segment_number, tail_name,
-    temporary_path,
+    copied_number, copy_name, is_temporary, next_number, segment_name, segment_number, tail_name, temporary_path,
 };
 use super::reader::{Reader, Record};
 use super::walk::{Chain, walk};
@@ -107,7 +105,6 @@ pub(crate) struct Log {
     last: Option<(u32, Ending)>,
     /// The last segment with a valid start record, which repair rewrites.
     last_begun: Option<u32>,
-    /// Files of an interrupted recovery, which repair removes first.
     temporaries: Vec<String>,
     /// Segments with a leftover copy, and whether their successor had started, which makes the replacement due.
     copies: Vec<(u32, bool)>,
@@ -125,8 +122,6 @@ pub(crate) async fn read_log<D: Disk>(
     let first = from.map_or(0, |from| from.number);
     let mut numbers: Vec<u32> = entries.iter().filter_map(|entry| segment_number(&entry.name)).collect();
     numbers.retain(|number| *number >= first);
-    let abandoned = abandoned(entries, &numbers);
-    numbers.retain(|number| Some(*number) != abandoned);
     let mut chain = from.map_or(Chain::BEGINNING, |from| Chain::at(from.previous, from.next_sequence));
     if from.is_some() && numbers.first() != Some(&first) {
         let fault = Fault::SegmentMissing { length_bytes: 0 };
@@ -165,7 +160,6 @@ pub(crate) async fn read_log<D: Disk>(
         }
         _ => chain.previous(),
     };
-    let temporaries = entries.iter().map(|entry| entry.name.clone()).filter(|name| is_temporary(name));
     Ok(Log {
         next_sequence: chain.next_sequence(),
         next_number: next_number(entries).ok_or_else(|| numbers_used_up(directory))?,
@@ -181,7 +175,7 @@ pub(crate) async fn read_log<D: Disk>(
             .filter_map(|entry| copied_number(&entry.name))
             .map(|copied| (copied, began.contains(&copied) && began.last() != Some(&copied)))
             .collect(),
-        temporaries: temporaries.chain(abandoned.map(segment_name)).collect(),
+        temporaries: entries.iter().map(|entry| entry.name.clone()).filter(|name| is_temporary(name)).collect(),
     })
 }
 

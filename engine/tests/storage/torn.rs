@@ -313,36 +313,3 @@ fn an_atomic_batch_is_recovered_whole_or_not_at_all() {
         assert_eq!(names.len(), 6, "lock, marker, reserve, one segment, one manifest and the pointer to it");
     });
 }
-
-/// The sync of the last write failed. A restart saw the write in the page cache, copied the segment and began the next one. Then the power
-/// failed, before the copy had replaced the segment.
-#[test]
-fn a_segment_begun_by_an_interrupted_recovery_does_not_turn_a_torn_tail_into_corruption() {
-    run(async {
-        let killed = small_log(with(Durability::Always), false).await;
-        let log = killed.content(&segment(1)).expect("a log");
-        let world = MemoryWorld::on(killed.after_kill());
-        let (db, _) = world.open(with(Durability::Always)).await.expect("an engine");
-        let begun = world.disk.content(&segment(2)).expect("a new segment");
-        db.put("later", "write").await.expect("a write");
-        let written = world.disk.content(&segment(2)).expect("a new segment");
-
-        let last_record = (60..log.len()).rev().find(|offset| !is_inside_a_record(&log, *offset)).expect("a record");
-        let interrupted = |next: &[u8]| {
-            let disk =
-                altered(&killed, &segment(1), &[&log[..last_record], &vec![0; log.len() - last_record]].concat());
-            disk.plant(&PathBuf::from(format!("{}.copy", segment(1).display())), &log);
-            disk.plant(&segment(2), next);
-            disk
-        };
-        for next in [&begun[..], &begun[..20]] {
-            let world = MemoryWorld::on(interrupted(next));
-            for _ in 0..2 {
-                let (db, _) = world.open(Options::default()).await.expect("the tail is torn");
-                assert_eq!(numbered_prefix(&db, WRITES).await, WRITES - 1);
-                db.close().await.expect("closing");
-            }
-        }
-        assert_eq!(refusal(&interrupted(&written)).await.0, segment(1), "a segment with writes is never discarded");
-    });
-}
