@@ -18,6 +18,7 @@
 //! ```
 //!
 //! The other modules are re-exported from packages of their own; see `docs/architecture.md`.
+//! The path of one write is described in `runner/src/lib.rs`.
 
 #![warn(missing_docs, unreachable_pub)]
 
