@@ -23,7 +23,7 @@ use crate::format::record::Body;
 use crate::format::segment::is_segment;
 use crate::format::{Fault, Sequence};
 use crate::version::{VersionState, manifest_name, read_current};
-use crate::wal::{ADVICE, Chain, Damage, Ending, LogStart, Reader, Record, segment_name, segment_number, walk};
+use crate::wal::{ADVICE, Chain, Damage, Ending, LogStart, Reader, Record, Source, segment_name, segment_number, walk};
 use crate::world::{Disk, DiskErrorKind, File};
 
 const TORN_ADVICE: &str = "no action needed: opening saves a copy of these bytes and truncates them (if the \
@@ -179,8 +179,9 @@ pub async fn wal<D: Disk>(
         if let Some(needed) = needed.filter(|needed| needed.number == *number) {
             dump.chain = Chain::at(needed.previous, needed.next_sequence);
         }
-        let reader = Reader::open(disk, path, *number).await?;
-        dump.segment(reader, &path.join(segment_name(*number)), index + 1 < numbers.len()).await?;
+        let file = path.join(Source::of(disk, path, &entries, *number).await?.name(*number));
+        let reader = Reader::open_file(disk, file.clone(), *number).await?;
+        dump.segment(reader, &file, index + 1 < numbers.len()).await?;
     }
     Ok(dump.summary)
 }

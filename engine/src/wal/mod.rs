@@ -12,6 +12,7 @@
 //!   reader     reads records in bounded memory, and diagnoses the first unreadable one
 //!   classify   classifies unreadable bytes as a torn tail or as corruption; pure
 //!   walk       validates one segment against the preceding log; shared by recovery and `inspect`
+//!   source     chooses between a segment and the copy that an interrupted recovery left
 //!   recovery   reads the whole log, and only then sets the torn tail aside
 //! ```
 //!
@@ -22,6 +23,7 @@ mod classify;
 mod names;
 mod reader;
 mod recovery;
+mod source;
 mod walk;
 mod writer;
 
@@ -30,5 +32,6 @@ pub(crate) use names::{segment_name, segment_number};
 pub(crate) use reader::{Reader, Record, Step};
 pub(crate) use recovery::{Log, LogStart, Repaired, read_log, repair, replace_last};
 pub use recovery::{Recovery, TornTail};
+pub(crate) use source::Source;
 pub(crate) use walk::{Chain, walk};
 pub(crate) use writer::{Append, Counters, Writer, begin_empty};

@@ -17,8 +17,8 @@
 //! the kernel serves bytes that never reached the disk and marks them clean, so no later sync writes them (Rebello et al., ATC 2020).
 //! Only the last segment can be affected, because no segment is created after a failed sync. The copy replaces the segment only once
 //! the next segment records its length. Damage to the copy is then detected as corruption; in a last segment it could pass for a torn
-//! tail and discard durable writes. If a full disk leaves no space for the copy, the segment stays as it is and the caller must flush
-//! its contents to a table first.
+//! tail and discard durable writes. A repeated recovery reads an intact copy in place of its segment (`source`), and never discards
+//! it. If a full disk leaves no space for the copy, the segment stays as it is and the caller must flush its contents to a table first.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -30,6 +30,7 @@ use super::names::{
     copied_number, copy_name, is_temporary, next_number, segment_name, segment_number, tail_name, temporary_path,
 };
 use super::reader::{Reader, Record};
+use super::source::Source;
 use super::walk::{Chain, walk};
 use crate::error::Error;
 use crate::format::operation::OperationRef;
@@ -106,8 +107,17 @@ pub(crate) struct Log {
     /// The last segment with a valid start record, which repair rewrites.
     last_begun: Option<u32>,
     temporaries: Vec<String>,
-    /// Segments with a leftover copy, and whether their successor had started, which makes the replacement due.
-    copies: Vec<(u32, bool)>,
+    copies: Vec<Leftover>,
+}
+
+/// A copy that an interrupted recovery left.
+#[derive(Debug)]
+struct Leftover {
+    number: u32,
+    /// Whether it was read in place of its segment.
+    is_intact: bool,
+    /// Whether the next segment had started, which makes the replacement due.
+    is_due: bool,
 }
 
 /// Reads the WAL in `directory`, whose listing is `entries`, starting at `from` (or at the beginning), and passes every write to
@@ -135,10 +145,13 @@ pub(crate) async fn read_log<D: Disk>(
             }
         }
     };
+    let mut intact_copies = Vec::new();
     for (index, number) in numbers.iter().enumerate() {
-        let mut reader = Reader::open(disk, directory, *number).await?;
-        let has_successor = index + 1 < numbers.len();
-        let ending = walk(&mut reader, has_successor, &mut chain, &mut visit_record).await?;
+        let source = Source::of(disk, directory, entries, *number).await?;
+        intact_copies.extend((source == Source::Copy).then_some(*number));
+        let mut reader = Reader::open_file(disk, directory.join(source.name(*number)), *number).await?;
+        let is_synced = index + 1 < numbers.len() || source == Source::Copy;
+        let ending = walk(&mut reader, is_synced, &mut chain, &mut visit_record).await?;
         bytes_read += reader.file_bytes();
         bytes += match &ending {
             Ending::Whole { .. } => reader.file_bytes(),
@@ -173,7 +186,11 @@ pub(crate) async fn read_log<D: Disk>(
         copies: entries
             .iter()
             .filter_map(|entry| copied_number(&entry.name))
-            .map(|copied| (copied, began.contains(&copied) && began.last() != Some(&copied)))
+            .map(|number| Leftover {
+                number,
+                is_intact: intact_copies.contains(&number),
+                is_due: began.contains(&number) && began.last() != Some(&number),
+            })
             .collect(),
         temporaries: entries.iter().map(|entry| entry.name.clone()).filter(|name| is_temporary(name)).collect(),
     })
@@ -199,17 +216,8 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
         // copy would pass for a complete one.
         disk.sync_dir(directory).await?;
     }
-    for (number, was_to_replace) in &log.copies {
-        let old_copy = directory.join(copy_name(*number));
-        if *was_to_replace {
-            // The segment was just validated but the old copy was not, so copy it again. The old copy gives up its space and keeps
-            // its name, which is the only record that the replacement is due.
-            disk.open(&old_copy, Access::Append).await?.truncate(0).await?;
-            write_anew(disk, directory, *number).await?;
-            replace(disk, directory, *number).await?;
-        } else {
-            disk.remove(&old_copy).await?;
-        }
+    for leftover in &log.copies {
+        settle(disk, directory, leftover).await?;
     }
     let mut torn_tail = None;
     match &log.last {
@@ -237,8 +245,9 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
         }
     }
     let mut copied = log.last_begun;
-    if let Some(number) = log.last_begun {
-        match write_anew(disk, directory, number).await {
+    let has_copy = |number| log.copies.iter().any(|copy| copy.number == number && copy.is_intact);
+    if let Some(number) = log.last_begun.filter(|number| !has_copy(*number)) {
+        match copy_segment(disk, directory, number).await {
             Err(error) if is_full && error.kind == DiskErrorKind::NoSpace => {
                 disk.remove(&temporary_path(&directory.join(copy_name(number)))).await?;
                 copied = None;
@@ -251,6 +260,23 @@ pub(crate) async fn repair<D: Disk>(disk: &D, directory: &Path, log: &Log, is_fu
     Ok(Repaired { recovery, copied, is_uncopied: copied != log.last_begun })
 }
 
+/// Completes the replacement that a leftover copy was made for, if it is due. Otherwise, keeps the copy only if it is intact.
+async fn settle<D: Disk>(disk: &D, directory: &Path, leftover: &Leftover) -> Result<(), DiskError> {
+    let Leftover { number, is_intact, is_due } = *leftover;
+    let path = directory.join(copy_name(number));
+    match (is_intact, is_due) {
+        (true, false) => Ok(()),
+        (true, true) => replace(disk, directory, number).await,
+        (false, false) => disk.remove(&path).await,
+        (false, true) => {
+            // The damaged copy gives up its space and keeps its name, which is the only record that the replacement is due.
+            disk.open(&path, Access::Append).await?.truncate(0).await?;
+            copy_segment(disk, directory, number).await?;
+            replace(disk, directory, number).await
+        }
+    }
+}
+
 /// Replaces the last segment with its copy. The next segment must already exist.
 pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: &Repaired) -> Result<(), DiskError> {
     match repaired.copied {
@@ -260,7 +286,7 @@ pub(crate) async fn replace_last<D: Disk>(disk: &D, directory: &Path, repaired: 
 }
 
 /// Copies a segment, for [`replace`].
-async fn write_anew<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
+async fn copy_segment<D: Disk>(disk: &D, directory: &Path, number: u32) -> Result<(), DiskError> {
     let segment = directory.join(segment_name(number));
     let end = disk.open(&segment, Access::Read).await?.len().await?;
     copy(disk, &segment, 0..end, &directory.join(copy_name(number))).await

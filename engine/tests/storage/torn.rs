@@ -313,3 +313,39 @@ fn an_atomic_batch_is_recovered_whole_or_not_at_all() {
         assert_eq!(names.len(), 6, "lock, marker, reserve, one segment, one manifest and the pointer to it");
     });
 }
+
+/// The sync of the last write failed. A restart saw the write in the page cache and copied the segment. Then the power failed, before the
+/// copy had replaced the segment.
+#[test]
+fn the_copy_of_an_interrupted_recovery_is_read_in_place_of_its_segment() {
+    run(async {
+        let killed = small_log(with(Durability::Always), false).await;
+        let log = killed.content(&segment(1)).expect("a log");
+        let world = MemoryWorld::on(killed.after_kill());
+        world.open(with(Durability::Always)).await.expect("an engine");
+        let begun = world.disk.content(&segment(2)).expect("a new segment");
+
+        let last_record = (60..log.len()).rev().find(|offset| !is_inside_a_record(&log, *offset)).expect("a record");
+        let zeroed = [&log[..last_record], &vec![0; log.len() - last_record]].concat();
+        let interrupted = |original: &[u8], copy: &[u8], next: Option<&[u8]>| {
+            let disk = altered(&killed, &segment(1), original);
+            disk.plant(&PathBuf::from(format!("{}.copy", segment(1).display())), copy);
+            next.inspect(|next| disk.plant(&segment(2), next));
+            disk
+        };
+        let (whole, short) = (&log[..], &log[..last_record]);
+        for next in [Some(&begun[..]), Some(&begun[..20]), None] {
+            for (original, copy) in
+                [(&zeroed[..], whole), (short, whole), (whole, &zeroed), (whole, short), (whole, &[])]
+            {
+                let world = MemoryWorld::on(interrupted(original, copy, next));
+                for _ in 0..2 {
+                    let (db, _) = world.open(Options::default()).await.expect("one file is complete");
+                    assert_eq!(numbered_prefix(&db, WRITES).await, WRITES);
+                    db.close().await.expect("closing");
+                }
+            }
+        }
+        assert_eq!(refusal(&interrupted(&zeroed, &zeroed, Some(&begun))).await.0, segment(1));
+    });
+}
