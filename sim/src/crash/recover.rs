@@ -72,6 +72,11 @@ pub(super) struct Interrupted {
 }
 
 impl Interrupted {
+    /// The boundaries before the open completed.
+    pub(super) fn opening(&self) -> &[Boundary] {
+        &self.boundaries[..self.opened_at as usize]
+    }
+
     /// What must hold between boundary number `boundary` and the next.
     pub(super) fn bounds(&self, boundary: usize) -> Bounds {
         let Bounds { at_least, at_most, end } = self.log.bounds(boundary);

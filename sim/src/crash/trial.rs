@@ -2,8 +2,9 @@
 //!
 //! ```text
 //!   call n fails ─▶ the engine becomes read-only ─┬─▶ power lost: each survivor opens with all durable writes
-//!                                                 ╰─▶ killed, recovered, written to ─▶ power lost: the same, or an error
-//!                                                     naming a file (a failed sync left unwritten pages marked clean)
+//!                                                 ╰─▶ killed, recovered, written to ─▶ power lost: the same. A failed sync
+//!                                                     leaves unwritten pages marked clean, so then the power also fails at
+//!                                                     each boundary of the recovery
 //!   call n of recovery fails ─▶ an error ─▶ recovered
 //!   corruption ─▶ see `damage`
 //! ```
@@ -19,7 +20,7 @@ use super::disk_states::{survivors, uniform};
 use super::ledger::{Bounds, Ledger, Log};
 use super::live::{DIRECTORY, Lived, live};
 use super::plan::Plan;
-use super::recover::{Unfit, recover, recover_recording};
+use super::recover::{Interrupted, Unfit, recover, recover_recording};
 use super::{Phase, Trial, Violation, caught};
 use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, Survival};
 
@@ -239,8 +240,7 @@ fn fail_living(plan: &Arc<Plan>, seed: u64, failing: Failing, rng: &mut Rng) -> 
         let recovered = recover(&found, seed, &plan.options, &log, bounds);
         recovered.map_err(|unfit| format!("after `{error}` and a power loss ({survivor:?}), {unfit}"))?;
     }
-    let may_refuse = matches!(failing, Failing::Sync(_));
-    killed_and_recovered(&machine, plan, &log, bounds, may_refuse, rng)
+    killed_and_recovered(&machine, plan, &log, bounds, failing, rng)
         .map(Some)
         .map_err(|message| format!("after `{error}` {message}"))
 }
@@ -251,19 +251,33 @@ fn killed_and_recovered(
     plan: &Plan,
     log: &Log,
     bounds: Bounds,
-    may_refuse: bool,
+    failing: Failing,
     rng: &mut Rng,
 ) -> Result<Ending, String> {
     machine.rest(OUTAGE);
     let recovered = recover_recording(machine, rng.next_u64(), &plan.options, log, bounds);
     let (_, interrupted) = recovered.map_err(|unfit| format!("and a restart, {unfit}"))?;
+    if matches!(failing, Failing::Sync(_)) {
+        interrupt(plan, &interrupted, rng)?;
+    }
     machine.power_loss(Survival::Random);
     let all = Bounds { at_least: interrupted.log.len(), at_most: interrupted.log.len(), end: bounds.end };
     match recover(machine, rng.next_u64(), &plan.options, &interrupted.log, all) {
         Ok(_) => Ok(Ending::Right),
-        Err(Unfit::Refused(Error::Corrupt { .. } | Error::MarkerDamaged { .. })) if may_refuse => Ok(Ending::Refused),
         Err(unfit) => Err(format!("a restart and a power loss, {unfit}")),
     }
+}
+
+/// Cuts the power at each boundary of a recovery.
+fn interrupt(plan: &Plan, interrupted: &Interrupted, rng: &mut Rng) -> Result<(), String> {
+    for (number, boundary) in interrupted.opening().iter().enumerate() {
+        let survivors = survivors(&boundary.image, SURVIVORS_MOST, rng);
+        let (survivor, seed) = (&survivors[rng.below(survivors.len() as u64) as usize], rng.next_u64());
+        let found = SoloMachine::found(&boundary.image, survivor, DiskSettings::default(), seed);
+        recover(&found, seed, &plan.options, &interrupted.log, interrupted.bounds(number))
+            .map_err(|unfit| format!("and a power loss at boundary {number} of the restart ({survivor:?}), {unfit}"))?;
+    }
+    Ok(())
 }
 
 /// Injects an I/O error during recovery.
@@ -291,8 +305,7 @@ fn fail_recovering(
         Err(Error::Disk(_) | Error::OutOfSpace { .. }) => {}
         Err(error) => return Err(format!("a failed I/O call was reported as `{error}`")),
     }
-    let may_refuse = matches!(failing, Failing::Sync(_));
-    killed_and_recovered(&machine, plan, log, bounds, may_refuse, rng).map(Some)
+    killed_and_recovered(&machine, plan, log, bounds, failing, rng).map(Some)
 }
 
 /// Injects short or misdirected reads. Each result must be correct or an error, or recovery must report a truncated WAL. Once
