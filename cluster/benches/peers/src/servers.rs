@@ -1,0 +1,203 @@
+//! Starts the processes of a system on loopback, in a new folder, and stops them.
+//!
+//! Apart from addresses and durability, every system has its default settings.
+
+use std::fs::{self, File};
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant};
+
+use mongodb::bson::doc;
+use tokio::sync::OnceCell;
+
+use crate::Failure;
+use crate::loads::{Load, System};
+use crate::session::{LINEARIZABLE, Session};
+
+const START: Duration = Duration::from_secs(60);
+
+/// The unit of CPU times in `/proc`.
+const TICK_MICROS: u64 = 10_000;
+
+/// The programs to measure.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Programs {
+    /// The program to measure.
+    #[arg(long, value_name = "FILE", default_value = "target/release/stormglass")]
+    stormglass: PathBuf,
+    /// On Debian: apt-get install etcd-server.
+    #[arg(long, value_name = "FILE", default_value = "etcd")]
+    etcd: PathBuf,
+    /// From the conda-forge package mongodb.
+    #[arg(long, value_name = "FILE", default_value = "mongod")]
+    mongod: PathBuf,
+    /// From the conda-forge package valkey-server.
+    #[arg(long, value_name = "FILE", default_value = "valkey-server")]
+    valkey: PathBuf,
+}
+
+/// A running system. Dropping it kills its processes and, unless it failed to start, removes their folder.
+pub(crate) struct Servers {
+    pub(crate) system: System,
+    pub(crate) version: String,
+    pub(crate) addresses: Vec<String>,
+    /// The HTTP addresses of Stormglass, or the peer addresses of etcd.
+    pub(crate) others: Vec<String>,
+    /// Whether every random key has a value.
+    pub(crate) is_filled: AtomicBool,
+    mongo: OnceCell<mongodb::Client>,
+    program: PathBuf,
+    folder: PathBuf,
+    processes: Vec<Child>,
+    has_started: bool,
+}
+
+impl Servers {
+    pub(crate) async fn start(system: System, programs: &Programs, parent: &Path) -> Result<Self, Failure> {
+        let (program, count) = match system {
+            System::Cluster => (&programs.stormglass, 3),
+            System::Single => (&programs.stormglass, 1),
+            System::Etcd => (&programs.etcd, 3),
+            System::Mongo => (&programs.mongod, 3),
+            System::Valkey => (&programs.valkey, 1),
+        };
+        let version = output(program, &["--version"])?;
+        let number =
+            version.split([' ', '=', '\n']).map(|word| word.trim_start_matches('v')).find(|word| word.contains('.'));
+        let version = format!("{} {}", system.name(), number.unwrap_or_default());
+        let folder = std::path::absolute(parent)?.join(format!("{system:?}-{}", std::process::id()));
+        fs::create_dir_all(parent).and_then(|()| fs::create_dir(&folder))?;
+        let mut addresses = free_addresses(2 * count)?;
+        let (others, program, is_filled) = (addresses.split_off(count), program.clone(), AtomicBool::new(false));
+        let mut servers = Self {
+            system,
+            version,
+            addresses,
+            others,
+            is_filled,
+            mongo: OnceCell::new(),
+            program,
+            folder,
+            processes: Vec::new(),
+            has_started: false,
+        };
+        (0..count).try_for_each(|member| servers.spawn(member))?;
+        let started = servers.form().await;
+        started
+            .map_err(|error| format!("{} did not start: {error}; see {}", servers.version, servers.folder.display()))?;
+        servers.has_started = true;
+        Ok(servers)
+    }
+
+    fn spawn(&mut self, member: usize) -> Result<(), Failure> {
+        let (name, address, other) = (format!("n{}", member + 1), &self.addresses[member], &self.others[member]);
+        let (data, port) = (self.folder.join(&name), address.rsplit(':').next().unwrap_or_default());
+        fs::create_dir(&data)?;
+        let mut command = Command::new(&self.program);
+        match self.system {
+            System::Cluster | System::Single => {
+                let config = self.folder.join(format!("{name}.yaml"));
+                let nodes = (1..).zip(&self.addresses).map(|(number, address)| format!("  n{number}: {address}\n"));
+                fs::write(&config, format!("node: {name}\ndata: {name}\nnodes:\n{}", nodes.collect::<String>()))?;
+                command.args(["serve", "--http", other, "--config"]).arg(config)
+            }
+            System::Etcd => {
+                let members = (1..).zip(&self.others).map(|(number, peer)| format!("n{number}=http://{peer}"));
+                let (client, peer) = (format!("http://{address}"), format!("http://{other}"));
+                command.args(["--name", &name, "--initial-cluster", &members.collect::<Vec<_>>().join(",")]);
+                command.args(["--listen-client-urls", &client, "--advertise-client-urls", &client]);
+                command
+                    .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer, "--data-dir"])
+                    .arg(data)
+            }
+            System::Mongo => command
+                .args(["--replSet", "peers", "--bind_ip", "127.0.0.1", "--port", port, "--nounixsocket", "--dbpath"])
+                .arg(data),
+            System::Valkey => command
+                .args(["--bind", "127.0.0.1", "--port", port, "--appendonly", "yes", "--appendfsync", "always"])
+                .args(["--save", "", "--dir"])
+                .arg(data),
+        };
+        let log = File::create(self.folder.join(format!("{name}.log")))?;
+        self.processes.push(command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).spawn()?);
+        Ok(())
+    }
+
+    /// Waits until a write through every member succeeds.
+    async fn form(&self) -> Result<(), Failure> {
+        if self.system == System::Mongo {
+            let members: Vec<_> =
+                (0..).zip(&self.addresses).map(|(id, host)| doc! { "_id": id, "host": host }).collect();
+            let direct = format!("mongodb://{}/?directConnection=true", self.addresses[0]);
+            let admin = mongodb::Client::with_uri_str(direct).await?.database("admin");
+            let initiate = doc! { "replSetInitiate": { "_id": "peers", "members": members } };
+            retry(async || Ok(admin.run_command(initiate.clone()).await.map(drop)?)).await?;
+        }
+        for client in 0..self.addresses.len() as u64 {
+            retry(async || Session::open(self, Load::QuorumPut, client).await?.put("ready", "yes").await).await?;
+        }
+        if self.system == System::Cluster {
+            let node = &self.addresses[0];
+            output(&self.program, &["keyspace", "create", LINEARIZABLE, "--conflict", "linearizable", "--node", node])?;
+        }
+        Ok(())
+    }
+
+    /// The client of a replica set. Sessions share it, and it opens a connection for each request in flight.
+    pub(crate) async fn mongo(&self) -> Result<&mongodb::Client, Failure> {
+        let options = "replicaSet=peers&w=majority&journal=true&readConcernLevel=majority&maxPoolSize=1000";
+        let uri = format!("mongodb://{}/?{options}", self.addresses.join(","));
+        Ok(self.mongo.get_or_try_init(|| mongodb::Client::with_uri_str(uri)).await?)
+    }
+
+    /// The user and system time of all its processes so far.
+    pub(crate) fn cpu_micros(&self) -> Result<u64, Failure> {
+        let mut ticks = 0;
+        for process in &self.processes {
+            let stat = fs::read_to_string(format!("/proc/{}/stat", process.id()))?;
+            // Fields 14 and 15 of proc_pid_stat(5). The second one, in parentheses, may contain spaces.
+            for field in stat.rsplit(") ").next().unwrap_or_default().split(' ').skip(11).take(2) {
+                ticks += field.parse::<u64>()?;
+            }
+        }
+        Ok(ticks * TICK_MICROS)
+    }
+}
+
+impl Drop for Servers {
+    fn drop(&mut self) {
+        for process in &mut self.processes {
+            let _ = process.kill();
+            let _ = process.wait();
+        }
+        if self.has_started {
+            let _ = fs::remove_dir_all(&self.folder);
+        }
+    }
+}
+
+fn free_addresses(count: usize) -> Result<Vec<String>, Failure> {
+    let listeners: Vec<TcpListener> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
+    listeners.iter().map(|listener| Ok(listener.local_addr()?.to_string())).collect()
+}
+
+fn output(program: &Path, arguments: &[&str]) -> Result<String, Failure> {
+    let output = Command::new(program).args(arguments).output();
+    let output = output.map_err(|error| format!("cannot run {}: {error}; see --help", program.display()))?;
+    match output.status.success() {
+        true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+        false => Err(format!("{}: {}", program.display(), String::from_utf8_lossy(&output.stderr)).into()),
+    }
+}
+
+async fn retry(attempt: impl AsyncFn() -> Result<(), Failure>) -> Result<(), Failure> {
+    let deadline = Instant::now() + START;
+    loop {
+        match attempt().await {
+            Err(_) if Instant::now() < deadline => tokio::time::sleep(Duration::from_millis(200)).await,
+            result => return result,
+        }
+    }
+}
