@@ -20,7 +20,7 @@ use super::disk_states::{survivors, uniform};
 use super::ledger::{Bounds, Ledger, Log};
 use super::live::{DIRECTORY, Lived, live};
 use super::plan::Plan;
-use super::recover::{Interrupted, Unfit, recover, recover_recording};
+use super::recover::{Interrupted, recover, recover_recording};
 use super::{Phase, Trial, Violation, caught};
 use crate::world::{Boundary, DiskImage, DiskSettings, OUTAGE, SoloMachine, Survival};
 
