@@ -214,10 +214,8 @@ impl<W: ClusterWorld> Node<W> {
     /// Serves until the task that runs it is cancelled, or the process ends.
     pub async fn serve(&self) {
         self.start_workers();
-        loop {
-            let (from, frame) = self.world().network().recv().await;
-            self.parts.inbox.receive(from, frame);
-        }
+        let parts = self.parts.clone();
+        self.world().network().deliver_to(move |from, frame| parts.inbox.receive(from, frame)).await;
     }
 
     fn start_workers(&self) {

@@ -8,9 +8,9 @@
 //!   quantity                  sizes and counts with units
 //! ```
 //!
-//! Each trait documents what it does and does not guarantee. Methods other than `Disk::open_files_most` have no default body, so an
-//! incomplete implementation does not compile. Dispatch is static. Functions take the narrowest trait they need: one that only reads
-//! files is generic over `Disk`, not `World`.
+//! Each trait documents what it does and does not guarantee. Only optional optimisations have a default body, so an incomplete
+//! implementation does not compile. Dispatch is static. Functions take the narrowest trait they need: one that only reads files is
+//! generic over `Disk`, not `World`.
 
 pub mod buggify;
 pub mod clock;

@@ -105,4 +105,14 @@ pub trait Network: Clone + Send + Sync + 'static {
     fn send(&self, to: Peer, frame: Bytes);
     /// The next frame that arrives. One task at a time receives; dropping the future loses no frame.
     fn recv(&self) -> impl Future<Output = (Peer, Bytes)> + Send;
+    /// Passes every frame to `receiver` until the future is dropped; it never completes. It takes the place of `recv`. Frames of
+    /// different senders may be passed on several threads at once, so `receiver` must not block.
+    fn deliver_to(&self, receiver: impl Fn(Peer, Bytes) + Send + Sync + 'static) -> impl Future<Output = ()> + Send {
+        async move {
+            loop {
+                let (from, frame) = self.recv().await;
+                receiver(from, frame);
+            }
+        }
+    }
 }

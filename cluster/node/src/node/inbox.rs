@@ -1,4 +1,4 @@
-//! Dispatches incoming frames. Nothing here blocks; slow work runs in its own task.
+//! Dispatches incoming frames. Connections call it concurrently. Nothing here blocks; slow work runs in its own task.
 //!
 //! ```text
 //!   client request ──▶ deduplicate ──▶ Service        replica request ─────────▶ ReplicaService

@@ -5,10 +5,16 @@
 //!   inbox ◀──backpressure──── decoder ◀──────────────read───────────────────── socket
 //! ```
 //!
-//! One task runs both directions, so they end together. The writer is polled first and yields after every batch, so that neither
+//! One task runs both directions, so they end together. The writer is polled first and yields between batches, so that neither
 //! direction can starve the other. A full inbox stops reading but not writing: TCP then slows the sender, whose queue fills and
 //! drops frames. Because sends never block, nodes cannot deadlock on each other.
+//!
+//! Between nodes, the writer yields after every batch, so that the frames of all runnable requests share the next write. A client has
+//! one request in flight, and a reply that is ready as soon as its request was read is written in the same poll.
 
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
 use std::time::Duration;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
@@ -20,6 +26,7 @@ use super::close_reason::Ending;
 use super::frame::{Decoder, HEADER_BYTES, header};
 use super::guard::{Channel, Stream};
 use super::inbox::InboxSender;
+use super::network::Shared;
 use super::queue::Queue;
 use crate::world::Peer;
 
@@ -51,12 +58,12 @@ pub(super) fn prepare(stream: &TcpStream) {
 }
 
 /// Transfers frames in both directions until the connection ends, and returns the reason.
-pub(super) async fn run(Channel { peer, stream }: Channel, outgoing: &Queue, inbox: &InboxSender) -> Ending {
+pub(super) async fn run(Channel { peer, stream }: Channel, outgoing: &Queue, shared: &Shared) -> Ending {
     match stream {
-        Stream::Plain(mut stream) => transfer(stream.split(), peer, outgoing, inbox).await,
+        Stream::Plain(mut stream) => transfer(stream.split(), peer, outgoing, shared).await,
         Stream::Guarded(stream, distrusted) => tokio::select! {
             biased;
-            ending = transfer(tokio::io::split(stream), peer, outgoing, inbox) => ending,
+            ending = transfer(tokio::io::split(stream), peer, outgoing, shared) => ending,
             ending = distrusted => ending,
         },
     }
@@ -66,13 +73,26 @@ async fn transfer(
     (reader, writer): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin),
     peer: Peer,
     outgoing: &Queue,
-    inbox: &InboxSender,
+    shared: &Shared,
 ) -> Ending {
-    tokio::select! {
-        biased;
-        ending = write_frames(writer, outgoing) => ending,
-        ending = read_frames(reader, peer, inbox, STANDSTILL_MAX) => ending,
-    }
+    let coalesces = matches!((shared.identity, peer), (Peer::Node(_), Peer::Node(_)));
+    let mut writing = pin!(write_frames(writer, outgoing, coalesces));
+    let mut reading = pin!(read_frames(reader, peer, &shared.inbox, STANDSTILL_MAX));
+    poll_fn(|context| {
+        if let Poll::Ready(ending) = writing.as_mut().poll(context) {
+            return Poll::Ready(ending);
+        }
+        if matches!(peer, Peer::Node(_)) {
+            return reading.as_mut().poll(context);
+        }
+        // A task that wakes itself also wakes an idle thread of the runtime.
+        outgoing.mute();
+        match reading.as_mut().poll(context) {
+            Poll::Pending => writing.as_mut().poll(context),
+            ended => ended,
+        }
+    })
+    .await
 }
 
 async fn read_frames(
@@ -119,13 +139,15 @@ async fn read_frames(
     }
 }
 
-async fn write_frames(mut writer: impl AsyncWrite + Unpin, outgoing: &Queue) -> Ending {
+async fn write_frames(mut writer: impl AsyncWrite + Unpin, outgoing: &Queue, coalesces: bool) -> Ending {
     let mut batch = BytesMut::with_capacity(BATCH_BYTES);
     while let Some(frames) = outgoing.take(BATCH_BYTES).await {
         if let Err(error) = write_batch(&mut writer, &mut batch, &frames).await {
             return error.into();
         }
-        tokio::task::yield_now().await;
+        if coalesces || !outgoing.is_empty() {
+            tokio::task::yield_now().await;
+        }
     }
     Ending::Replaced
 }

@@ -69,7 +69,8 @@ pub(super) struct Decoder {
 impl Decoder {
     /// The buffer to append input to. It always has spare capacity.
     pub(super) fn room(&mut self) -> &mut BytesMut {
-        if self.arrived.capacity() == self.arrived.len() {
+        // An empty buffer starts over, so that small frames keep using the same cache lines.
+        if self.arrived.is_empty() || self.arrived.capacity() == self.arrived.len() {
             self.arrived.reserve(READ_BYTES);
         }
         &mut self.arrived

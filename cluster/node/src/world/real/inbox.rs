@@ -1,16 +1,20 @@
-//! The receive queue shared by all connections, bounded in frames and bytes.
+//! Where all connections put their frames: a receiver that they call directly, or else a queue. It is bounded in frames and bytes.
 //!
 //! ```text
-//!   connection 1 ──put, waits for space──┐
-//!   connection 2 ──put, waits for space──┼──▶ [ (from, frame) ... ] ──recv──▶ the node's one receiving task
-//!   loopback     ──offer, never waits────┘      a frame's bytes are released when its last slice is dropped
+//!   connection 1 ──put, waits for space──┬──▶ the receiver, on the connection's own task
+//!   connection 2 ──put, waits for space──┤
+//!   loopback     ──offer, never waits────┴──▶ [ (from, frame) ... ] ──▶ recv
 //! ```
+//!
+//! A frame's bytes are released when its last slice is dropped.
 //!
 //! Clients and nodes have separate byte budgets, so that requests waiting on other nodes cannot block those nodes' replies. Slow
 //! processing applies backpressure to the sender.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 
@@ -28,10 +32,22 @@ impl AsRef<[u8]> for Held {
     }
 }
 
+type Receiver = Box<dyn Fn(Peer, Bytes) + Send + Sync>;
+
+/// Removes the receiver when it is dropped.
+struct Installed<'a>(&'a ArcSwapOption<Receiver>);
+
+impl Drop for Installed<'_> {
+    fn drop(&mut self) {
+        self.0.store(None);
+    }
+}
+
 /// The sending half, used by connections.
 #[derive(Clone)]
 pub(super) struct InboxSender {
     frames: mpsc::Sender<(Peer, Bytes)>,
+    receiver: Arc<ArcSwapOption<Receiver>>,
     of_nodes: Arc<Semaphore>,
     of_clients: Arc<Semaphore>,
     /// Budget for large client frames that are still being received.
@@ -41,15 +57,23 @@ pub(super) struct InboxSender {
 /// The receiving half.
 pub(super) struct Inbox {
     frames: Mutex<mpsc::Receiver<(Peer, Bytes)>>,
+    receiver: Arc<ArcSwapOption<Receiver>>,
 }
 
 /// Creates an inbox. Nodes and clients each get `bytes_max`, raised to at least the maximum frame size.
 pub(super) fn inbox(frames_max: usize, bytes_max: usize) -> (InboxSender, Inbox) {
-    let (sender, receiver) = mpsc::channel(frames_max.max(1));
+    let (sender, queued) = mpsc::channel(frames_max.max(1));
+    let receiver = Arc::new(ArcSwapOption::empty());
     let room = || Arc::new(Semaphore::new(bytes_max.clamp(MAX_FRAME_BYTES, Semaphore::MAX_PERMITS)));
     (
-        InboxSender { frames: sender, of_nodes: room(), of_clients: room(), arriving: room() },
-        Inbox { frames: Mutex::new(receiver) },
+        InboxSender {
+            frames: sender,
+            receiver: Arc::clone(&receiver),
+            of_nodes: room(),
+            of_clients: room(),
+            arriving: room(),
+        },
+        Inbox { frames: Mutex::new(queued), receiver },
     )
 }
 
@@ -68,9 +92,12 @@ impl InboxSender {
 
     /// Adds a frame, waiting for space. Drops it if the receiver is gone.
     pub(super) async fn put(&self, from: Peer, frame: Bytes) {
-        if let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await {
-            let _ = self.frames.send((from, Bytes::from_owner(Held { frame, _room: room }))).await;
+        let Ok(room) = self.room(from).acquire_many_owned(frame.len() as u32).await else { return };
+        let frame = Bytes::from_owner(Held { frame, _room: room });
+        if let Some(receiver) = &*self.receiver.load() {
+            return pass(receiver, from, frame);
         }
+        let _ = self.frames.send((from, frame)).await;
     }
 
     /// Adds a frame if there is space now, and returns whether it did.
@@ -89,6 +116,21 @@ impl Inbox {
             None => std::future::pending().await,
         }
     }
+
+    /// Passes all frames to `receiver`, until the future is dropped.
+    pub(super) async fn deliver_to(&self, receiver: Receiver) {
+        let (receiver, _installed) = (Arc::new(receiver), Installed(&self.receiver));
+        self.receiver.store(Some(Arc::clone(&receiver)));
+        loop {
+            let (from, frame) = self.recv().await;
+            pass(&receiver, from, frame);
+        }
+    }
+}
+
+/// A panic loses the frame, but not the connection: nothing would restart a link's task.
+fn pass(receiver: &Receiver, from: Peer, frame: Bytes) {
+    let _ = catch_unwind(AssertUnwindSafe(|| receiver(from, frame)));
 }
 
 #[cfg(test)]
@@ -116,6 +158,24 @@ mod tests {
         assert_eq!(inbox.recv().await.1.len(), MAX_FRAME_BYTES);
         put.await;
         assert_eq!(inbox.recv().await, (FROM, Bytes::from_static(b"waits")));
+    }
+
+    #[tokio::test]
+    async fn a_receiver_gets_earlier_frames_and_survives_a_panic_until_it_is_removed() {
+        let ((sender, inbox), (received, mut frames)) = (inbox(10, 0), mpsc::unbounded_channel());
+        sender.put(FROM, Bytes::from_static(b"earlier")).await;
+        let mut delivering = Box::pin(inbox.deliver_to(Box::new(move |_, frame| {
+            assert_ne!(frame, "fatal");
+            let _ = received.send(frame);
+        })));
+        assert!(poll_fn(|context| Poll::Ready(delivering.as_mut().poll(context))).await.is_pending());
+        sender.put(FROM, Bytes::from_static(b"fatal")).await;
+        sender.put(FROM, Bytes::from_static(b"direct")).await;
+        drop(delivering);
+        sender.put(FROM, Bytes::from_static(b"later")).await;
+        assert_eq!([frames.recv().await, frames.recv().await], [Some("earlier".into()), Some("direct".into())]);
+        assert_eq!(frames.recv().await, None);
+        assert_eq!(inbox.recv().await.1, "later");
     }
 
     #[tokio::test]

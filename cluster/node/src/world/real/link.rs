@@ -112,7 +112,7 @@ impl Link {
         *locked(&self.last_ending) = None;
         self.connections.fetch_add(1, Ordering::Relaxed);
         self.connected.store(true, Ordering::Relaxed);
-        let ending = connection::run(channel, &self.queue, &shared.inbox).await;
+        let ending = connection::run(channel, &self.queue, shared).await;
         self.connected.store(false, Ordering::Relaxed);
         ending
     }

@@ -117,7 +117,7 @@ async fn serve_node(channel: Channel, node: NodeId, shared: &Shared) -> Ending {
         return Ending::UnknownNode(peer);
     }
     let nothing = Queue::new(shared.settings.queue);
-    connection::run(channel, &nothing, &shared.inbox).await
+    connection::run(channel, &nothing, shared).await
 }
 
 async fn serve_client(channel: Channel, client: ClientId, shared: &Shared) -> Ending {
@@ -127,7 +127,7 @@ async fn serve_client(channel: Channel, client: ClientId, shared: &Shared) -> En
     if let Some(older) = locked(&shared.clients).insert(client, route) {
         older.queue.close();
     }
-    let ending = connection::run(channel, &queue, &shared.inbox).await;
+    let ending = connection::run(channel, &queue, shared).await;
     let mut clients = locked(&shared.clients);
     if clients.get(&client).is_some_and(|route| route.serial == serial) {
         clients.remove(&client);

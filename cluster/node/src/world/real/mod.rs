@@ -3,7 +3,7 @@
 //! ```text
 //!   network.rs     TcpNetwork: addresses, routing of sends, statistics
 //!   link.rs        outbound link: queue, dialling, backoff              listener.rs   inbound connections
-//!   connection.rs  one established connection, both directions          inbox.rs      the shared receive queue
+//!   connection.rs  one established connection, both directions          inbox.rs      hands frames to the node
 //!   queue.rs       bounded send queue              handshake.rs, frame.rs   the wire format
 //!   proxy.rs       fault-injecting proxies for local clusters
 //!   close_reason.rs  why a connection closes

@@ -349,4 +349,8 @@ impl Network for TcpNetwork {
     async fn recv(&self) -> (Peer, Bytes) {
         self.end.inbox.recv().await
     }
+
+    async fn deliver_to(&self, receiver: impl Fn(Peer, Bytes) + Send + Sync + 'static) {
+        self.end.inbox.deliver_to(Box::new(receiver)).await;
+    }
 }

@@ -16,12 +16,13 @@
 //! A frame is dequeued once. If its connection then breaks, it is lost and never resent.
 
 use std::collections::VecDeque;
+use std::future::poll_fn;
 use std::iter::Sum;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::sync::Notify;
 use tokio::time::Instant;
 
 /// The limits of a send queue.
@@ -39,8 +40,6 @@ pub struct QueueLimits {
 pub(super) struct Queue {
     limits: QueueLimits,
     waiting: Mutex<Waiting>,
-    /// Something was pushed, or the queue was closed.
-    changed: Notify,
 }
 
 /// The maximum size of a priority frame, in bytes.
@@ -51,6 +50,8 @@ struct Waiting {
     small: Lane,
     large: Lane,
     closed: bool,
+    /// Woken when a frame is pushed or the queue is closed.
+    consumer: Option<Waker>,
     statistics: QueueStatistics,
 }
 
@@ -95,7 +96,7 @@ pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Queue {
     pub(super) fn new(limits: QueueLimits) -> Self {
-        Self { limits, waiting: Mutex::default(), changed: Notify::new() }
+        Self { limits, waiting: Mutex::default() }
     }
 
     /// Adds a frame, or drops it if the queue is full or closed.
@@ -109,8 +110,7 @@ impl Queue {
             return;
         }
         waiting.lane(&frame).push(frame);
-        drop(waiting);
-        self.changed.notify_one();
+        wake(waiting);
     }
 
     pub(super) fn is_closed(&self) -> bool {
@@ -119,16 +119,25 @@ impl Queue {
 
     /// Waits until the queue is non-empty or closed, without dequeuing.
     pub(super) async fn wait(&self) {
-        loop {
-            let waiting = {
-                let waiting = locked(&self.waiting);
-                waiting.is_empty() && !waiting.closed
-            };
-            if !waiting {
-                return;
+        poll_fn(|context| {
+            let mut waiting = locked(&self.waiting);
+            if !waiting.is_empty() || waiting.closed {
+                return Poll::Ready(());
             }
-            self.changed.notified().await;
-        }
+            waiting.consumer = Some(context.waker().clone());
+            Poll::Pending
+        })
+        .await;
+    }
+
+    /// Stops pushes from waking the consumer, which must poll the queue again before it sleeps.
+    pub(super) fn mute(&self) {
+        let consumer = locked(&self.waiting).consumer.take();
+        drop(consumer);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        locked(&self.waiting).is_empty()
     }
 
     /// Waits for frames and dequeues about `bytes` of the oldest, including at least one from each non-empty lane. Returns `None` once
@@ -166,8 +175,9 @@ impl Queue {
 
     /// Closes the queue for both pushes and takes.
     pub(super) fn close(&self) {
-        locked(&self.waiting).closed = true;
-        self.changed.notify_one();
+        let mut waiting = locked(&self.waiting);
+        waiting.closed = true;
+        wake(waiting);
     }
 
     pub(super) fn statistics(&self) -> QueueStatistics {
@@ -179,6 +189,13 @@ impl Queue {
             ..*statistics
         }
     }
+}
+
+/// Releases the lock, and then wakes the consumer.
+fn wake(mut waiting: MutexGuard<'_, Waiting>) {
+    let consumer = waiting.consumer.take();
+    drop(waiting);
+    consumer.into_iter().for_each(Waker::wake);
 }
 
 impl Waiting {
